@@ -151,3 +151,16 @@ def test_next_deploy_completes_a_killed_one(
         converge(cluster, jar, then)
     assert_nothing_lost(traffic.totals)
     assert len(ports(cluster)) == 1
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("step", ["Check that the load balancers reach it", *KILLED_AT])
+@pytest.mark.parametrize("is_continued", [True, False], ids=["continued", "given up"])
+def test_killed_release_ends_no_session_in_memory(
+    sticky: Rig, sticky_traffic: Traffic, tmp_path: Path, step: str, is_continued: bool
+) -> None:
+    jar = releases.light(tmp_path / f"{len(step)}.jar")
+    with sticky_traffic:
+        assert killed_at(sticky, step, jar, STICKY) == step
+        converge(sticky, STICKY, *([jar] if is_continued else []))
+    assert_nothing_lost(sticky_traffic.totals)

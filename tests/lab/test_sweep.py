@@ -17,6 +17,7 @@ from roles.visits.clients import trusting
 from tests.lab import releases
 from tests.lab.interrupting import converge, killed_at, started_deploy
 from tests.lab.rig import Rig, Seen
+from tests.lab.test_side_by_side import ports
 from verify.target import Target
 
 pytestmark = pytest.mark.light
@@ -79,6 +80,7 @@ def test_rolling_deploy_continues_after_kill_at_any_step(
             converge(cluster, jar)
         seen(f"rolling deploy killed at {step} {name}", traffic)
         assert traffic.totals.clean, f"{step} {name}: {traffic.totals}"
+        assert len(ports(cluster)) == 1, f"{step} {name}: an instance is left behind"
         if name is None:
             return
 
@@ -95,6 +97,6 @@ def test_profile_switches_continue_after_kill_at_any_step(
                 converge(cluster, profile)
             totals = traffic.totals
             seen(f"{profile} killed at {step} {names[-1]}", traffic)
-            assert (totals.failed, totals.wrong) == (0, 0), f"{profile} {step}: {totals}"
+            assert totals.clean, f"{profile} {step}: {totals}"
         if names == [None, None]:
             return
