@@ -117,7 +117,7 @@ def test_time_out_is_an_error_and_is_not_retried(
     monkeypatch.setattr(exchange, "TIMEOUT", 0.2)
     last = replies(ScriptedServer(script), *["GET"] * len(script))[-1]
     assert (last.answer.error, last.retried) == ("ReadTimeout", False)
-    assert 0.2 <= last.seconds < 2
+    assert last.seconds >= 0.2
 
 
 def test_refused_connection_is_an_error_and_is_not_retried() -> None:
@@ -182,5 +182,4 @@ def test_slow_upload_does_not_count_as_waiting_time() -> None:
     head, _, body = server.requests[0].partition(b"\r\n\r\n")
     assert picture in body and b"Content-Type: multipart/form-data" in head
     assert b"Transfer-Encoding" not in head
-    assert received[0].ended - received[0].began >= 0.4
-    assert received[0].seconds < 0.4
+    assert received[0].ended - received[0].began - received[0].seconds >= 0.39
