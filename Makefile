@@ -1,7 +1,7 @@
 # The commands of the kit; README.md explains them. LAB_NAME, SUITE and TOPOLOGY choose a lab.
 PYTHON := .venv/bin/python
 PYTEST := .venv/bin/pytest
-APPS := shop guestbook mirror
+APPS := shop guestbook mirror faults
 # Tools that check the Python packages. Deploys don't need them.
 SUPPLY_CHAIN := .venv-supply-chain
 # Ansible, which the benchmarks compare the kit with.
@@ -72,8 +72,8 @@ app-tests: browser $(SAMPLE_JAR) $(APP_JARS) ## Test the sample app with Spring 
 unit: browser ## The tests that need no hosts
 	@$(PYTEST) -q -n 4 $(REPORT) tests/unit
 
-core-unit: set-up
-	@$(PYTEST) -q -n 2 --part=core $(REPORT) tests/unit
+core-unit: set-up core-jars
+	@$(PYTEST) -q -n 2 --part=core $(REPORT) tests/apps tests/unit
 
 site: browser engine core-jars ## Test deploys, releases, profile switches and a browser on Debian 12 lab hosts
 	@$(PYTEST) -q --part=core --ignore=tests/lab/test_full_site.py --ignore=tests/lab/test_upgrade.py $(REPORT) tests/lab

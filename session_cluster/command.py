@@ -9,6 +9,7 @@ from functools import partial
 import click
 
 from session_cluster import KIT
+from session_cluster.check.command import check
 from session_cluster.init.command import init
 from session_cluster.kit_modules import kit_modules
 from session_cluster.pyinfra_runs import run_command, run_pyinfra, run_script, show_logs
@@ -102,6 +103,7 @@ def _script_command(name: str, summary: str) -> click.Command:
 
 
 cli.add_command(init)
+cli.add_command(check)
 for _name, _summary in SCRIPTS.items():
     cli.add_command(_script_command(_name, _summary))
 cli.add_command(

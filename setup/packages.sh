@@ -32,6 +32,7 @@ for task in "$@"; do
     mmdebstrap) need mmdebstrap mmdebstrap ;;
     checks)
         need nginx nginx-light
+        need redis-server redis-server
         need shellcheck shellcheck
         need testssl testssl.sh
         need systemd-analyze systemd

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from paramiko import ECDSAKey, PKey
 
+from session_cluster.check.processes import unused_port
 from tests.unit.doubles.examples import PROJECT
-from tests.unit.doubles.ports import unused_port
 from tests.unit.doubles.ssh_server import LOOPBACK, ssh_server
 
 pytestmark = pytest.mark.thorough

@@ -12,8 +12,8 @@ from roles.app.settings import Profile
 from roles.lb.balancing import Balancing, balancing_after
 from roles.lb.upstream import render_upstream
 from roles.templates import environment_value
+from session_cluster.check.nginx import write_configuration
 from tests.unit.doubles.examples import cluster, nginx, site_text
-from tests.unit.doubles.loopback_nginx import write_configuration
 
 # Parses NAME=VALUE like an EnvironmentFile, but also expands $.
 ENVIRONMENT_READER = (

@@ -19,11 +19,11 @@ from roles.certificates.plan import (
 from roles.cluster import Cluster
 from roles.lb.settings import LETS_ENCRYPT
 from roles.paths import Paths
+from session_cluster.check.processes import unused_port
 from tests.unit.doubles.certificates import NOW, SUBJECT, make_certificate
 from tests.unit.doubles.examples import cluster, survey
 from tests.unit.doubles.folder_host import FolderHost
 from tests.unit.doubles.named_server import named_server
-from tests.unit.doubles.ports import unused_port
 
 NAMES = ["shop.example", "www.shop.example"]
 SELF_SIGNED = {"issuer": SUBJECT, "days": 397.0, "left": 397.0}

@@ -11,9 +11,9 @@ from typing import Any
 import pytest
 from paramiko import ECDSAKey
 
+from session_cluster.check.processes import unused_port
 from tests.unit.doubles.examples import FRESH_HOST
 from tests.unit.doubles.loopback_deploy import Groups, run
-from tests.unit.doubles.ports import unused_port
 from tests.unit.doubles.ssh_server import LOOPBACK, Shell, ssh_server
 
 pytestmark = pytest.mark.thorough

@@ -19,14 +19,11 @@ from roles.lb.site import ERROR_PAGES, error_page, render_default
 from roles.lb.upstream import render_upstream
 from roles.paths import Paths
 from roles.visits.clients import trusting
+from session_cluster.check.nginx import running_nginx, write_configuration
+from session_cluster.check.processes import unused_port
 from tests.unit.doubles.edge_app import EdgeApp
 from tests.unit.doubles.examples import cluster, nginx, site_text
-from tests.unit.doubles.loopback_nginx import (
-    reload_nginx,
-    serving,
-    write_configuration,
-)
-from tests.unit.doubles.ports import unused_port
+from tests.unit.doubles.loopback_nginx import reload_nginx
 
 LOGS_WITHIN_SECONDS = 10
 # The features of this machine's nginx, which is Debian 12's.
@@ -126,7 +123,7 @@ def edge(
         for status in ERROR_PAGES:
             page = error_page(status, configured.settings.error_pages)
             (folder / f"errors/{status}.html").write_text(page)
-        stack.enter_context(serving(configuration, port))
+        stack.enter_context(running_nginx(configuration, port))
         yield Edge(configured, port, apps, folder)
 
 

@@ -8,8 +8,8 @@ from paramiko import ECDSAKey
 from roles.connection.advice import ADVICE
 from roles.engine.failures import stop_run
 from roles.errors import RefusedError
+from session_cluster.check.processes import unused_port
 from tests.unit.doubles.loopback_deploy import deploy
-from tests.unit.doubles.ports import unused_port
 from tests.unit.doubles.ssh_server import LOOPBACK
 
 pytestmark = pytest.mark.thorough

@@ -11,7 +11,7 @@ from tenacity import Retrying, retry_if_exception_type, stop_after_delay, wait_f
 from lab.light import STAND_IN, write_light_jar
 from roles.app.artifact import read_artifact
 from roles.engine.scripts import ROLES
-from tests.unit.doubles.ports import unused_port
+from session_cluster.check.processes import unused_port
 
 
 def test_stand_in_prints_a_version_like_java() -> None:

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from roles.lb.upstream import render_upstream
+from session_cluster.check.nginx import running_nginx, write_configuration
+from session_cluster.check.processes import unused_port
 from tests.unit.doubles.answering_app import answering
 from tests.unit.doubles.examples import cluster, nginx, site_text
-from tests.unit.doubles.loopback_nginx import serving, write_configuration
-from tests.unit.doubles.ports import unused_port
 
 BLOCKED_SUFFIXES = [
     *("", "/", "/env", ";a=b/env", ";/env", "/env;x", "%2fenv", "/%65nv"),
@@ -39,7 +39,10 @@ def visitor(actuators: list[str], tmp_path: Path) -> Iterator[HTTPConnection]:
         site = site_text(configured, nginx(ipv6=False), False, actuators)
         site = site.replace("listen ", "listen 127.0.0.1:")
         connection = HTTPConnection("127.0.0.1", port, timeout=20)
-        with serving(write_configuration(tmp_path, upstream, site), port), closing(connection):
+        with (
+            running_nginx(write_configuration(tmp_path, upstream, site), port),
+            closing(connection),
+        ):
             yield connection
 
 

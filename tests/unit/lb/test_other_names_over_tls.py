@@ -11,8 +11,8 @@ import pytest
 import trustme
 
 from roles.paths import Paths
+from session_cluster.check.processes import unused_port
 from tests.unit.doubles.loopback_site import Edge, edge
-from tests.unit.doubles.ports import unused_port
 
 NAME = "shop.example"
 TICKET_KEY_BYTES = 80

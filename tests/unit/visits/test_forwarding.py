@@ -13,9 +13,9 @@ import pytest
 from roles.engine.member import Member
 from roles.visits.clients import server_client
 from roles.visits.forwarding import forwarding_refusal
+from session_cluster.check.processes import unused_port
 from tests.unit.doubles.examples import cluster, site_text
 from tests.unit.doubles.loopback_transport import LoopbackTransport
-from tests.unit.doubles.ports import unused_port
 
 HEADERS: list[dict[str, str]] = []
 

@@ -1,0 +1,43 @@
+"""The options of `session-cluster check`."""
+
+import signal
+import sys
+from collections.abc import Sequence
+
+import click
+
+from session_cluster.kit_modules import kit_modules
+
+NOT_CHECKED = 2
+
+
+@click.command(short_help="Test on this machine whether an app works on two servers.")
+@click.argument("jar", required=False)
+@click.option("--inventory", help="Use the settings of this site. No host is contacted.")
+@click.option("--data", multiple=True, metavar="KEY=VALUE", help="Override a setting.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@click.option("--strict", is_flag=True, help="Fail for warnings too.")
+def check(
+    jar: str | None, inventory: str | None, data: Sequence[str], as_json: bool, strict: bool
+) -> None:
+    """Run the journey with one server, in sticky and in clustered, and explain what would break.
+
+    Needs a JDK, nginx and Redis on this machine. Exits with 0 if nothing breaks, with 1 if
+    something does, and with 2 if the check could not run.
+    """
+    if not jar and not inventory:
+        raise click.UsageError("Name the app: session-cluster check shop.jar")
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        # Stops the processes and deletes the files, as Ctrl-C does.
+        signal.signal(number, signal.default_int_handler)
+    try:
+        with kit_modules():
+            from session_cluster.check.settings import read_settings
+            from session_cluster.check.stages import check_app
+
+            report = check_app(read_settings(jar, inventory, data))
+    except click.ClickException as error:
+        error.show()
+        sys.exit(NOT_CHECKED)
+    click.echo(report.as_json(strict) if as_json else report.as_text())
+    sys.exit(not report.passes(strict))

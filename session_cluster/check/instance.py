@@ -1,0 +1,124 @@
+"""Runs the app on this machine with the environment that a deploy would give it."""
+
+import os
+import re
+import shlex
+import socket
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, chdir, contextmanager, suppress
+from pathlib import Path
+from select import select
+
+from roles.app.artifact import read_artifact
+from roles.app.environment import app_environment
+from roles.app.files import render_properties
+from roles.app.jar_checks import packaged_exclusions
+from roles.cluster import Cluster
+from roles.configuration.control_environment import app_secrets
+from session_cluster.check.processes import LOOPBACK, program, running, unused_port, wait_until
+
+REPLY_SECONDS = 60
+# Spring Boot's analysis of a failed start, or an exception.
+CAUSE = re.compile(
+    r"^(?:Description:\s+(.+)|(?:Caused by: |\t)?([\w.$]+(?:Exception|Error)\b.*))", re.MULTILINE
+)
+# Options that name files of the servers, or ports that two instances can't share.
+FOR_SERVERS = ("-javaagent", "-agent", "-Xlog", "-Xms", "-XX:", "-Dcom.sun.management", "@")
+
+
+class AppError(Exception):
+    """The app did not start, or has ended."""
+
+
+class Instance:
+    """One server: the app's process with its own `disk`, and the probe in it."""
+
+    def __init__(self, folder: Path, port: int, stack: ExitStack) -> None:
+        self.folder, self.port, self._stack = folder, port, stack
+        self.disk, self._log = folder / "disk", folder / "output"
+        for name in ("state", "cache", "tmp", "home", "logs"):
+            (self.disk / name).mkdir(parents=True)
+        self._listener = stack.enter_context(socket.socket(socket.AF_UNIX))
+        # The path of a socket may have about 100 characters.
+        with chdir(folder):
+            self._listener.bind("socket")
+        self._listener.listen()
+
+    def start(self, cluster: Cluster, arguments: Sequence[str], redis_password: str) -> None:
+        own = shlex.split(cluster.settings.app_java_opts)
+        command = [
+            *(program("java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"),
+            *(option for option in own if not option.startswith(FOR_SERVERS)),
+            f"-Djava.io.tmpdir={self.disk / 'tmp'}",
+            f"-Duser.home={self.disk / 'home'}",
+            "-Dprobe.socket=../../socket",
+            *arguments,
+        ]
+        environment = self._environment(cluster, redis_password)
+        process = running(command, self.disk / "state", self._log, environment)
+        self._process = self._stack.enter_context(process)
+
+    def _environment(self, cluster: Cluster, redis_password: str) -> dict[str, str]:
+        settings, properties = cluster.settings, self.folder / "application.yml"
+        properties.write_text(render_properties(cluster), encoding="utf-8")
+        excluded = packaged_exclusions(read_artifact(settings.jar), settings)
+        actuator = {
+            "MANAGEMENT_SERVER_PORT": str(unused_port()),
+            "MANAGEMENT_SERVER_ADDRESS": LOOPBACK,
+        }
+        return {
+            "PATH": os.environ.get("PATH", os.defpath),
+            "LANG": "C.UTF-8",
+            **{f"{n.upper()}_DIRECTORY": str(self.disk / n) for n in ("state", "cache", "logs")},
+            **app_environment(cluster, cluster.app[0], redis_password, excluded),
+            **app_secrets(settings.app_secrets),
+            **(actuator if settings.actuator.has_own_port else {}),
+            "SERVER_PORT": str(self.port),
+            "SPRING_CONFIG_ADDITIONALLOCATION": f"file:{properties}",
+        }
+
+    def wait_until_ready(self, seconds: int) -> None:
+        """Wait for the probe, which connects when the app is ready; raises AppError."""
+
+        def connects() -> bool:
+            return bool(select([self._listener], [], [], 0)[0])
+
+        wait_until(lambda: connects() or self._process.poll() is not None, seconds)
+        if not connects():
+            is_slow = self._process.poll() is None
+            what = f"is not ready after {seconds} s" if is_slow else "does not start"
+            raise AppError(f"the app {what}: {self.last_error() or 'its log has no exception'}")
+        self._probe = self._stack.enter_context(self._listener.accept()[0])
+        self._probe.settimeout(REPLY_SECONDS)
+
+    def ask(self, command: str) -> list[list[str]]:
+        """Return the rows of the probe's reply (probe/Probe.java); raises AppError."""
+        rows: list[list[str]] = []
+        with suppress(OSError), self._probe.makefile(encoding="utf-8") as reply:
+            self._probe.sendall(f"{command}\n".encode())
+            for line in reply:
+                if line == "\n":
+                    return rows
+                rows.append(line.removesuffix("\n").split("\t"))
+        raise AppError(f"the app has stopped responding: {self.last_error()}")
+
+    def last_error(self) -> str:
+        """Return the root cause of the last exception in the app's log; "" if there is none."""
+        found = CAUSE.findall(self._log.read_text("utf-8", errors="replace"))
+        return "".join(found[-1]) if found else ""
+
+
+@contextmanager
+def two_instances(
+    cluster: Cluster, arguments: Sequence[str], redis_password: str, folder: Path
+) -> Iterator[list[Instance]]:
+    """Run the app servers of a local cluster; raises AppError."""
+    settings = cluster.settings
+    with ExitStack() as stack:
+        ports = (settings.app_port, settings.second_port)
+        instances = [Instance(folder / str(port), port, stack) for port in ports]
+        for instance in instances:
+            instance.start(cluster, arguments, redis_password)
+        for instance in instances:
+            instance.wait_until_ready(settings.readiness_timeout)
+        yield instances

@@ -1,0 +1,41 @@
+"""Finds the problems that the JAR and the settings show before the app starts."""
+
+import re
+import subprocess
+from collections.abc import Iterator
+
+from roles.app.artifact import Artifact
+from roles.app.dependencies import session_starters
+from roles.app.jar_checks import refuse_packaged_contradictions
+from roles.errors import RefusedError
+from roles.settings import Settings
+from roles.visits.journey import proves_sessions
+from session_cluster.check.processes import PROGRAMS, program
+from session_cluster.check.report import Finding
+
+
+def refuse_unsafe_start(artifact: Artifact, settings: Settings) -> None:
+    """Raise RefusedError if the app can't run here, or would use another Redis."""
+    clustered = settings.model_copy(update={"session_profile": "clustered"})
+    refuse_packaged_contradictions(artifact, clustered)
+    java = {name: program(name) for name in PROGRAMS}["java"]
+    printed = subprocess.run([java, "-version"], capture_output=True, text=True, check=False)
+    version = re.search(r'version "(?:1\.)?(\d+)', printed.stderr)
+    if version and int(version[1]) < (artifact.java or 0):
+        raise RefusedError(
+            f"{artifact.path.name} is built for Java {artifact.java}, but {java} is Java "
+            f"{version[1]}: set JAVA_HOME to a newer JDK."
+        )
+
+
+def findings(artifact: Artifact, settings: Settings) -> Iterator[Finding]:
+    if starters := session_starters(artifact):
+        problem = "The app has no Spring Session, so it can't run in clustered."
+        yield Finding("redis", problem, f"Add {' and '.join(starters)} to its build.")
+    if not proves_sessions(settings.journey):
+        yield Finding(
+            "journey",
+            "The journey checks nothing that a visitor has entered, so most problems stay hidden.",
+            "Set `journey` to a login and the steps that change the session: docs/journey.md.",
+            severity="warning",
+        )

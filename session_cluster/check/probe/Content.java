@@ -1,0 +1,116 @@
+package sessioncluster.probe;
+
+import java.lang.reflect.Modifier;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import org.springframework.beans.BeanUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** Checksums of all that an object refers to, by field. They are the same in every JVM. */
+class Content {
+
+    private static final int MOST_OBJECTS = 200_000;
+    private static final int MOST_DEPTH = 40;
+    // Classes fill these when they are only read.
+    private static final Set<String> CACHED = Set.of("hash", "hashCode", "toStringValue");
+
+    private final Map<String, Long> sums = new LinkedHashMap<>();
+    private final Map<String, String> holders = new HashMap<>();
+    private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Predicate<Object> opens;
+
+    /** Reads collections, and the fields of the objects that `opens` accepts. */
+    Content(Object value, Predicate<Object> opens) {
+        this.opens = opens;
+        read(value, "", 1, 0);
+    }
+
+    static Content ofAttribute(Object value) {
+        return new Content(value, any -> true);
+    }
+
+    int checksum() {
+        return sums.hashCode();
+    }
+
+    /** Returns the outermost field that has changed; "" if that is the value itself, or if none has. */
+    String changedField(Content before) {
+        return sums.keySet().stream()
+            .filter(field -> !sums.get(field).equals(before.sums.get(field)))
+            .findFirst().orElse("");
+    }
+
+    /** Returns the field that holds an object of a class; "" if there is none. */
+    String holderOf(String className) {
+        return holders.getOrDefault(className, "");
+    }
+
+    private void read(Object value, String field, long position, int depth) {
+        sums.merge(field, Long.rotateLeft(position * 0x9E3779B97F4A7C15L, 29) * (1L + own(value)), Long::sum);
+        if (value == null || isPlain(value) || depth > MOST_DEPTH || seen.size() > MOST_OBJECTS || !seen.add(value)) {
+            return;
+        }
+        holders.putIfAbsent(value.getClass().getName(), field);
+        boolean isOrdered = !(value instanceof Set || value instanceof Map);
+        long start = 31 * position + (value instanceof Map.Entry<?, ?> entry ? own(entry.getKey()) : 0);
+        Object[] elements = elements(value);
+        for (int index = 0; index < elements.length; index++) {
+            read(elements[index], field, start + (isOrdered ? index : 0), depth + 1);
+        }
+        if (opens.test(value)) {
+            ReflectionUtils.doWithFields(value.getClass(),
+                each -> read(
+                    each.get(value), each.getDeclaringClass().getName() + "." + each.getName(), start, depth + 1),
+                each -> (each.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
+                    && !CACHED.contains(each.getName()) && each.trySetAccessible());
+        }
+    }
+
+    private static boolean isPlain(Object value) {
+        return BeanUtils.isSimpleValueType(value.getClass())
+            || value instanceof AtomicBoolean || value instanceof BitSet;
+    }
+
+    private static int own(Object value) {
+        if (value == null) {
+            return 0;
+        }
+        if (value.getClass().isArray() && !(value instanceof Object[])) {
+            return Arrays.deepHashCode(new Object[] {value});
+        }
+        return isPlain(value) ? value.toString().hashCode() : 1;
+    }
+
+    private static Object[] elements(Object value) {
+        try {
+            // Hibernate's collections would query the database. Their fields have what is loaded.
+            if (value.getClass().getName().startsWith("org.hibernate.")) {
+                return new Object[0];
+            } else if (value instanceof Object[] array) {
+                return array;
+            } else if (value instanceof Collection<?> collection) {
+                return collection.toArray();
+            } else if (value instanceof Map<?, ?> map) {
+                return map.entrySet().toArray();
+            } else if (value instanceof Map.Entry<?, ?> entry) {
+                return new Object[] {entry.getKey(), entry.getValue()};
+            } else if (value instanceof AtomicReference<?> reference) {
+                return new Object[] {reference.get()};
+            }
+            return value instanceof Optional<?> optional ? optional.stream().toArray() : new Object[0];
+        } catch (RuntimeException changedMeanwhile) {
+            return new Object[0];
+        }
+    }
+}

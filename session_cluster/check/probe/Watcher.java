@@ -1,0 +1,79 @@
+package sessioncluster.probe;
+
+import jakarta.servlet.Filter;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletResponse;
+import jakarta.servlet.http.HttpServletRequest;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.Ordered;
+
+/** Watches the requests that have a tag, and holds one until another has overtaken it. */
+class Watcher implements Filter, Ordered {
+
+    // An app with a lock for each session lets no request overtake.
+    private static final int HOLD_SECONDS = 5;
+
+    private final ApplicationContext context;
+    private final List<String> uses = new CopyOnWriteArrayList<>();
+    private final ReadWriteLock requests = new ReentrantReadWriteLock();
+    private volatile CompletableFuture<Void> held = CompletableFuture.completedFuture(null);
+
+    Watcher(ApplicationContext context) {
+        this.context = context;
+    }
+
+    /** Comes right after Spring Session's filter. */
+    @Override
+    public int getOrder() {
+        return Integer.MIN_VALUE + 51;
+    }
+
+    @Override
+    public void doFilter(ServletRequest given, ServletResponse response, FilterChain chain)
+            throws IOException, ServletException {
+        var request = (HttpServletRequest) given;
+        String tag = request.getHeader("X-Probe-Tag");
+        if (tag == null) {
+            chain.doFilter(request, response);
+            return;
+        }
+        var watched = new WatchedRequest(request, tag.startsWith("held") ? this::hold : () -> { });
+        requests.readLock().lock();
+        try {
+            chain.doFilter(watched, response);
+        } finally {
+            uses.addAll(watched.uses(tag, new Store(context)));
+            requests.readLock().unlock();
+        }
+    }
+
+    private void hold() {
+        held = new CompletableFuture<Void>().completeOnTimeout(null, HOLD_SECONDS, TimeUnit.SECONDS);
+        held.join();
+    }
+
+    List<String> holds() {
+        return held.isDone() ? List.of() : List.of("held");
+    }
+
+    List<String> release() {
+        return held.complete(null) ? List.of("released") : List.of();
+    }
+
+    /** Waits for open requests first: a visitor can have its response before the request ends. */
+    List<String> uses() throws InterruptedException {
+        if (requests.writeLock().tryLock(HOLD_SECONDS, TimeUnit.SECONDS)) {
+            requests.writeLock().unlock();
+        }
+        return uses;
+    }
+}

@@ -1,0 +1,97 @@
+"""Starts programs on this machine, and always stops them."""
+
+import os
+import random
+import shutil
+import signal
+import socket
+import subprocess
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+from tenacity import Retrying, retry_if_not_result, stop_after_delay, wait_fixed
+
+from roles.errors import RefusedError
+
+LOOPBACK = "127.0.0.1"
+# Below the ports that the kernel assigns by itself, which another program could get in between.
+PORTS = range(20_000, 32_000)
+START_SECONDS = 20
+PROGRAMS = ("java", "javac", "nginx", "redis-server", "redis-cli")
+
+
+def find_program(name: str) -> str | None:
+    java = [f"{os.environ['JAVA_HOME']}/bin"] if os.environ.get("JAVA_HOME") else []
+    return shutil.which(name, path=os.pathsep.join([*java, *os.get_exec_path(), "/usr/sbin"]))
+
+
+def program(name: str) -> str:
+    """Return a program's path; raises RefusedError with all that are missing."""
+    if path := find_program(name):
+        return path
+    missing = ", ".join(each for each in PROGRAMS if not find_program(each))
+    raise RefusedError(
+        f"The check runs the site on this machine, which lacks {missing}. On Debian and Ubuntu: "
+        "sudo apt install default-jdk-headless nginx redis-server"
+    )
+
+
+def is_unused(port: int) -> bool:
+    with suppress(OSError), socket.create_server((LOOPBACK, port)):
+        return True
+    return False
+
+
+def unused_port() -> int:
+    return next(filter(is_unused, random.sample(PORTS, len(PORTS))))
+
+
+def wait_until(condition: Callable[[], object], seconds: float) -> None:
+    """Wait until a condition holds or the time is up."""
+    Retrying(
+        retry=retry_if_not_result(bool),
+        stop=stop_after_delay(seconds),
+        wait=wait_fixed(0.02),
+        retry_error_callback=lambda _: None,
+    )(condition)
+
+
+@contextmanager
+def running(
+    command: Sequence[str], folder: Path, log: Path, environment: Mapping[str, str] | None = None
+) -> Iterator["subprocess.Popen[bytes]"]:
+    """Run a program in a folder, and kill it with its children at the end."""
+    with log.open("wb") as output:
+        process = subprocess.Popen(
+            command,
+            cwd=folder,
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            stdout=output,
+            stderr=subprocess.STDOUT,
+            start_new_session=True,
+        )
+    try:
+        yield process
+    finally:
+        with suppress(OSError):
+            os.killpg(process.pid, signal.SIGKILL)
+        process.wait()
+
+
+@contextmanager
+def serving(name: str, arguments: Sequence[str], folder: Path, port: int) -> Iterator[None]:
+    """Run a server; raises RefusedError unless it listens on the port."""
+
+    def listens() -> bool:
+        with socket.socket() as connection:
+            return connection.connect_ex((LOOPBACK, port)) == 0
+
+    log = folder / f"{name}.out"
+    with running([program(name), *arguments], folder, log) as process:
+        wait_until(lambda: process.poll() is not None or listens(), START_SECONDS)
+        if not listens():
+            end = " ".join(log.read_text(errors="replace").splitlines()[-2:])
+            raise RefusedError(f"{name} did not start on this machine: {end}")
+        yield

@@ -1,0 +1,92 @@
+"""The result of a check, as text and as JSON."""
+
+import json
+from collections.abc import Iterable
+from dataclasses import asdict, dataclass, field, replace
+from typing import Literal
+from urllib.parse import quote
+
+Kind = Literal[
+    "start", "journey", "redis", "serialization", "unsaved", "race", "size", "state", "cookie",
+    "redirect", "websocket",
+]  # fmt: skip
+STAGES = ("one server", "sticky", "clustered")
+PASSED, FAILED, NOT_RUN = "passed", "failed", "not run"
+
+
+@dataclass(frozen=True)
+class Finding:
+    """A problem and its solution; `place` is the line of the app's code, if it is known.
+
+    An error breaks the site. A warning may, depending on what the app does beyond the journey.
+    """
+
+    kind: Kind
+    problem: str
+    fix: str
+    place: str = ""
+    severity: Literal["error", "warning"] = "error"
+
+
+@dataclass(frozen=True)
+class SessionCost:
+    """A session's size in Redis, and what the journey's last request costs with it."""
+
+    bytes: int
+    attributes: dict[str, int]
+    redis_bytes_per_request: int
+    clustered_ms: float
+    sticky_ms: float | None
+
+    @property
+    def sentence(self) -> str:
+        sticky = f" ({self.sticky_ms} ms in sticky)" if self.sticky_ms else ""
+        return (
+            f"The session has {size_text(self.bytes)}. Each request moves "
+            f"{size_text(self.redis_bytes_per_request)} to and from Redis, and takes "
+            f"{self.clustered_ms} ms{sticky}."
+        )
+
+
+def size_text(size: int) -> str:
+    return f"{size / 1e6:.1f} MB" if size >= 1e6 else f"{size / 1e3:.1f} KB"
+
+
+@dataclass
+class Report:
+    """The journey's result in each stage, and the findings, in which `secrets` are masked."""
+
+    app: str
+    secrets: list[str] = field(repr=False)
+    stages: dict[str, str] = field(default_factory=lambda: dict.fromkeys(STAGES, NOT_RUN))
+    findings: list[Finding] = field(default_factory=list)
+    session: SessionCost | None = None
+    seconds: float = 0
+
+    def add(self, findings: Iterable[Finding]) -> None:
+        """Add findings, each once; errors come first."""
+        for finding in findings:
+            problem = finding.problem
+            for secret in filter(None, self.secrets):
+                problem = problem.replace(secret, "***").replace(quote(secret), "***")
+            if all(problem != known.problem for known in self.findings):
+                self.findings.append(replace(finding, problem=problem))
+        self.findings.sort(key=lambda finding: finding.severity)
+
+    def passes(self, strict: bool) -> bool:
+        return not any(strict or finding.severity == "error" for finding in self.findings)
+
+    def as_json(self, strict: bool) -> str:
+        shown = {name: value for name, value in asdict(self).items() if name != "secrets"}
+        return json.dumps({"passed": self.passes(strict), **shown}, indent=2)
+
+    def as_text(self) -> str:
+        stages = (f"{stage:<12}journey {result}" for stage, result in self.stages.items())
+        parts = [self.app, "\n".join(stages), *([self.session.sentence] if self.session else [])]
+        for each in self.findings:
+            place = f"\n    at {each.place}" if each.place else ""
+            parts.append(f"{each.severity} [{each.kind}] {each.problem}{place}\n    {each.fix}")
+        errors = sum(finding.severity == "error" for finding in self.findings)
+        counts = {"error": errors, "warning": len(self.findings) - errors}
+        total = ", ".join(f"{count} {name}{'s' * (count != 1)}" for name, count in counts.items())
+        return "\n\n".join([*parts, f"{total}; it took {self.seconds:.0f} s."])

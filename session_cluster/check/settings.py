@@ -1,0 +1,56 @@
+"""The settings of a check: a site's own, or those that `init` would write for the JAR."""
+
+from collections.abc import Sequence
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from roles.app.artifact import read_artifact
+from roles.app.settings import Profile, port_beside
+from roles.cluster import Cluster, build_cluster
+from roles.configuration.inventory_file import read_inventory
+from roles.engine.member import Member
+from roles.settings import Settings
+from session_cluster.check.processes import LOOPBACK, is_unused, unused_port
+from session_cluster.init.app import is_fixed, own_places, own_profiles
+
+SITE_NAME = "site.example"
+
+
+def read_settings(jar: str | None, inventory: str | None, data: Sequence[str]) -> Settings:
+    """Read the settings as a deploy does; raises RefusedError."""
+    if jar:
+        data = [*data, f"app_jar={Path(jar).absolute()}"]
+    if inventory:
+        return build_cluster(read_inventory(inventory, data)).settings
+    artifact = read_artifact(Path(jar or "").absolute())
+    profiles = own_profiles(artifact)
+    places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
+    own = {
+        "spring_profiles": profiles if profiles and is_fixed(profiles) else None,
+        "spring_properties": places,
+        "tls": "self_signed",
+        "server_names": [SITE_NAME],
+    }
+    with TemporaryDirectory() as folder:
+        file = Path(folder, "check.py")
+        file.write_text(f"lb = app = redis = [{('192.0.2.1', own)!r}]\n", encoding="utf-8")
+        return build_cluster(read_inventory(str(file), data)).settings
+
+
+def local_cluster(settings: Settings, profile: Profile, redis_port: int) -> Cluster:
+    """Return a site on this machine; its two servers use app_port and second_port."""
+    # A proxy in front of the site usually ends TLS.
+    uses_tls = settings.uses_tls or settings.trusted_proxies
+    local = {
+        "session_profile": profile,
+        "app_port": next(port for port in iter(unused_port, 0) if is_unused(port_beside(port))),
+        "http_port": unused_port(),
+        "https_port": unused_port(),
+        "tls": "self_signed" if uses_tls else "off",
+        "server_names": [settings.site_host or SITE_NAME],
+        "redis_port": redis_port,
+        **dict.fromkeys(("redis_address", "virtual_ip"), ""),
+        **dict.fromkeys(("redis_tls", "proxy_protocol"), False),
+    }
+    lb, first, second, redis = (Member(name, LOOPBACK) for name in ("lb", "app1", "app2", "redis"))
+    return Cluster(settings.model_copy(update=local), (lb,), (first, second), (redis,))

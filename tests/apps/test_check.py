@@ -1,0 +1,129 @@
+"""`session-cluster check` passes sound apps, and names the cause in faulty ones."""
+
+import json
+import os
+import subprocess
+from pathlib import Path
+from zipfile import ZipFile
+
+import pytest
+
+from lab.commands import BIN
+from lab.topology import PROJECT
+from session_cluster.check.processes import wait_until
+from tests.lab.rig import JAR_BOOT4
+from tests.lab.stranger import journey
+from tests.lab.test_guestbook import GUESTBOOK
+from tests.lab.test_shop import SHOP
+
+FAULTS = "tests/apps/faults/target/faults.jar"
+NOTES = journey(
+    [{"get": "/"}, {"post": "/", "form": {"text": "{unique}"}}, {"get": "/", "shows": "{unique}"}]
+)
+COMMAND = [str(BIN / "session-cluster"), "check"]
+
+
+def check(jar, *data):
+    """Return the JSON report, with a line for each finding in `lines`."""
+    command = [*COMMAND, str(PROJECT / jar), "--json", *(f"--data={item}" for item in data)]
+    ended = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert ended.stdout, ended.stderr
+    print(ended.stdout)
+    report = json.loads(ended.stdout)
+    assert ended.returncode == (0 if report["passed"] else 1)
+    line = "{severity} {kind}: {problem} {place}"
+    return {**report, "lines": [line.format(**each) for each in report["findings"]]}
+
+
+def failed_stages(report):
+    return [stage for stage, result in report["stages"].items() if result != "passed"]
+
+
+def causes(report):
+    return [line for line in report["lines"] if " journey: " not in line]
+
+
+def test_sample_app_has_no_problem():
+    report = check(JAR_BOOT4)
+    assert report["passed"] and not report["findings"] and not failed_stages(report)
+    session = report["session"]
+    assert 0 < session["attributes"]["uploadedImage"] < session["redis_bytes_per_request"]
+
+
+# For each profile: the stages in which the journey fails, and parts of the only cause.
+EXPECTED = {
+    "unserializable": (["clustered"], "error serialization", "$Note.author holds a java.util.Opt"),
+    "unsaved": (["clustered"], "error unsaved", "POST / changes kit.faults.Pad.lines"),
+    "overwriting": ([], "error race: GET / sets", "kit.faults.Overwriting.read, line"),
+    "large": ([], "warning size", '"preview" has 2.0 MB'),
+    "field": (["clustered"], "warning state", "kit.faults.InField.NOTES"),
+    "file": (["clustered"], "warning state: Requests write files to ./notes/", "InFile.keep, line"),
+    "cache": (["clustered"], "warning state", 'the cache "notes" in memory'),
+    "cookie": ([], "error cookie", "theme: it has Domain=localhost"),
+    "redirect": (["sticky", "clustered"], "error redirect", "redirects to http://localhost:8080"),
+    "websocket": ([], "error websocket", "/chat opens at localhost, but answers 403"),
+}
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("fault", EXPECTED)
+def test_cause_of_a_fault_is_named(fault):
+    stages, start, cause = EXPECTED[fault]
+    in_memory = 'spring_properties={"spring.cache.type": "simple"}'
+    report = check(FAULTS, NOTES, f"spring_profiles={fault}", in_memory)
+    assert failed_stages(report) == stages
+    (line,) = causes(report)
+    assert line.startswith(start) and cause in line
+    assert report["passed"] == (fault == "large")
+
+
+@pytest.mark.thorough
+def test_nothing_is_unsaved_if_the_repository_saves_what_is_read():
+    mode = 'spring_properties={"spring.session.redis.save-mode": "on-get-attribute"}'
+    report = check(FAULTS, NOTES, "spring_profiles=unsaved", mode)
+    assert report["passed"] and {each["kind"] for each in report["findings"]} == {"race"}
+
+
+@pytest.mark.thorough
+def test_app_without_spring_session_learns_what_would_break(tmp_path):
+    with ZipFile(PROJECT / FAULTS) as old, ZipFile(tmp_path / "plain.jar", "w") as new:
+        for item in old.infolist():
+            if "spring-session" not in item.filename:
+                new.writestr(item, old.read(item))
+    report = check(tmp_path / "plain.jar", NOTES, "spring_profiles=unserializable")
+    assert report["stages"]["clustered"] == "not run"
+    missing, unserializable = report["lines"]
+    assert "no Spring Session" in missing and "$Note.author" in unserializable
+
+
+@pytest.mark.thorough
+def test_shop_is_warned_of_its_database_and_of_concurrent_additions(monkeypatch):
+    monkeypatch.setenv("SHOP_PASSWORD", "sesame-1234")
+    report = check("tests/apps/shop/target/shop.jar", *SHOP)
+    race, database = report["lines"]
+    assert race.startswith("warning race: POST /shop/cart overwrites") and "CartPage.add" in race
+    assert database.startswith("warning state") and "jdbc:h2:file:./data/shop" in database
+
+
+@pytest.mark.thorough
+def test_app_with_indexed_sessions_and_one_login_per_user_passes(monkeypatch):
+    monkeypatch.setenv("GUESTBOOK_PASSWORD", "sesame-1234")
+    assert check("tests/apps/guestbook/target/guestbook.jar", *GUESTBOOK)["passed"]
+
+
+@pytest.mark.thorough
+def test_app_that_does_not_start_gets_the_reason():
+    report = check("tests/apps/shop/target/shop.jar")
+    assert not report["passed"] and "placeholder 'SHOP_PASSWORD'" in report["lines"][0]
+
+
+@pytest.mark.thorough
+def test_interrupted_check_leaves_nothing_behind(tmp_path):
+    environment = {**os.environ, "TMPDIR": str(tmp_path)}
+    with subprocess.Popen([*COMMAND, str(PROJECT / JAR_BOOT4)], env=environment) as process:
+        wait_until(lambda: list(tmp_path.glob("*/sticky/nginx.pid")), 240)
+        children = Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text().split()
+        process.terminate()
+    assert len(children) == 4
+    assert not [child for child in children if Path("/proc", child).exists()]
+    assert not list(tmp_path.iterdir())
