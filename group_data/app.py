@@ -61,6 +61,14 @@ restarts = "auto"
 # None is session_timeout.
 linger: str | None = None
 
+# In "clustered", a release is rehearsed with copies of this many live sessions before it gets
+# visitors; 0 is no rehearsal. It continues if at most rehearsal_tolerance of them can't be read: a
+# number, or a share such as "1%". Each copy requests rehearsal_path, which must not change
+# anything; "" is the journey's last page. See docs/rehearsal.md.
+rehearsal_sessions = 200
+rehearsal_tolerance: int | str = 0
+rehearsal_path = ""
+
 # For restarts in place: how many app servers restart at once, and how many must stay available
 # meanwhile: a number, or a share of the servers such as "25%" (rolling_batch rounds down,
 # rolling_keep up). A deploy that would leave fewer is refused.

@@ -8,6 +8,7 @@ certificates     TLS certificates of the load balancers: self-signed, your own, 
 firewall, virtual_ip, baseline (hardening of sshd and the kernel)
 hosts            every host: preflight checks, packages, status
 roll             rolling restarts, health checks and rollback
+rehearsal        tests a release with copies of live sessions
 visits           the journey and the test visitor
 hooks            the operator's own commands
 backups, retiring

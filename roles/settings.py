@@ -13,10 +13,13 @@ from roles.firewall.settings import FirewallSettings
 from roles.lb.settings import LbSettings
 from roles.paths import Paths
 from roles.redis.settings import RedisSettings
+from roles.rehearsal.settings import RehearsalSettings
 from roles.roll.settings import RollSettings
 
 
-class Settings(AppSettings, LbSettings, RedisSettings, FirewallSettings, RollSettings):
+class Settings(
+    AppSettings, LbSettings, RedisSettings, FirewallSettings, RollSettings, RehearsalSettings
+):
     """The settings of a cluster."""
 
     minimum_version: Annotated[str, StringConstraints(pattern=r"^([0-9]+(\.[0-9]+)*)?$")]

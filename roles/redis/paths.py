@@ -28,6 +28,9 @@ class RedisPaths(EnginePaths):
     # The checksum of the files that Redis last loaded.
     redis_loaded = "/var/lib/session-cluster/redis/loaded"
 
+    # The service that deletes the copies of a rehearsal that was interrupted.
+    rehearsal_unit = AppPath("session-cluster-{app}-rehearsal")
+
     # The service that deletes cache entries before Redis runs out of memory.
     redis_room_unit = "session-cluster-redis-room.service"
     redis_room_script = "/etc/redis/keep-room.sh"

@@ -21,6 +21,7 @@ from roles.redis.steps import announced_restart, announced_versions
 from roles.roll.differences import show_differences
 from roles.roll.losses import Found, losses, rolled_servers
 from roles.roll.plan import RollPlan
+from roles.roll.rehearsing import announced_rehearsal
 from roles.roll.server_state import ServerState
 from roles.roll.side_by_side import in_place_reason
 from roles.run.run import Run, Work
@@ -236,6 +237,7 @@ def announce(run: Run) -> None:
     lost = ", ".join(loss.count for loss in losses(plan, target.profile, found)) or "0"
     said = [
         *sentences(plan, target, found),
+        *announced_rehearsal(run),
         *announced_reasons(run),
         *announced_ports(run),
         *announced_unused(run),

@@ -21,6 +21,7 @@ from roles.engine.scripts import ScriptResult, script_text
 from roles.lb.steps import Rotation, load, maintenance_during
 from roles.roll.failure import GATE, Outcome, RollFailure, TurnReport
 from roles.roll.plan import BESIDE_STEP, END_STEP, RollPlan
+from roles.roll.rehearsing import rehearse_beside
 from roles.roll.side_by_side import next_port
 from roles.roll.turn import MOST_REVISIONS, How, asked_revision, run_turn_script
 from roles.run.run import Run
@@ -224,5 +225,6 @@ def apply(run: Run, member: Member) -> None:
     if run.cluster.settings.restarts != "in_place":
         leave_older(run, member)
         start(run, member)
+        rehearse_beside(run, member)
         reach(run, member)
         end(run, member)

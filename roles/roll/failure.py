@@ -33,6 +33,7 @@ class Gate(StrEnum):
     READINESS = "readiness"
     SESSIONS = "sessions"
     SMOKE = "smoke"
+    REHEARSAL = "rehearsal"
 
 
 @dataclass(frozen=True)

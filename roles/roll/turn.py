@@ -16,6 +16,7 @@ from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
 from roles.redis.app_environment import redis_place, redis_speech
 from roles.roll.failure import Outcome, TurnReport, read_turn, turn_failed
+from roles.roll.rehearsing import can_rehearse, gate_after, rehearsal, rehearses
 from roles.roll.remaining import remaining
 from roles.run.run import Run
 
@@ -56,6 +57,12 @@ def _try_out(run: Run, member: Member, how: How, visits: Visits) -> TurnReport:
         visits.forget()
         return report
     failed_gate = visits.failed_gate(keeps_in_redis=run.decision.profile == "clustered")
+    if how != "restore" and can_rehearse(failed_gate) and rehearses(run):
+        plan = run.decision.roll_plan()
+        unchanged = plan.names.difference(plan.had_turn(plan.turn_of(member.name) + 1))
+        rehearsed = rehearsal(run, member, run.cluster.settings.app_port, unchanged)
+        visits.said += rehearsed.lines
+        failed_gate = gate_after(rehearsed, failed_gate)
     verdict = run_turn_script(
         run,
         member,

@@ -140,10 +140,27 @@ class Visits:
     def warm_up_again(self) -> None:
         """Warm up a server that was rolled back: it may get all visitors when the others follow."""
         port = self.run.readings.survey(self.member).port or self.settings.app_port
-        visitor, _ = self._new_session(port)
+        visitor, _ = self.new_session(port)
         if visitor:
             self._warm_up(visitor)
         self.forget()
+
+    def unreadable(self, visitor: Visitor) -> str | None:
+        """Return the error of a visitor who comes from another release; None if there is none."""
+        if not expects_session(self.settings, visitor.cookies):
+            return None
+        seconds = self.settings.session_gate_timeout
+        self._probe, self._probe_cookies = visitor, session_cookies(self.settings, visitor.cookies)
+        self._probe_keys = set(self._keys(visitor))
+        visitor.client.close()
+        visitor.move_to(self._visitor(self.port, seconds))
+        try:
+            within(seconds, self._look_again)
+        except StepFailedError as error:
+            # The visitor may have another session now.
+            self.forget()
+            return str(error)
+        return None
 
     def forget(self) -> Forgotten:
         """Delete the sessions of these visitors, if they are in Redis."""
@@ -183,14 +200,14 @@ class Visits:
             raise StepFailedError(1, step, "the same session", "a new one", is_passing=False)
 
     def _smoke_gate(self) -> tuple[Visitor | None, str | None]:
-        visitor, tried = self._new_session(self.port)
+        visitor, tried = self.new_session(self.port)
         self.said += tried.said
         if not tried.failed:
             return visitor, None
         refused = refused_sessions(self.run, monotonic() - self._since)
         return None, f"{tried.failed}; {refused}" if refused else tried.failed
 
-    def _new_session(self, port: int) -> tuple[Visitor | None, Tried]:
+    def new_session(self, port: int) -> tuple[Visitor | None, Tried]:
         """Get a session, with a new visitor for each attempt."""
         seconds, passed = self.settings.smoke_timeout, list[Visitor]()
 

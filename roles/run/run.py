@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from functools import cache
 from typing import Literal
 
-from gevent import Timeout
+from gevent import Greenlet, Timeout
 from pyinfra.api.inventory import Inventory
 
 from roles.app.artifact import read_artifact
@@ -21,6 +21,7 @@ from roles.hosts.preflight import not_root
 from roles.redis.preflight import renewal_error
 from roles.redis.settings import given_password
 from roles.redis.tls.plan import check_redis_certificate
+from roles.rehearsal.plan import Verdict
 from roles.roll.failure import RollFailure, TurnReport
 from roles.run.decision import Decision
 from roles.run.inventory import ClusterHosts
@@ -47,6 +48,8 @@ class Run(ClusterHosts, EngineRun):
         self.lock_wait = settings.lock_wait
         # The result of each server's turn.
         self.reports: dict[str, TurnReport] = {}
+        # The one rehearsal of this run, once it has begun.
+        self.rehearsal: Greenlet[..., Verdict] | None = None
         # The servers whose open requests a load balancer has already waited for.
         self.waited_for = set[str]()
         # The fingerprint that each load balancer loaded in this run; None after a failure.

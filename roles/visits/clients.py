@@ -76,24 +76,28 @@ def site_url(settings: Settings, address: str) -> str:
     return f"{settings.scheme}://{host}{'' if is_default else f':{settings.visitor_port}'}"
 
 
+def forwarded_headers(cluster: Cluster) -> dict[str, str]:
+    """Return the headers that a load balancer adds (server.conf.j2 of the nginx site)."""
+    lb, settings = cluster.lb[0], cluster.settings
+    return {
+        "X-Real-IP": lb.address,
+        "X-Forwarded-For": lb.address,
+        "X-Forwarded-Host": site_url(settings, lb.url_address).partition("://")[2],
+        "X-Forwarded-Port": str(settings.visitor_port),
+        "X-Forwarded-Proto": settings.scheme,
+    }
+
+
 def server_client(
     cluster: Cluster, server: Member, port: int, transport: Transport, seconds: float
 ) -> httpx.Client:
     """Return a client that connects to a server through its host's SSH connection.
 
-    It sends the headers of a load balancer (server.conf.j2 of the nginx site), over plain HTTP.
+    It sends the headers of a load balancer, over plain HTTP.
     """
-    url = site_url(cluster.settings, cluster.lb[0].url_address)
-    address = cluster.lb[0].address
     return httpx.Client(
-        base_url=url,
-        headers={
-            "X-Real-IP": address,
-            "X-Forwarded-For": address,
-            "X-Forwarded-Host": url.partition("://")[2],
-            "X-Forwarded-Port": str(cluster.settings.visitor_port),
-            "X-Forwarded-Proto": cluster.settings.scheme,
-        },
+        base_url=site_url(cluster.settings, cluster.lb[0].url_address),
+        headers=forwarded_headers(cluster),
         cookies=cookie_jar(),
         transport=ForwardedTransport(Forwarding(transport, server.address, port)),
         timeout=seconds,

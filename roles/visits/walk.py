@@ -87,6 +87,11 @@ class Walk:
         yield from self._take(len(self.journey))
 
     @property
+    def last_path(self) -> str:
+        """The path and query of the last request, which may contain a secret."""
+        return self._request(self.journey[-1]).url.raw_path.decode()
+
+    @property
     def proof(self) -> bytes:
         """The visitor's content in the session: its picture, or else its text."""
         sends_picture = any(step.file for step in self.journey)

@@ -92,3 +92,17 @@ def that_cannot_read_sessions(file: Path) -> str:
     """Write a release that works, but does not find the sessions of the previous one."""
     other_cookie = b"\nserver.servlet.session.cookie.name: OTHER\n"
     return release(file, change=lambda text: text + other_cookie)
+
+
+def with_renamed_class(file: Path, jar: str, name: str, new_name: str) -> str:
+    """Write a release in which a class, such as shop/Cart, has another name of the same length."""
+    renamed = f"{name.rpartition('/')[0]}/{new_name}"
+    with ZipFile(PROJECT / jar) as old, ZipFile(file, "w") as new:
+        for item in old.infolist():
+            content = old.read(item)
+            if item.filename.endswith(".class"):
+                item.filename = item.filename.replace(name, renamed)
+                content = content.replace(name.encode(), renamed.encode())
+            new.writestr(item, content)
+        assert f"BOOT-INF/classes/kit/{renamed}.class" in new.namelist()
+    return f"app_jar={file}"

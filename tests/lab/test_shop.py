@@ -6,18 +6,15 @@ The app has no code for the kit; SHOP contains all of its operator's settings.
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from secrets import token_hex
-from zipfile import ZipFile
 
 import pytest
 
-from lab.topology import PROJECT
+from tests.lab.releases import with_renamed_class
 from tests.lab.removal import ADMIN
 from tests.lab.rig import Rig, Seen
 from tests.lab.stranger import Stranger, Written, journey, stranger
 
 JAR = "tests/apps/shop/target/shop.jar"
-CLASSES = "BOOT-INF/classes/kit/shop/"
-OLD_CLASS, NEW_CLASS = "kit/shop/Cart", "kit/shop/Sack"
 DATABASE = "/var/lib/shop/data/shop.mv.db"
 JOURNEY: Written = [
     {"get": "/shop/cart"},
@@ -63,22 +60,6 @@ def files_with(shop: Stranger, secret: str, user: str) -> dict[str, list[str]]:
     return {host: shop.rig.run(host, search, user=user).split() for host in hosts}
 
 
-def with_renamed_cart(file: Path) -> str:
-    """Write a release in which the class of a session attribute has another name.
-
-    So it doesn't know the type in the JSON of existing carts.
-    """
-    with ZipFile(PROJECT / JAR) as old, ZipFile(file, "w") as new:
-        for item in old.infolist():
-            content = old.read(item)
-            if item.filename.startswith(CLASSES):
-                item.filename = item.filename.replace(OLD_CLASS, NEW_CLASS)
-                content = content.replace(OLD_CLASS.encode(), NEW_CLASS.encode())
-            new.writestr(item, content)
-        assert f"{CLASSES}Sack.class" in new.namelist()
-    return f"app_jar={file}"
-
-
 def is_cached(shop: Stranger, item: str) -> bool:
     """Return whether an item's price is cached in Redis."""
     return shop.rig.run("redis1", f"{ADMIN} exists prices::{item}").strip() == "1"
@@ -107,10 +88,10 @@ def test_release_that_cannot_read_carts_fails_unnoticed(
 ) -> None:
     shop.deploy_well()
     with shop.unnoticed("a release that can't read its carts"):
-        bad = shop.deploy(with_renamed_cart(tmp_path / "bad.jar"))
+        bad = shop.deploy(with_renamed_class(tmp_path / "bad.jar", JAR, "shop/Cart", "Sack"))
     assert bad.exit_code == 1
-    assert "gate failed: sessions: a session of the previous release can't be read" in bad.output
-    assert "'kit.shop.Cart'" in bad.output
+    assert "gate failed: rehearsal: " in bad.output
+    assert "contain kit.shop.Cart of another version" in bad.output
     assert_secret_is_protected(shop, password, [bad.output])
 
 

@@ -20,6 +20,7 @@ RANGES = [
     ("app_heap_percent", 10, 90),
     ("redis_memory_percent", 10, 90),
     ("upload_limit_mb", 1, 1024),
+    ("rehearsal_sessions", 0, 2000),
     ("drain_timeout", 1, 3600),
     ("start_timeout", 1, 3600),
     ("readiness_timeout", 1, 3600),

@@ -17,6 +17,7 @@ from roles.engine import changes, holding
 from roles.engine import run as engine_run
 from roles.engine.scripts import ScriptResult, script_text
 from roles.hosts import steps as base
+from roles.rehearsal import copies
 from roles.retiring import steps as retiring
 from roles.roll import beside
 from roles.run.run import Run, Work
@@ -58,7 +59,7 @@ class AnsweringHosts:
         patch.setattr(base, "transport_of", lambda host: self.transport)
         for module in (changes, engine_run, holding, restoring, retiring):
             patch.setattr(module, "run_script", self.run_script)
-        for module in (app, beside):
+        for module in (app, beside, copies):
             patch.setattr(module, "script_text", self.script_text)
 
     def run_script(

@@ -7,6 +7,8 @@ from pyinfra.context import ctx_host
 from roles.certificates import acme
 from roles.certificates import self_signed as certificates
 from roles.engine import changes as trial
+from roles.rehearsal import copies
+from roles.rehearsal.pages import Instance, Pages
 from roles.roll import beside, bringing
 from roles.virtual_ip import steps as virtual_ip
 from roles.virtual_ip import visit as virtual_ip_visit
@@ -57,6 +59,15 @@ def update_beside(hosts: AnsweringHosts, jar: str) -> None:
     in_memory = hosts.run(app_jar=jar, session_profile="sticky")
     with ctx_host.use(in_memory.host(server)):
         list(beside.stop_old.__dict__["_inner"](in_memory, server))
+
+
+def rehearse(hosts: AnsweringHosts) -> None:
+    """Run each script of a rehearsal."""
+    run = hosts.run()
+    copies.make_copies(run, "own")
+    Pages(run, "/", None, is_encoded=True).request(Instance(run.cluster.app[0], 8080), ["copy"])
+    copies.count_classes(run, ["copy"], ["shop.Cart"])
+    copies.delete_copies(run)
 
 
 def share_an_address(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:

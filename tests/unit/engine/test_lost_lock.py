@@ -18,6 +18,7 @@ READ_ONLY = {
     "answers",
     "asks_nginx",
     "files",
+    "find_classes",
     "give",
     "give_certificates",
     "give_sessions",
@@ -27,6 +28,7 @@ READ_ONLY = {
     "redis_password",
     "redis_refusals",
     "redis_secrets",
+    "request_pages",
     "survey",
 }
 # Takes and frees the lock itself.
@@ -34,7 +36,7 @@ LOCKING = {"lock"}
 # Writes to a folder of its own, which is ignored until a restore has the lock.
 RECEIVING = {"receive_sessions"}
 # Run after the run that started them has released the lock, and change only what no run changes.
-BACKGROUND = {"archive", "end_old"}
+BACKGROUND = {"archive", "delete_copies_later", "end_old"}
 # New scripts belong here, unless they are added above.
 CHANGING = sorted(set(NAMES) - READ_ONLY - LOCKING - RECEIVING - BACKGROUND)
 # Commands that a script can call before it has checked the lock; PATH contains no others.

@@ -31,6 +31,7 @@ from tests.unit.doubles.steps_of_redis import back_up_and_restore, keep_on_sever
 from tests.unit.doubles.steps_of_servers import (
     bring,
     get_certificates,
+    rehearse,
     share_an_address,
     update_beside,
 )
@@ -90,6 +91,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         (archive,) = app.archive_classes.__dict__["_inner"](run, server)
         archive.execute(host.state, host, {})
     bring(hosts)
+    rehearse(hosts)
     update_beside(hosts, str(tmp_path / "site.jar"))
     with ctx_host.use(host):
         with_baseline = hosts.run(app_jar=str(tmp_path / "site.jar"), baseline=True)

@@ -33,8 +33,11 @@ put_in_place() { # put_in_place FOLDER: installs the revision in that folder
 # Ends the turn of a server that failed a gate, and restores its last healthy revision.
 go_back() { # go_back GATE SINCE: the gate and how it failed; shows the log since then
     say "gate failed: $1"
-    say "the last lines of its log:"
-    say "$(last_lines "$unit" "$2")"
+    # After a rehearsal, the log may quote visitors' sessions.
+    if [ "${1%%:*}" != rehearsal ]; then
+        say "the last lines of its log:"
+        say "$(last_lines "$unit" "$2")"
+    fi
     own=$(systemctl show -p MainPID --value "$unit")
     holder=$(ss -Hltnp "sport = :$port" | grep -v "pid=$own," || true)
     [ -z "$holder" ] || say "port $port is in use by: $holder"

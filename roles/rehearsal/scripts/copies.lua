@@ -1,0 +1,97 @@
+-- Makes, examines and deletes copies of sessions inside Redis. Arguments: the namespace, an action, and the
+-- action's own. Each call does little work, because Redis serves no visitor meanwhile.
+local namespace = ARGV[1]
+local sessions = namespace .. ':sessions:'
+-- The indexed repository has such a key for each session, and tells the app when it is deleted or expires.
+local expires = sessions .. 'expires:'
+-- Marks a copy, even if the app gives it another ID. Spring deserializes every field, so the value is that of
+-- ACCESSED when the copy was made.
+local MARK, ACCESSED = 'rehearsal', 'lastAccessedTime'
+-- Spring Security logs such a session out at its next request.
+local ENDED = 'sessionAttr:org.springframework.session.security.SpringSessionBackedSessionInformation.EXPIRED'
+local actions = {}
+
+-- Returns the next cursor, followed by what `visit` returns for each key.
+local function scan(cursor, prefix, visit)
+  local found = redis.call('SCAN', cursor, 'MATCH', prefix .. '*', 'COUNT', 250)
+  local lines = { found[1] }
+  for _, key in ipairs(found[2]) do
+    lines[#lines + 1] = visit(key, redis.call('TYPE', key).ok, key:sub(#prefix + 1))
+  end
+  return lines
+end
+
+local function has(key, field) return redis.call('HEXISTS', key, field) == 1 end
+
+-- Lists live sessions: the ID, the seconds left, the size, and a checksum of the attributes' names.
+function actions.list(cursor, least_seconds, except)
+  return scan(cursor, sessions, function(key, kind, id)
+    if kind ~= 'hash' or id == except or not id:find('^[%w._-]+$') then return end
+    local seconds = redis.call('TTL', key)
+    if seconds >= 0 and seconds <= tonumber(least_seconds) then return end
+    local fields, size, was_accessed = redis.call('HKEYS', key), 0, false
+    for _, field in ipairs(fields) do
+      if field == MARK or field == ENDED then return end
+      was_accessed = was_accessed or field == ACCESSED
+      size = size + redis.call('HSTRLEN', key, field)
+    end
+    if not was_accessed then return end
+    table.sort(fields)
+    return table.concat({ id, seconds, size, redis.sha1hex(table.concat(fields, ' ')) }, ' ')
+  end)
+end
+
+function actions.copy(seconds, id, trial, control)
+  local accessed = redis.call('HGET', sessions .. id, ACCESSED)
+  if not accessed then return 'ended' end
+  for _, copy in ipairs({ sessions .. trial, sessions .. control }) do
+    redis.call('COPY', sessions .. id, copy)
+    redis.call('HSET', copy, MARK, accessed)
+    redis.call('EXPIRE', copy, seconds)
+  end
+  return 'copied ' .. trial .. ' ' .. control
+end
+
+-- Returns the first of the classes that a session contains.
+function actions.find(id, ...)
+  local values = redis.call('HVALS', sessions .. id)
+  for _, class in ipairs({ ... }) do
+    for _, value in ipairs(values) do
+      if value:find(class, 1, true) then return 'contains ' .. class end
+    end
+  end
+  return 'none'
+end
+
+-- Deletes copies. Lists each ID, whether the app has used the copy, and whether it may be in an index.
+function actions.delete(cursor)
+  return scan(cursor, sessions, function(key, kind, id)
+    if kind ~= 'hash' or not has(key, MARK) then return end
+    local times = redis.call('HMGET', key, MARK, ACCESSED)
+    redis.call('UNLINK', key)
+    local is_indexed = redis.call('EXISTS', expires .. id) == 1
+    if is_indexed then
+      -- The app ignores the deletion of a key with another name.
+      redis.call('RENAME', expires .. id, key)
+      redis.call('UNLINK', key)
+    end
+    return id .. (times[1] == times[2] and ' unused' or ' used') .. (is_indexed and ' indexed' or '')
+  end)
+end
+
+-- Removes IDs from the indexes of users and of expiry times, whose members are serialized.
+function actions.unindex(cursor, ...)
+  local is_copy = {}
+  for _, id in ipairs({ ... }) do is_copy[id] = true end
+  local function remove(command, key, members)
+    for _, member in ipairs(members) do
+      if is_copy[member:gsub('"$', ''):sub(-36)] then redis.call(command, key, member) end
+    end
+  end
+  return scan(cursor, namespace .. ':', function(key, kind)
+    if kind == 'set' then remove('SREM', key, redis.call('SMEMBERS', key)) end
+    if kind == 'zset' then remove('ZREM', key, redis.call('ZRANGE', key, 0, -1)) end
+  end)
+end
+
+return actions[ARGV[2]](unpack(ARGV, 3))

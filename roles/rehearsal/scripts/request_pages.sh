@@ -1,0 +1,18 @@
+# shellcheck shell=sh disable=SC2016
+# Sends the requests of a curl configuration. Prints each status, new session cookies, and the classes that the
+# app could not deserialize. Pages and log messages stay here, because they contain visitors' data.
+. engine/scripts/parts/common.sh
+
+cd "$work"
+began=$(date +%s.%6N)
+printf '%s' "$requests" | timeout "$seconds" curl -q --parallel --parallel-max 2 --no-progress-meter -K - 2>&1 |
+    grep '^status ' >statuses || true
+cat statuses
+grep -sHioE "^set-cookie: ($cookies)=[[:alnum:]+/=._-]*" [0-9]* | sed 's/^\([0-9]*\):[^ ]*/cookie \1/' >issued
+cat issued
+grep -qv ' 2..$' statuses || [ -s issued ] || exit 0
+timeout 5 journalctl --sync 2>/dev/null || true
+errors='InvalidClassException: |ClassNotFoundException: |ClassCastException: class |does not exist in class '
+errors="$errors"'|resolve type id .|construct instance of .|Unrecognized [a-z]+ "[^"]*" \(class |reference chain: '
+journalctl -q -u "$unit" --since "@$began" -o cat |
+    sed -nE "s/.*($errors)"'([[:alnum:]_]+(\.[[:alnum:]_$]+)+).*/class \2/p' | sort -u | head -n 20

@@ -1,0 +1,66 @@
+"""A release with a renamed session class is stopped by real sessions, which notice nothing."""
+
+from collections.abc import Iterator
+from pathlib import Path
+from secrets import token_hex
+
+import pytest
+
+from tests.lab import releases
+from tests.lab.removal import ADMIN
+from tests.lab.rig import Rig, Seen
+from tests.lab.stranger import Stranger, journey, stranger
+from tests.lab.test_guestbook import GUEST, GUESTBOOK, logged_events
+
+JAR = "tests/apps/guestbook/target/guestbook.jar"
+LOGIN = [*GUEST[:2], {"get": "/", "shows": "Guest book"}]
+# Creates no session, so all events and keys that appear are the rehearsal's.
+NO_SESSION = (journey([{"get": "/actuator/health"}]), "rehearsal_path=/")
+# With this, each request adds its session to the index of users.
+SAVES_ALL = 'spring_properties={"spring.session.redis.save-mode": "always"}'
+NUMBERS = "3 of 5 sessions can be read; 2 contain kit.guestbook.Entries of another version."
+CONTENT = """local found = {} for _, key in ipairs(redis.call("KEYS", "guestbook:*")) do
+    local kind = redis.call("TYPE", key).ok
+    local read = ({ hash = "HGETALL", set = "SMEMBERS", string = "MGET" })[kind]
+    local parts = redis.call(read, key)
+    for n in ipairs(parts) do parts[n] = redis.sha1hex(parts[n]) end
+    table.sort(parts)
+    local expiry = kind == "set" and "" or redis.call("PEXPIRETIME", key)
+    table.insert(found, key .. expiry .. table.concat(parts)) end return found"""
+
+
+@pytest.fixture
+def guestbook(cluster: Rig, seen: Seen, monkeypatch: pytest.MonkeyPatch) -> Iterator[Stranger]:
+    monkeypatch.setenv("GUESTBOOK_PASSWORD", token_hex(16))
+    delete = f"{ADMIN} --scan --pattern 'guestbook:*' | sed 's/^/del /' | {ADMIN}"
+    cluster.run("redis1", delete)
+    with stranger(cluster, "guestbook", (*GUESTBOOK, SAVES_ALL), seen) as app:
+        yield app
+    cluster.run("redis1", delete)
+
+
+def content(app: Stranger) -> set[str]:
+    return set(app.rig.run("redis1", f"{ADMIN} eval '{CONTENT}' 0").split())
+
+
+@pytest.mark.parametrize("restarts", ["auto", pytest.param("in_place", marks=pytest.mark.sweep)])
+def test_renamed_class_stops_the_release_unless_it_is_tolerated(
+    guestbook: Stranger, tmp_path: Path, restarts: str
+) -> None:
+    guestbook.deploy_well(*NO_SESSION)
+    for steps in (GUEST, GUEST, LOGIN, LOGIN, GUEST[:1]):
+        with guestbook.visitor_at("app1", steps) as visitor:
+            visitor.arrive()
+    jar = releases.with_renamed_class(tmp_path / "new.jar", JAR, "guestbook/Entries", "Remarks")
+    new = (jar, f"restarts={restarts}")
+    before, events = content(guestbook), logged_events(guestbook)
+
+    stopped = guestbook.deploy(*new, *NO_SESSION)
+    assert stopped.exit_code == 1, stopped.output
+    assert f"gate failed: rehearsal: {NUMBERS}" in stopped.output, stopped.output
+    assert len(before) > 10 and content(guestbook) == before
+    assert logged_events(guestbook) == events
+
+    tolerated = guestbook.deploy_well(*new, "rehearsal_tolerance=2").output
+    assert f"Rehearsal: {NUMBERS}" in tolerated
+    assert "A rollback would break sessions: the running release can't read" in tolerated
