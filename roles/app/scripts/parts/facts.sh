@@ -47,7 +47,7 @@ print_process() {
 print_old_instance() {
     old_instance_runs || return 0
     sed 's/=/ /' "$state/old-instance"
-    sed -n 's/^VmRSS: *\([0-9]*\)[0-9]\{3\} kB$/old_mb \1/p' "/proc/$old_process/status"
+    sed -n 's/^VmRSS:[[:space:]]*\([0-9]*\)[0-9]\{3\} kB$/old_mb \1/p' "/proc/$old_process/status"
     ! systemctl is-active --quiet "$previous_unit" || echo "old_ends yes"
     instance_port=$old_port
     print_sessions_in_memory old_sessions
