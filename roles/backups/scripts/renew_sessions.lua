@@ -14,7 +14,8 @@ end
 
 for _, key in ipairs(redis.call("KEYS", "*")) do
     local ends = redis.call("PEXPIRETIME", key)
-    if key:sub(1, #prefix) ~= prefix then
+    -- A rehearsal may have had copies of sessions at that moment.
+    if key:sub(1, #prefix) ~= prefix or redis.pcall("HEXISTS", key, "rehearsal") == 1 then
         redis.call("DEL", key)
     elseif ends > 0 then
         redis.call("PEXPIREAT", key, string.format("%.0f", ends + passed))
