@@ -137,7 +137,8 @@ def _machine() -> str:
 def _is_running(process: int) -> bool:
     # Another program may have got the process ID since.
     command = ["ps", "-o", "args=", "-p", str(process)]
-    return "pyinfra" in subprocess.run(command, capture_output=True, text=True, check=False).stdout
+    found = subprocess.run(command, capture_output=True, text=True, check=False).stdout
+    return any(name in found for name in ("pyinfra", "session-cluster", "session_cluster"))
 
 
 class Lease:

@@ -23,10 +23,10 @@ def held() -> Lock:
     return new_lock("deploy of site 0123456789ab, clustered")
 
 
-@pytest.fixture
-def process() -> Iterator[subprocess.Popen[bytes]]:
-    """Start a process that waits, with pyinfra in its command line like every run."""
-    command = ["sh", "-c", "echo runs; read -r end", "pyinfra"]
+@pytest.fixture(params=["pyinfra", "bin/session-cluster", "-m session_cluster"])
+def process(request: pytest.FixtureRequest) -> Iterator[subprocess.Popen[bytes]]:
+    """Start a process that waits, with the command line of a run."""
+    command = ["sh", "-c", "echo runs; read -r end", request.param]
     with subprocess.Popen(command, stdin=PIPE, stdout=PIPE) as started:
         assert started.stdout and started.stdout.readline() == b"runs\n"
         yield started
