@@ -23,7 +23,8 @@ for address in $left; do rm -f "$keepalived_folder/$address.conf"; done
 install -d -m 0755 "$keepalived_folder"
 printf '%s' "$placed" >"$work/placed"
 while read -r mode path text; do place_decoded "$path" "$mode" "$text"; done <"$work/placed"
-if [ -n "$placed" ] && ! report=$(keepalived --config-test 2>&1); then
+# Debian 12's keepalived terminates itself when it tests a script of another user (keepalived#2587).
+if [ -n "$placed" ] && ! report=$(trap '' TERM && keepalived --config-test 2>&1); then
     say "keepalived rejects its configuration, which the host will revert: $report"
     exit 1
 fi
