@@ -18,6 +18,8 @@ LOGIN = [*GUEST[:2], {"get": "/", "shows": "Guest book"}]
 NO_SESSION = (journey([{"get": "/actuator/health"}]), "rehearsal_path=/")
 # With this, each request adds its session to the index of users.
 SAVES_ALL = 'spring_properties={"spring.session.redis.save-mode": "always"}'
+# The app connects to Redis while it starts, which is slow on a busy machine.
+PATIENT = ("redis_timeout_ms=20000", "redis_connect_timeout_ms=20000")
 NUMBERS = "3 of 5 sessions can be read; 2 contain kit.guestbook.Entries of another version."
 CONTENT = """local found = {} for _, key in ipairs(redis.call("KEYS", "guestbook:*")) do
     local kind = redis.call("TYPE", key).ok
@@ -34,7 +36,7 @@ def guestbook(cluster: Rig, seen: Seen, monkeypatch: pytest.MonkeyPatch) -> Iter
     monkeypatch.setenv("GUESTBOOK_PASSWORD", token_hex(16))
     delete = f"{ADMIN} --scan --pattern 'guestbook:*' | sed 's/^/del /' | {ADMIN}"
     cluster.run("redis1", delete)
-    with stranger(cluster, "guestbook", (*GUESTBOOK, SAVES_ALL), seen) as app:
+    with stranger(cluster, "guestbook", (*GUESTBOOK, SAVES_ALL, *PATIENT), seen) as app:
         yield app
     cluster.run("redis1", delete)
 

@@ -21,7 +21,9 @@ url_of() { # url_of NAME ASKED: the URL of that name in the environment file; ot
 }
 
 print_sessions_in_memory() { # print_sessions_in_memory NAME
-    metric=$(curl --noproxy '*' -s --max-time 3 "$(url_of Actuator "$actuator")$sessions_metric")
+    # Without this header, Spring Security would create a session to continue the request after a login.
+    metric=$(curl --noproxy '*' -s --max-time 3 -H 'X-Requested-With: XMLHttpRequest' \
+        "$(url_of Actuator "$actuator")$sessions_metric")
     in_memory=${metric##*'"value":'}
     [ "$in_memory" = "$metric" ] || echo "$1 ${in_memory%%[!0-9]*}"
 }
