@@ -12,6 +12,7 @@ from roles.engine import locking
 from roles.firewall import steps as firewall
 from roles.hooks import steps as hooks
 from roles.hosts import steps as hosts
+from roles.monitoring import steps as monitoring
 from roles.redis import steps as redis
 from roles.roll import steps as roll
 from roles.run.run import run_of
@@ -50,4 +51,5 @@ if member in cluster.lb:
 
 firewall.shut_out(run, member)
 baseline.bring_to_baseline(run, member)
+monitoring.apply(run, member)
 locking.release(run, member)

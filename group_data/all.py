@@ -97,9 +97,33 @@ baseline = False
 backup_folder = "backups"
 backup_public_key = ""
 
-# Only for `session-cluster restore`: the backup file, and the private key file that decrypts it.
+# How many backups to keep in backup_folder; 0 keeps all. The status and the alerts report a last
+# backup that is older than backup_max_hours; 0 expects no backups.
+keep_backups = 0
+backup_max_hours = 26
+
+# For `restore` and `drill`: the backup file, and the private key file that decrypts it.
 backup = ""
 backup_private_key = ""
+
+# For `session-cluster patch`: "all" updates or only those for "security"; the time of day in UTC in
+# which a host may begin, such as "22:00-04:30" ("" is always); and how long a reboot may take, in
+# seconds. See docs/patching.md.
+patch_updates = "all"
+patch_window = ""
+reboot_timeout = 600
+
+# The folder of node_exporter's textfile collector, to which each host then writes metrics every
+# minute: "/var/lib/prometheus/node-exporter" on Debian; "" writes none. See docs/monitoring.md.
+metrics_folder = ""
+
+# The folder on this machine for the report of each run, as HTML and JSON; "" writes none.
+report_folder = "reports"
+
+# `session-cluster drill` only runs on a site for tests: one with staging = True, or the inventory
+# staging.py. Any other needs --data drill_confirm=<app_name>.
+staging = False
+drill_confirm = ""
 
 # Whether each host gets a firewall that allows only what the cluster needs (docs/firewall.md).
 # "auto" adds it unless something else would suffer: another firewall, or a service that the kit

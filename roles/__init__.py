@@ -11,7 +11,9 @@ roll             rolling restarts, health checks and rollback
 rehearsal        tests a release with copies of live sessions
 visits           the journey and the test visitor
 hooks            the operator's own commands
-backups, retiring
+monitoring       metrics for node_exporter
+reports          the report of each run
+backups, retiring, patching, drill
 
 Assembled from the subjects:
 settings, paths, survey, cluster

@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import compress
 
 from roles.configuration.addresses import host_address, refuse_shared_addresses
 from roles.configuration.contradictions import left_behind_error, shared_port_error
@@ -68,6 +69,11 @@ class Cluster:
     def deploys_redis(self, member: Member) -> bool:
         """Return whether the kit deploys Redis on this host."""
         return member in self.redis and self.settings.uses_redis
+
+    def roles(self, member: Member) -> list[str]:
+        """Return the groups whose services run on a host."""
+        runs = (member in self.lb, member in self.app, self.deploys_redis(member))
+        return list(compress(GROUPS, runs))
 
     def uses_external_redis(self, member: Member) -> bool:
         """Return whether this host's app uses an external Redis."""

@@ -5,6 +5,7 @@ from roles.baseline.paths import BaselinePaths
 from roles.certificates.paths import CertificatePaths
 from roles.firewall.paths import FirewallPaths
 from roles.lb.paths import LbPaths
+from roles.monitoring.paths import MonitoringPaths
 from roles.redis.paths import RedisPaths
 from roles.redis.sentinel.paths import SentinelPaths
 from roles.redis.tls.paths import RedisTlsPaths
@@ -21,5 +22,6 @@ class Paths(
     FirewallPaths,
     VirtualIpPaths,
     BaselinePaths,
+    MonitoringPaths,
 ):
     """The paths of one app."""

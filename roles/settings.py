@@ -8,9 +8,11 @@ from typing import Annotated
 from pydantic import Field, StringConstraints
 
 from roles.app.settings import AppSettings
+from roles.backups.settings import BackupSettings
 from roles.configuration.setting_types import Seconds
 from roles.firewall.settings import FirewallSettings
 from roles.lb.settings import LbSettings
+from roles.patching.settings import PatchSettings
 from roles.paths import Paths
 from roles.redis.settings import RedisSettings
 from roles.rehearsal.settings import RehearsalSettings
@@ -18,7 +20,14 @@ from roles.roll.settings import RollSettings
 
 
 class Settings(
-    AppSettings, LbSettings, RedisSettings, FirewallSettings, RollSettings, RehearsalSettings
+    AppSettings,
+    LbSettings,
+    RedisSettings,
+    FirewallSettings,
+    RollSettings,
+    RehearsalSettings,
+    BackupSettings,
+    PatchSettings,
 ):
     """The settings of a cluster."""
 
@@ -27,10 +36,10 @@ class Settings(
     apt_lock_timeout: Seconds
     lock_wait: Annotated[int, Field(ge=0, le=3600)]
     without: Annotated[str, StringConstraints(pattern=r"^([^\s,]+(,[^\s,]+)*)?$")]
-    backup_folder: str
-    backup_public_key: str
-    backup: str
-    backup_private_key: str
+    metrics_folder: Annotated[str, StringConstraints(pattern=r"^(/[A-Za-z0-9._-]+)*/?$")]
+    report_folder: str
+    staging: bool
+    drill_confirm: str
 
     @property
     def paths(self) -> Paths:

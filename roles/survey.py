@@ -4,6 +4,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from roles.app.facts import AppFacts
+from roles.backups.facts import BackupFacts
 from roles.certificates.facts import CertificateFacts
 from roles.engine.facts import facts_in, read_facts
 from roles.firewall.facts import FirewallFacts
@@ -11,6 +12,7 @@ from roles.hosts.facts import SystemFacts
 from roles.lb.facts import LbFacts
 from roles.redis.facts import RedisFacts
 from roles.redis.sentinel.facts import SentinelFacts
+from roles.reports.facts import ReportFacts
 from roles.virtual_ip.facts import VirtualIpFacts
 
 
@@ -24,6 +26,8 @@ class HostSurvey(
     SentinelFacts,
     FirewallFacts,
     VirtualIpFacts,
+    BackupFacts,
+    ReportFacts,
 ):
     """A host's facts; None stands for what doesn't exist yet."""
 

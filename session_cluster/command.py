@@ -12,7 +12,9 @@ from session_cluster import KIT
 from session_cluster.check.command import check
 from session_cluster.init.command import init
 from session_cluster.kit_modules import kit_modules
+from session_cluster.monitoring import prometheus, show_status
 from session_cluster.pyinfra_runs import run_command, run_pyinfra, run_script, show_logs
+from session_cluster.schedule import schedule
 
 # Each script has a command with its name.
 SCRIPTS = {
@@ -21,6 +23,8 @@ SCRIPTS = {
     "rollback": "Return to the previous release and settings.",
     "backup": "Back up the sessions and certificates.",
     "restore": "Restore a backup.",
+    "patch": "Update packages and reboot, one host at a time.",
+    "drill": "Cause failures, and report what visitors notice.",
     "rotate": "Replace the passwords of Redis.",
     "retire": "Clean up a host that has left the inventory.",
     "unlock": "Release the deploy lock by hand.",
@@ -33,8 +37,8 @@ OPTIONS = """
 -v                 show every step
 
 `session-cluster pyinfra --help` lists pyinfra's other options, which work too."""
-# These change no host.
-READS = ("status", "backup")
+# These change no host, and have other options.
+READS = {"status": "\n--check            one line, and an exit code for monitoring", "backup": ""}
 Run = Callable[[Sequence[str]], None]
 
 
@@ -95,8 +99,8 @@ def _script_command(name: str, summary: str) -> click.Command:
     command = PassedOn(
         name,
         "HOST [OPTIONS]" if name == "retire" else "INVENTORY [OPTIONS]",
-        f"{explanation}\n\n\b\n{example}\n\n\b{'' if name in READS else CHANGES}{OPTIONS}",
-        partial(run_script, name),
+        f"{explanation}\n\n\b\n{example}\n\n\b{READS.get(name, CHANGES)}{OPTIONS}",
+        show_status if name == "status" else partial(run_script, name),
     )
     command.short_help = summary
     return command
@@ -106,6 +110,8 @@ cli.add_command(init)
 cli.add_command(check)
 for _name, _summary in SCRIPTS.items():
     cli.add_command(_script_command(_name, _summary))
+cli.add_command(schedule)
+cli.add_command(prometheus)
 cli.add_command(
     PassedOn(
         "exec",

@@ -43,7 +43,7 @@ class AppFacts:
     whole: tuple[str, ...] = all_of()
     # The checksums of the running release's libraries, if the asked release isn't installed.
     libraries: tuple[str, ...] = all_of("library")
-    # The asked release has no class archive yet, or one of another Java version.
+    # The asked, or else the running release has no class archive for the installed Java.
     wants_archive: bool = flag()
     fingerprint: str | None = text()
     # The fingerprint and name of the revision that last passed the health checks.

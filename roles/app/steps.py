@@ -8,7 +8,6 @@ from pyinfra.api.command import FileUploadCommand, FunctionCommand
 from pyinfra.api.operation import operation
 from pyinfra.operations import files, server
 
-from roles.app.artifact import Artifact
 from roles.app.delta import delta
 from roles.app.environment import plain_names
 from roles.app.files import unpacking_sandbox
@@ -77,7 +76,8 @@ def install_release(run: Run, member: Member) -> Commands:
     parts = delta(artifact.path, frozenset(kept))
     yield from upload(run, parts.path, incoming)
     variables = {
-        **_release_variables(run, member, artifact),
+        **_release_variables(run, member, run.decision.release),
+        "jar": artifact.name,
         "incoming": incoming,
         "sha256": artifact.sha256,
         "pieces": parts.pieces,
@@ -85,16 +85,21 @@ def install_release(run: Run, member: Member) -> Commands:
     yield FunctionCommand(run_step, (run, "release", variables), {})
 
 
-def _release_variables(run: Run, member: Member, artifact: Artifact) -> dict[str, str]:
+def _release_variables(run: Run, member: Member, release: str) -> dict[str, str]:
     """Return the variables of the scripts that run code of a release."""
     return {
-        "release_folder": run.paths.release(run.decision.release),
-        "jar": artifact.name,
+        "release_folder": run.paths.release(release),
         "java": run.decision.java(member),
         "spring_profiles": run.cluster.settings.active_profiles,
         "excluded": ",".join(REDIS_AUTO_CONFIGURATIONS),
         "sandbox": "\n".join(unpacking_sandbox(run.paths)),
     }
+
+
+def archive_service(run: Run, member: Member, release: str) -> dict[str, str]:
+    """Return the variables with which background.sh makes a release's class archive."""
+    variables = {**step_variables(run), **_release_variables(run, member, release)}
+    return {"service": run.paths.archive_unit, "text": script_text("archive", variables)}
 
 
 @step("Prepare a faster start of the release, in the background")
@@ -105,9 +110,7 @@ def archive_classes(run: Run, member: Member) -> Commands:
         return
     survey = run.readings.survey(member)
     if run.decision.release not in survey.whole or survey.wants_archive:
-        variables = {**step_variables(run), **_release_variables(run, member, artifact)}
-        text = script_text("archive", variables)
-        background = {"service": run.paths.archive_unit, "text": text}
+        background = archive_service(run, member, run.decision.release)
         yield FunctionCommand(run_step, (run, "background", background), {})
 
 

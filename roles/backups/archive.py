@@ -39,6 +39,8 @@ class Snapshot(BaseModel):
     format: Annotated[str, StringConstraints(pattern=r"^REDIS[0-9]{4}$")]
     redis: str
     memory: int
+    # The app's sessions that an empty Redis has restored from it; None if it wasn't tested.
+    restored: int | None = None
 
 
 class Manifest(BaseModel):
@@ -63,6 +65,7 @@ def read_snapshot(host: str, lines: list[str]) -> Snapshot:
             "format": said["format"],
             "redis": said["redis-ver"],
             "memory": int(said["used-mem"]),
+            "restored": said.get("sessions"),
         }
     )
 

@@ -1,6 +1,6 @@
 """Backs up a snapshot of the sessions, and the certificates, to a file on this machine.
 
-This only reads the hosts, and needs neither the deploy lock nor the app servers.
+This needs neither the deploy lock nor the app servers.
 """
 
 from base64 import b64decode
@@ -14,17 +14,26 @@ from pathlib import Path
 from paramiko import ChannelFile, SSHException
 from pyinfra import logger
 
-from roles.backups.archive import Manifest, Readable, Snapshot, read_snapshot, write_archive
+from roles.backups.archive import (
+    Manifest,
+    Readable,
+    Snapshot,
+    read_snapshot,
+    write_archive,
+)
 from roles.backups.encryption import ENCRYPTED, written
-from roles.backups.stored import Once, Stored, certificate_paths
+from roles.backups.plan import backed_up, backup_files
+from roles.backups.stored import Stored, certificate_paths, second_redis
 from roles.connection.streaming import complaint, streaming_script
 from roles.engine.member import Member
+from roles.engine.once import Once
 from roles.engine.scripts import BUSY_TIMEOUT
 from roles.errors import RefusedError
 from roles.hosts.preflight import not_root
 from roles.settings import Settings
+from roles.survey import HostSurvey
 
-CERTIFICATES_TIMEOUT = 30
+SCRIPT_TIMEOUT = 30
 
 
 def _refuse_without_root(stored: Stored, member: Member) -> None:
@@ -35,7 +44,7 @@ def _refuse_without_root(stored: Stored, member: Member) -> None:
 def _certificates(stored: Stored, lb: Member) -> bytes:
     _refuse_without_root(stored, lb)
     paths = " ".join(certificate_paths(stored.cluster.settings, stored.paths))
-    result = stored.ask(lb, "give_certificates", {"paths": paths}, CERTIFICATES_TIMEOUT)
+    result = stored.ask(lb, "give_certificates", {"paths": paths}, SCRIPT_TIMEOUT)
     if not result.succeeded:
         reason = " / ".join(result.lines[-3:])
         raise RefusedError(f"Can't read the certificates on {lb.name}: {reason}.")
@@ -52,7 +61,7 @@ def _sessions(stored: Stored) -> Iterator[tuple[Snapshot | None, Readable | None
     _refuse_without_root(stored, source)
     variables = {
         **stored.paths.variables,
-        "port": str(stored.cluster.settings.redis_port),
+        **second_redis(stored.cluster.settings, "test"),
         "busy_timeout": str(BUSY_TIMEOUT),
     }
     with streaming_script(stored.host(source), "give_sessions", variables) as channel:
@@ -108,6 +117,41 @@ def _backup_of(stored: Stored) -> Once[str]:
 
 
 def _back_up(stored: Stored) -> str:
+    try:
+        file, moment, snapshot = _write(stored)
+    except RefusedError as error:
+        _note(stored, is_made=False, error=str(error))
+        raise
+    said = f"{file}: {file.stat().st_size / 2**20:.1f} MB, taken at {moment:%H:%M:%S} UTC."
+    if snapshot and snapshot.restored is None:
+        untested = f"It was not tested: {snapshot.host} lacks the memory for a second Redis."
+        _note(stored, is_made=True, error=untested)
+        return f"{said} {untested}"
+    _note(stored, is_made=True, error="")
+    if snapshot:
+        said += f" An empty Redis has restored {snapshot.restored} sessions from it."
+    return said + _remove_old(stored.cluster.settings, file)
+
+
+def _remove_old(settings: Settings, new: Path) -> str:
+    old = [each for each in backup_files(settings)[: -settings.keep_backups] if each != new]
+    try:
+        for each in old:
+            each.unlink()
+    except OSError as error:
+        return f" Can't remove {error.filename}: {error.strerror}."
+    return f" Old backups removed: {len(old)}." if old else ""
+
+
+def _note(stored: Stored, is_made: bool, error: str) -> None:
+    """Tell the hosts; one that misses it reports an overdue backup later."""
+    variables = {"is_made": "yes" * is_made, "error": error}
+    for member in backed_up(stored.cluster):
+        if isinstance(stored.readings.survey_or_error(member), HostSurvey):
+            stored.ask(member, "note_backup", variables, SCRIPT_TIMEOUT)
+
+
+def _write(stored: Stored) -> tuple[Path, datetime, Snapshot | None]:
     logger.info(f"    {plan(stored)}")
     settings = stored.cluster.settings
     copying = {
@@ -123,7 +167,7 @@ def _back_up(stored: Stored) -> str:
         manifest = Manifest(app_name=settings.app_name, sessions=snapshot, certificates=sums)
         with written(file, part, public_key) as output:
             write_archive(output, manifest, sessions, certificates)
-    return f"{file}: {file.stat().st_size / 2**20:.1f} MB, taken at {moment:%H:%M:%S} UTC."
+    return file, moment, snapshot
 
 
 def _files(settings: Settings, moment: datetime) -> tuple[Path, Path, Path | None]:

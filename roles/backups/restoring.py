@@ -15,12 +15,13 @@ from pyinfra.api.state import State
 
 from roles.backups.archive import Manifest, give_sessions, read_archive
 from roles.backups.encryption import ENCRYPTED
-from roles.backups.stored import Once, Stored, certificate_paths
+from roles.backups.stored import Stored, certificate_paths, second_redis
 from roles.connection.streaming import complaint, streaming_script
 from roles.engine.changes import Commands, refuse, show
 from roles.engine.holding import under_own_lock
-from roles.engine.lock import Lock, new_id
+from roles.engine.lock import Lock
 from roles.engine.member import Member
+from roles.engine.once import Once
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult, run_script, script_file
 from roles.errors import RefusedError
 from roles.hosts.preflight import not_root
@@ -163,22 +164,24 @@ def restore_sessions(stored: Stored, member: Member) -> Commands:
         yield FunctionCommand(_restore_sessions, (stored, backup), {})
 
 
-def _restore_sessions(state: State, host: Host, stored: Stored, backup: Backup) -> bool:
+def upload_sessions(host: Host, settings: Settings, backup: Backup) -> dict[str, str]:
+    """Upload the snapshot, and return the variables of restore_sessions.sh; raises RefusedError."""
     sessions = backup.manifest.sessions
     assert sessions is not None
-    folder = f"{stored.paths.redis_state}/restore-{new_id()}"
+    variables = second_redis(settings, "restore")
+    send_sessions(host, settings.paths, variables["folder"], backup)
+    return {
+        **variables,
+        "taken": str(int(sessions.taken.timestamp())),
+        "move": script_file("move_sessions.lua").read_text(encoding="utf-8"),
+    }
+
+
+def _restore_sessions(state: State, host: Host, stored: Stored, backup: Backup) -> bool:
     try:
-        send_sessions(host, stored.paths, folder, backup)
+        variables = upload_sessions(host, stored.cluster.settings, backup)
     except RefusedError as error:
         return refuse(state, host, str(error))
-    variables = {
-        "folder": folder,
-        "sessions": stored.cluster.settings.session_keys,
-        "taken": str(int(sessions.taken.timestamp())),
-        "renew": script_file("renew_sessions.lua").read_text(encoding="utf-8"),
-        "move": script_file("move_sessions.lua").read_text(encoding="utf-8"),
-        "port": str(stored.cluster.settings.redis_port),
-    }
     return _run(state, host, stored, "restore_sessions", variables)
 
 

@@ -1,44 +1,19 @@
 """Finds on the hosts what a backup contains."""
 
-from collections.abc import Callable
 from functools import cache
-from typing import Generic, TypeVar
 
-from gevent import Greenlet, spawn
 from pyinfra.api.inventory import Inventory
 
 from roles.certificates.paths import CertificatePaths
+from roles.engine.lock import new_id
 from roles.engine.member import Member
+from roles.engine.scripts import script_file
 from roles.errors import RefusedError
 from roles.paths import Paths
 from roles.run.inventory import ClusterHosts
 from roles.run.readings import Readings
 from roles.settings import Settings
 from roles.survey import HostSurvey
-
-Result = TypeVar("Result")
-
-
-class Once(Generic[Result]):
-    """Work that runs once, in the background, for all who need its result."""
-
-    def __init__(self, work: Callable[[], Result]) -> None:
-        # Returns the error, because gevent prints a traceback if a greenlet raises it.
-        self._job: Greenlet[..., Result | RefusedError] = spawn(_try, work)
-
-    def get(self) -> Result:
-        """Wait for the result, or raise the work's RefusedError."""
-        result = self._job.get()
-        if isinstance(result, RefusedError):
-            raise result
-        return result
-
-
-def _try(work: Callable[[], Result]) -> Result | RefusedError:
-    try:
-        return work()
-    except RefusedError as error:
-        return error
 
 
 class Stored(ClusterHosts):
@@ -92,3 +67,13 @@ def certificate_paths(settings: Settings, paths: Paths) -> list[str]:
     ]
     own = settings.certificate_files(paths.certificate_file)
     return [*dict.fromkeys(own), *(certbots if settings.tls == "acme" else ())]
+
+
+def second_redis(settings: Settings, purpose: str) -> dict[str, str]:
+    """Return the variables of a script that loads a snapshot (parts/second_redis.sh)."""
+    return {
+        "folder": f"{settings.paths.redis_state}/{purpose}-{new_id()}",
+        "sessions": settings.session_keys,
+        "renew": script_file("renew_sessions.lua").read_text(encoding="utf-8"),
+        "port": str(settings.redis_port),
+    }

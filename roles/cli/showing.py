@@ -18,6 +18,7 @@ from roles.backups.stored import Stored
 from roles.engine.lock import read_lock
 from roles.errors import RefusedError
 from roles.hosts.status import StatusRow, status_rows
+from roles.monitoring.states import backup_warning, with_states
 from roles.run.run import Run
 from roles.survey import HostSurvey
 from roles.version import VERSION
@@ -57,7 +58,7 @@ def show_status(run: Run) -> NoReturn:
 @cache
 def _result(run: Run) -> NothingToExecuteError:
     found = {member.name: run.readings.survey_or_error(member) for member in run.cluster.members}
-    rows = status_rows(run.cluster, found)
+    rows = with_states(run.cluster, status_rows(run.cluster, found), found)
     # Hosts behind the same jump host share their advice.
     errors = (error for error in found.values() if isinstance(error, RefusedError))
     advice = list(dict.fromkeys(map(str, errors)))
@@ -66,7 +67,8 @@ def _result(run: Run) -> NothingToExecuteError:
         output = json.dumps([asdict(row) for row in rows], indent=2) + "\n"
         return NothingToExecuteError(output, advice, is_for_machines=True)
     surveys = (survey for survey in found.values() if isinstance(survey, HostSurvey))
-    output = _page(rows, {survey.lock for survey in surveys if survey.lock})
+    locks = {survey.lock for survey in surveys if survey.lock}
+    output = _page(rows, locks, backup_warning(run.cluster, found))
     return NothingToExecuteError(output, advice, is_for_machines=False)
 
 
@@ -77,11 +79,13 @@ def show_backup(stored: Stored) -> NoReturn:
     raise NothingToExecuteError(f"{result}\n", [], is_for_machines=False)
 
 
-def _page(rows: Sequence[StatusRow], locks: Iterable[str]) -> str:
+def _page(rows: Sequence[StatusRow], locks: Iterable[str], backup: str | None) -> str:
     is_terminal = sys.stdout.isatty()
     console = Console(width=None if is_terminal else WIDE, force_terminal=is_terminal)
     with console.capture() as capture:
         console.print(_table(rows))
+        if backup:
+            console.print(f"Backups: {backup}", markup=False)
         console.print(_versions(rows))
         for text in sorted(locks):
             if lock := read_lock(text):

@@ -12,6 +12,8 @@ ACCEPTED = {
     "rolling_keep": "a number of servers, such as 2, or a percentage, such as 25%",
     "rehearsal_tolerance": "a number of sessions, such as 2, or a percentage, such as 1%",
     "rehearsal_path": 'a path that starts with /, or "" for the journey\'s last one',
+    "patch_window": 'two times in UTC, such as "22:00-04:30", or ""',
+    "metrics_folder": 'an absolute path without spaces, or ""',
     "without": "host names separated by commas, such as app3,lb2",
     "minimum_version": 'a version of the kit, such as "0.2", or ""',
     "app_name": "lower-case letters, digits and -, at most 31 characters, starting with a letter",

@@ -16,8 +16,10 @@ from pyinfra.api.state import State
 
 from roles.connection.sudo import reconnect
 from roles.engine.lock import LOST
+from roles.engine.member import Member
 from roles.engine.run import EngineRun
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult, run_script
+from roles.errors import RefusedError
 
 # Seconds until a host reverts an unconfirmed change: the time-outs of two new connections, because
 # the first may find the host still busy with the change, and a margin.
@@ -67,6 +69,25 @@ def change(
     return ScriptResult(False, lines, refused=True)
 
 
+def required(
+    run: EngineRun,
+    member: Member,
+    script: str,
+    variables: Mapping[str, str],
+    seconds: int = 3600,
+) -> list[str]:
+    """Run a script that changes a host, and return its output; raises RefusedError if it fails."""
+    result = change(run, run.host(member), script, variables, BUSY_TIMEOUT + seconds)
+    if not result.succeeded:
+        raise RefusedError(f"{member.name}: {' / '.join(result.lines).rstrip('.')}.")
+    return result.lines
+
+
+def command(run: EngineRun, member: Member, text: str) -> None:
+    """Run a short shell command that changes a host; raises RefusedError if it fails."""
+    required(run, member, "command", {"command": text}, seconds=120)
+
+
 def refuse(state: State, host: Host, reason: str) -> bool:
     """Fail a host with a message; the run stops before anything is changed."""
     host.log_styled(reason, fg="red", log_func=logger.error)
@@ -105,8 +126,8 @@ def steps(
     `around` wraps each shell command. Other commands, such as uploads, can't check the lock: an
     empty step right before them does.
     """
-    for command in commands:
-        text = command.get_raw_value() if isinstance(command, StringCommand) else command
+    for each in commands:
+        text = each.get_raw_value() if isinstance(each, StringCommand) else each
         shell = around(text) if isinstance(text, str) else "true"
         yield FunctionCommand(run_step, (run, "command", {"command": shell}), {})
         if not isinstance(text, str):

@@ -103,12 +103,16 @@ class Holding:
         entry = self._entry(failure) if failure or _changed(state) else ""
         # A run that failed before its roll keeps the markers of an interrupted one.
         roll_ended = failure is None or self.run.failure is not None
-        ended = self.run.paths.moved if roll_ended and self.run.work != "rotation" else ""
+        ended = (
+            self.run.paths.moved if roll_ended and self.run.work in ("deploy", "rollback") else ""
+        )
         jobs = [
             gevent.spawn(self._script, member, LockAction.RELEASE, entry, ended=ended)
             for member in self._taken
         ]
         gevent.joinall(jobs, timeout=SCRIPT_TIMEOUT)
+        if self._taken or not failure:
+            self.run.report(self.lock, failure, has_worked=bool(entry))
         if entry and self._taken:
             self.run.after_end(failure)
 

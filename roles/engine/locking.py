@@ -141,6 +141,7 @@ def take_lock(run: EngineRun, member: Member) -> Commands:
         return
     if _due_steps_of(run).none_due:
         skip_steps(host)
+        _holding_of(run).release(host.state)
         return
     result = _taking_of(run).take(member)
     if result is None:

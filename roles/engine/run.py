@@ -8,7 +8,7 @@ from pyinfra.api.host import Host
 from pyinfra.api.inventory import Inventory
 from pyinfra.api.state import StateStage
 
-from roles.engine.lock import FoundLock, Lease
+from roles.engine.lock import FoundLock, Lease, Lock
 from roles.engine.member import Member
 from roles.engine.paths import EnginePaths
 from roles.engine.scripts import ScriptResult, run_script
@@ -91,3 +91,7 @@ class EngineRun(Hosts, ABC):
     @abstractmethod
     def after_end(self, failure: str | None) -> None:
         """Handle the end of a run that changed something or failed."""
+
+    @abstractmethod
+    def report(self, lock: Lock, failure: str | None, has_worked: bool) -> None:
+        """Write the report of a run that has ended, even if it had nothing to do."""

@@ -68,3 +68,5 @@ class SystemFacts:
     kit_version: str | None = text()
     # The checksum of the hardening files for sshd and the kernel.
     baseline: str | None = text()
+    # The checksum of the timer that writes metrics, or "stopped".
+    metrics: str | None = text()

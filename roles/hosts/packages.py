@@ -9,7 +9,8 @@ from roles.engine.member import Member
 LB_PACKAGES = ("nginx",)
 # Creates self-signed certificates for load balancers and Redis.
 CERTIFICATE_PACKAGES = ("openssl",)
-VIRTUAL_IP_PACKAGES = ("keepalived",)
+# With nftables, a patch moves the address without breaking connections.
+VIRTUAL_IP_PACKAGES = ("keepalived", "nftables")
 # Requests certificates, and renews them with its own timer.
 ACME_PACKAGES = ("certbot",)
 # systemd-run --wait needs D-Bus.

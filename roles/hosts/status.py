@@ -38,6 +38,9 @@ class StatusRow:
     kit_version: str | None = None
     previous_until: str | None = None
     previous_sessions: int | None = None
+    # For monitoring (roles/monitoring/states.py): "ok", "warning" or "critical", and why.
+    state: str = "ok"
+    problems: Sequence[str] = ()
 
 
 def status_rows(

@@ -20,7 +20,7 @@ from roles.firewall.plan import has_firewall, lockout_error
 from roles.hosts.packages import packages
 from roles.hosts.preflight import preflight_error, untested
 from roles.redis.preflight import moved_redis
-from roles.redis.sentinel.order import replication_error
+from roles.redis.sentinel.order import departed_primary, replication_error
 from roles.redis.tls.plan import tls_mismatch
 from roles.run.run import Run
 from roles.virtual_ip.plan import address_in_use
@@ -103,7 +103,9 @@ def _replication_error(run: Run, member: Member) -> str | None:
         return None
     primary = run.readings.redis_primary()
     survey = run.readings.survey
-    return replication_error(survey(member), primary.name, survey(primary))
+    addresses = [each.address for each in run.cluster.every_redis]
+    departed = departed_primary(list(map(survey, run.cluster.redis)), addresses)
+    return departed or replication_error(survey(member), primary.name, survey(primary))
 
 
 def _java_error(run: Run, member: Member) -> str | None:

@@ -1,6 +1,6 @@
 """Checks whether a host's Redis can be changed to match the settings."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from roles.cluster import Cluster
 from roles.engine.member import Member
@@ -72,8 +72,24 @@ def moved_redis(cluster: Cluster, member: Member, survey: HostSurvey) -> str | N
         f"{' and '.join(redis_places(cluster))} as {settings.session_namespace}:*. This change "
         "would lose every session, and requests would fail during the rolling restart. To give "
         "each visitor just one new session instead, deploy with --data session_profile=sticky "
-        "first, then deploy this change."
+        "first, then deploy this change. New Redis hosts keep the sessions if they join the old "
+        "primary first, and it leaves last: docs/new-debian.md."
     )
+
+
+def replaced_at_once(cluster: Cluster, surveys: Mapping[Member, HostSurvey]) -> list[str]:
+    """Warn that a site with sessions in Redis gets only new app servers and new Redis hosts.
+
+    That is not refused, because the old hosts may be lost.
+    """
+    was_clustered = any(surveys[lb].balancing == "round_robin" for lb in cluster.lb)
+    is_new = not any(surveys[each].redis or surveys[each].release for each in cluster.members)
+    if not (was_clustered and is_new and any(map(cluster.deploys_redis, cluster.redis))):
+        return []
+    return [
+        "All app servers and Redis hosts are new, so the sessions on the old ones are lost. To "
+        "keep them, replace the hosts role by role: docs/new-debian.md."
+    ]
 
 
 def _is_same_redis(cluster: Cluster, found: Sequence[str], uses_tls: bool) -> bool:

@@ -17,6 +17,7 @@ from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
 from roles.errors import RefusedError
 from roles.redis.cache_eviction import keep_room
 from roles.redis.password_rotation import forget_passwords, renew_passwords
+from roles.redis.preflight import replaced_at_once
 from roles.redis.restart import read_restart, restart_sentences, several_restart
 from roles.redis.sentinel.order import announced_mixture
 from roles.redis.sentinel.secrets import shared_secrets
@@ -79,10 +80,10 @@ def announced_restart(run: Run) -> list[str]:
 
 
 def announced_versions(run: Run) -> list[str]:
-    """Report different versions on several Redis hosts; nothing if they are the same."""
-    if not run.cluster.replicates:
-        return []
-    return announced_mixture({each.name: run.readings.survey(each) for each in run.cluster.redis})
+    """Report different versions on several Redis hosts, or that all hosts are replaced."""
+    cluster, surveys = run.cluster, {each: run.readings.survey(each) for each in run.members}
+    several = {each.name: surveys[each] for each in cluster.redis if cluster.replicates}
+    return [*announced_mixture(several), *replaced_at_once(cluster, surveys)]
 
 
 def _has_replica(run: Run) -> bool:

@@ -2,6 +2,7 @@
 
 from collections.abc import Collection
 from dataclasses import replace
+from time import monotonic
 
 from gevent import spawn
 from pyinfra.api.command import FunctionCommand
@@ -60,8 +61,11 @@ def rehearsal(run: Run, member: Member, port: int, unchanged: Collection[str]) -
         for server in _replaced(run)
         if server.name in unchanged and server.answers and server.port
     )
+    began = monotonic()
     run.rehearsal = spawn(rehearse, run, Instance(member, port), next(old, None))
-    return run.rehearsal.get()
+    verdict = run.rehearsal.get()
+    run.note_check(member, Gate.REHEARSAL, began, not verdict.error)
+    return verdict
 
 
 def gate_after(verdict: Verdict, gate: str | None) -> str | None:

@@ -125,12 +125,14 @@ class Visits:
         user. A server that fails both gates reports smoke, since no visitor can use it.
         """
         unread = self._session_gate()
+        began = monotonic()
         smoke, failed = self._smoke_gate()
         if smoke and not unread:
             self._warm_up(smoke)
         forgotten = self.forget()
         if smoke and keeps_in_redis and expects_session(self.settings, smoke.cookies):
             failed = self._redis_gate(smoke, forgotten)
+        self.run.note_check(self.member, Gate.SMOKE, began, not failed)
         return failed or unread
 
     @property
@@ -186,7 +188,9 @@ class Visits:
         seconds, probe = self.settings.session_gate_timeout, self._probe
         # The new release may use another port.
         probe.move_to(self._visitor(self.port, seconds))
+        began = monotonic()
         tried = keep_trying(f"{Gate.SESSIONS}: {OLD_SESSION}", seconds, self._look_again)
+        self.run.note_check(self.member, Gate.SESSIONS, began, not tried.failed)
         self.said += tried.said
         return tried.failed
 

@@ -34,6 +34,8 @@ class Readings:
     def __init__(self, hosts: ClusterHosts, asked_release: str) -> None:
         self.hosts, self.asked_release = hosts, asked_release
         self._surveys: dict[StateStage, dict[str, Greenlet[..., HostSurvey | RefusedError]]] = {}
+        # Each host's first survey in the latest stage, from before the run changed it.
+        self.first: dict[Member, HostSurvey] = {}
         self._passwords: dict[StateStage, Greenlet[..., list[str]]] = {}
 
     def survey(self, member: Member) -> HostSurvey:
@@ -48,6 +50,8 @@ class Readings:
 
         The first call in each stage surveys all hosts at the same time.
         """
+        if self.hosts.stage not in self._surveys:
+            self.first.clear()
         surveys = self._surveys.setdefault(self.hosts.stage, {})
         if member.name not in surveys:
             for each in self.hosts.cluster.members:
@@ -57,13 +61,15 @@ class Readings:
 
     def forget_survey(self, member: Member) -> None:
         """Discard a host's survey, because the host has changed."""
-        self._surveys[self.hosts.stage].pop(member.name, None)
+        self._surveys.get(self.hosts.stage, {}).pop(member.name, None)
 
     def _try_to_survey(self, member: Member) -> HostSurvey | RefusedError:
         try:
-            return survey_host(self.hosts, member, self.asked_release)
+            survey = survey_host(self.hosts, member, self.asked_release)
         except RefusedError as error:
             return error
+        self.first.setdefault(member, survey)
+        return survey
 
     def redis_primary(self) -> Member:
         """Return the Redis primary, or the host that should become it if there is none yet.

@@ -3,6 +3,7 @@
 import os
 from collections.abc import Mapping
 from functools import cache
+from time import monotonic
 from typing import Literal
 
 from gevent import Greenlet, Timeout
@@ -13,7 +14,7 @@ from roles.app.jar_checks import refuse_packaged_contradictions
 from roles.certificates.given import check_certificate
 from roles.configuration.control_environment import app_secrets, journey_secrets
 from roles.engine.failures import stop_at_failures
-from roles.engine.lock import FoundLock
+from roles.engine.lock import FoundLock, Lock
 from roles.engine.member import Member
 from roles.engine.run import EngineRun
 from roles.errors import RefusedError
@@ -22,6 +23,7 @@ from roles.redis.preflight import renewal_error
 from roles.redis.settings import given_password
 from roles.redis.tls.plan import check_redis_certificate
 from roles.rehearsal.plan import Verdict
+from roles.reports.facts import Check
 from roles.roll.failure import RollFailure, TurnReport
 from roles.run.decision import Decision
 from roles.run.inventory import ClusterHosts
@@ -29,7 +31,7 @@ from roles.run.readings import Readings
 
 # How long the audit log may wait for hosts that haven't been surveyed yet.
 AUDIT_SECONDS = 20
-Work = Literal["deploy", "rollback", "rotation", "status"]
+Work = Literal["deploy", "rollback", "rotation", "patch", "drill", "status"]
 
 
 class Run(ClusterHosts, EngineRun):
@@ -48,6 +50,9 @@ class Run(ClusterHosts, EngineRun):
         self.lock_wait = settings.lock_wait
         # The result of each server's turn.
         self.reports: dict[str, TurnReport] = {}
+        # For the report: the health checks from this machine, and the exercises of a drill.
+        self.checks: list[Check] = []
+        self.exercises: list[dict[str, object]] = []
         # The one rehearsal of this run, once it has begun.
         self.rehearsal: Greenlet[..., Verdict] | None = None
         # The servers whose open requests a load balancer has already waited for.
@@ -75,7 +80,8 @@ class Run(ClusterHosts, EngineRun):
         if work != "status" and settings.uses_redis:
             given_password(settings.redis_password_from, os.environ)
         self.readings = Readings(self, asked_release)
-        self.decision = Decision(self, self.readings, artifact, secrets, stays=work == "rotation")
+        stays = work in ("rotation", "patch", "drill")
+        self.decision = Decision(self, self.readings, artifact, secrets, stays)
 
     @property
     def description(self) -> str:
@@ -85,6 +91,8 @@ class Run(ClusterHosts, EngineRun):
             return f"deploy of {settings.app_name} {self.decision.release}, {self.decision.profile}"
         if self.work == "rotation":
             return f"rotation of the passwords of {settings.app_name} for Redis"
+        if self.work in ("patch", "drill"):
+            return f"{self.work} of {settings.app_name}"
         return f"{self.work} of {settings.app_name} to {settings.release or 'what ran before'}"
 
     def found_lock(self, member: Member) -> FoundLock:
@@ -123,6 +131,16 @@ class Run(ClusterHosts, EngineRun):
         from roles.hooks.steps import after_deploy
 
         after_deploy(self, failure)
+
+    def note_check(self, member: Member, check: str, began: float, passed: bool) -> None:
+        """Record a health check that has just ended; `began` is from the monotonic clock."""
+        self.checks.append(Check(member.name, check, round(monotonic() - began, 2), passed))
+
+    def report(self, lock: Lock, failure: str | None, has_worked: bool) -> None:
+        # Here, because it imports this module.
+        from roles.reports.steps import write_report
+
+        write_report(self, lock, failure, has_worked)
 
 
 @cache

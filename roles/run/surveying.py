@@ -33,11 +33,7 @@ def survey_host(hosts: ClusterHosts, member: Member, asked_release: str) -> Host
     host = hosts.host(member)
     if ADVICE in host.connector_data:
         raise UnreachableError(host.connector_data[ADVICE])
-    variables = {
-        **_system_variables(hosts, member),
-        **_app_variables(hosts, member, asked_release),
-        **_lb_variables(hosts, member),
-    }
+    variables = survey_variables(hosts, member, asked_release)
     result = hosts.ask(member, "survey", variables, SURVEY_TIMEOUT)
     if not result.succeeded:
         raise RefusedError(
@@ -46,6 +42,14 @@ def survey_host(hosts: ClusterHosts, member: Member, asked_release: str) -> Host
             "sudo_password_from is set if sudo needs a password."
         )
     return parse_survey(result.lines)
+
+
+def survey_variables(hosts: ClusterHosts, member: Member, asked_release: str) -> dict[str, str]:
+    return {
+        **_system_variables(hosts, member),
+        **_app_variables(hosts, member, asked_release),
+        **_lb_variables(hosts, member),
+    }
 
 
 def _system_variables(hosts: ClusterHosts, member: Member) -> dict[str, str]:

@@ -1,5 +1,6 @@
 """A release that starts next to the running one: visitors never meet it before it has passed."""
 
+import json
 from pathlib import Path
 
 import pytest
@@ -49,7 +50,12 @@ def test_visitors_never_meet_a_release_that_fails(
 ) -> None:
     before, units, port = cluster.releases(), cluster.started(), ports(cluster)
     with traffic:
-        outcome = cluster.deploy(releases.light_that_answers_500(tmp_path / "bad.jar"))
+        bad = releases.light_that_answers_500(tmp_path / "bad.jar")
+        outcome = cluster.deploy(bad, f"report_folder={tmp_path}")
+    (report,) = (json.loads(file.read_text()) for file in tmp_path.glob("*.json"))
+    checks = {each["check"]: each["passed"] for each in report["health_checks"]}
+    assert checks == {"start": True, "readiness": True, "sessions": False, "smoke": False}
+    assert 0 < report["requests"][0]["served"] < traffic.totals.requests
     assert outcome.exit_code == 1
     assert "No visitor has reached it, and the servers go on as before." in outcome.output
     assert_nothing_lost(traffic.totals)

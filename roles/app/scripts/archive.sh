@@ -7,6 +7,8 @@
 
 # The host is serving visitors, who have priority.
 renice -n 19 -p $$ >/dev/null
+jar=app.jar
+[ -e "$release_folder/$jar" ] || jar=app.war
 scratch=${release_folder%/*}/.archiving
 # A class archive also contains classes of the JDK.
 most=$((2 * $(du -sb "$release_folder" | cut -f1) + 150 * 1024 * 1024))

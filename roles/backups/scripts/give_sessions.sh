@@ -1,24 +1,14 @@
 # shellcheck shell=sh
 # Prints a snapshot of this host's Redis: `bytes`, `sha256`, `format`, Redis's own fields (`redis-ver`,
-# `ctime`, `used-mem`), an empty line, and the snapshot itself (RDB). Redis writes it in the background
+# `ctime`, `used-mem`), the number of `sessions` that an empty Redis has restored from it, an empty line, and
+# the snapshot itself (RDB). Redis writes it in the background
 # and keeps serving. The file is deleted as soon as it is open, so nothing remains however this script
 # ends. If there is no snapshot, prints only the reason.
-set -eu
+. engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . backups/scripts/parts/free_disk.sh
-. engine/scripts/parts/basics.sh
+. backups/scripts/parts/second_redis.sh
 interval=0.1
-
-await() { # await COMMAND...: repeats it until it succeeds
-    limit=$(($(date +%s) + busy_timeout))
-    until "$@"; do
-        [ "$(date +%s)" -lt "$limit" ] || {
-            echo "Redis did not write a snapshot within $busy_timeout s: see its log"
-            exit 1
-        }
-        rest
-    done
-}
 
 # Redis refuses while it writes another file.
 begins() { ask_redis bgsave | grep -q started; }
@@ -30,11 +20,12 @@ flock -w "$busy_timeout" 8
     echo "Redis does not answer its administrator on port $port"
     exit 1
 }
-folder=$(ask_redis config get dir | tail -n 1)
-file=$folder/$(ask_redis config get dbfilename | tail -n 1)
-refuse_full_disk "$folder" "$(redis_says memory used_memory_dataset)"
-await begins
-await has_ended
+data=$(ask_redis config get dir | tail -n 1)
+file=$data/$(ask_redis config get dbfilename | tail -n 1)
+refuse_full_disk "$data" "$(redis_says memory used_memory_dataset)"
+for stage in begins has_ended; do
+    await "$busy_timeout" "$stage" || give_up "Redis did not write a snapshot within $busy_timeout s: see its log"
+done
 [ "$(redis_says persistence rdb_last_bgsave_status)" = ok ] || {
     echo "Redis could not write a snapshot; the last lines of its log:"
     tail -n 5 "$redis_log"
@@ -44,6 +35,17 @@ exec 7<"$file"
 rm -f "$file"
 exec 8>&-
 
+# A backup without a test is better than none.
+available=$(sed -n 's/^MemAvailable: *\([0-9]*\) kB/\1/p' /proc/meminfo)
+if [ "$((available * 1024))" -gt "$(($(redis_says memory used_memory) * 5 / 4))" ]; then
+    mkdir -m 0700 "$folder"
+    ln -s /dev/fd/7 "$folder/sessions.rdb"
+    taken=$(now)
+    load
+    echo "sessions $(ask_second keys "${sessions}sessions:*" | grep -v ':expirations$' | grep -c ':sessions:[^:]*$')"
+    ask_second shutdown nosave >/dev/null
+    second=
+fi
 echo "bytes $(stat -L -c %s /dev/fd/7)"
 echo "sha256 $(sha256sum </dev/fd/7 | cut -d' ' -f1)"
 echo "format $(head -c 9 </dev/fd/7)"

@@ -18,6 +18,7 @@
 . redis/sentinel/scripts/parts/sentinel_host.sh
 . redis/sentinel/scripts/parts/facts.sh
 . redis/tls/scripts/parts/redis_tls.sh
+. monitoring/scripts/parts/metrics.sh
 
 print_room() {
     disks=
@@ -79,6 +80,11 @@ print_nginx
 print_keepalived
 print_certificate
 print_shown
+print_metrics_facts
+print_line backup_time "$state/backup-time"
+print_line backup_error "$state/backup-error"
+[ ! -e "$access_log" ] || stat -c 'log_end %i %s' "$access_log"
+[ ! -e "$state/checks" ] || sed 's/^/timed_check /' "$state/checks"
 print_sockets
 print_firewall
 true

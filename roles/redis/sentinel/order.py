@@ -45,6 +45,20 @@ def replication_error(survey: HostSurvey, primary: str, leading: HostSurvey) -> 
     )
 
 
+def departed_primary(surveys: Collection[HostSurvey], addresses: Collection[str]) -> str | None:
+    """Report that new hosts would join a cluster whose primary has left the inventory."""
+    replicas = filter(None, (survey.redis_replication for survey in surveys))
+    gone = {each.follows for each in replicas if each.hears and each.follows} - {*addresses}
+    if not gone or all(survey.redis for survey in surveys):
+        return None
+    return (
+        f"the Redis primary {min(gone)} is no longer in the inventory, so new hosts can't follow "
+        "it. Replace the replicas first. For the primary, run `systemctl disable --now "
+        "redis-server` there, which makes another host the primary, and then deploy: "
+        "docs/new-debian.md."
+    )
+
+
 def failover_priority(survey: HostSurvey, others: Mapping[str, HostSurvey]) -> int:
     """Return Sentinel's priority: hosts from which all others can replicate come first."""
     own = redis_version(survey)

@@ -16,8 +16,9 @@
 . redis/scripts/parts/retire.sh
 . baseline/scripts/parts/baseline.sh
 . firewall/scripts/parts/firewall.sh
+. monitoring/scripts/parts/metrics.sh
 # Clients before their servers: a load balancer before the app, the app before Redis.
-roles="lb app redis baseline firewall"
+roles="metrics lb app redis baseline firewall"
 
 print_others() {
     for folder in "${state%/*}"/*/; do

@@ -14,6 +14,7 @@
 interval=0.25
 
 # Replaces the check of the unit, whose main process is still the running instance.
+# shellcheck disable=SC2317
 stays_up() {
     [ -z "$(started_for "$next_port")" ] || return 0
     failed_gate="start: the new release did not stay up"
@@ -53,7 +54,7 @@ if runs_already; then
     put_in_place "$work/asked"
     place_instance "$next_port"
     systemctl daemon-reload
-    if gate_readiness; then
+    if timed readiness gate_readiness; then
         say "still runs, and is ready"
         exit 0
     fi
@@ -64,7 +65,7 @@ else
     place_instance "$next_port" "$(lower_priority)"
     systemctl daemon-reload
     failed_gate="start: systemd did not start the new release"
-    if systemctl reload "$unit" && gate_readiness; then
+    if timed start systemctl reload "$unit" && timed readiness gate_readiness; then
         say "ready next to the running release after $(($(now) - started)) s"
         exit 0
     fi

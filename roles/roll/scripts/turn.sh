@@ -47,7 +47,7 @@ rm -f "$state/starting"
 find_port
 
 failed_gate=
-if gate_start && gate_readiness; then
+if timed start gate_start && timed readiness gate_readiness; then
     say "ready after $(($(now) - started)) s"
     exit 0
 fi

@@ -17,6 +17,7 @@ from roles.engine import changes, holding
 from roles.engine import run as engine_run
 from roles.engine.scripts import ScriptResult, script_text
 from roles.hosts import steps as base
+from roles.monitoring import steps as monitoring
 from roles.rehearsal import copies
 from roles.retiring import steps as retiring
 from roles.roll import beside
@@ -59,7 +60,7 @@ class AnsweringHosts:
         patch.setattr(base, "transport_of", lambda host: self.transport)
         for module in (changes, engine_run, holding, restoring, retiring):
             patch.setattr(module, "run_script", self.run_script)
-        for module in (app, beside, copies):
+        for module in (app, beside, copies, monitoring):
             patch.setattr(module, "script_text", self.script_text)
 
     def run_script(
@@ -84,7 +85,7 @@ class AnsweringHosts:
 
     def run(self, work: Work = "deploy", **data: object) -> Run:
         """Return a run for the example site."""
-        return Run(inventory(**{"app_jar": _jar(), **data}), work)
+        return Run(inventory(**{"app_jar": _jar(), "report_folder": "", **data}), work)
 
 
 @cache

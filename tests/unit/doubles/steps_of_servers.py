@@ -7,11 +7,17 @@ from pyinfra.context import ctx_host
 from roles.certificates import acme
 from roles.certificates import self_signed as certificates
 from roles.engine import changes as trial
+from roles.monitoring import steps as monitoring
+from roles.patching import turn
+from roles.patching.facts import Updates
+from roles.patching.steps import find_updates
 from roles.rehearsal import copies
 from roles.rehearsal.pages import Instance, Pages
+from roles.reports.steps import count_requests
 from roles.roll import beside, bringing
 from roles.virtual_ip import steps as virtual_ip
 from roles.virtual_ip import visit as virtual_ip_visit
+from roles.virtual_ip.moving import move_address
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import FRESH_HOST, KEPT_REVISIONS, RUNNING
 
@@ -68,6 +74,22 @@ def rehearse(hosts: AnsweringHosts) -> None:
     Pages(run, "/", None, is_encoded=True).request(Instance(run.cluster.app[0], 8080), ["copy"])
     copies.count_classes(run, ["copy"], ["shop.Cart"])
     copies.delete_copies(run)
+
+
+def patch_and_monitor(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Run each script of a patch, of the metrics and of a report."""
+    monkeypatch.setattr(turn, "reconnect", lambda host: None)
+    run = hosts.run(virtual_ip="192.0.2.9", metrics_folder="/metrics")
+    member = run.cluster.redis[0]
+    hosts.surveys[member.name] = [*FRESH_HOST.splitlines(), "address eth0 192.0.2.9/24"]
+    find_updates(run, member)
+    for need in ("outdated redis", "needs_reboot yes"):
+        hosts.answers["install_updates"] = [need]
+        turn.Turn(run, member)._update(Updates())
+    move_address(run, member)
+    count_requests(run, member)
+    (install,) = monitoring.apply._inner(run, member)
+    install.function(run.inventory.state, run.host(member), *install.args)
 
 
 def share_an_address(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -17,11 +17,13 @@ from tests.unit.hosts.test_package_lists_script import wait_until_exists
 READ_ONLY = {
     "answers",
     "asks_nginx",
+    "count_requests",
     "files",
     "find_classes",
     "give",
     "give_certificates",
     "give_sessions",
+    "has_rebooted",
     "lock_holder",
     "reaches",
     "redis_authority",
@@ -36,9 +38,11 @@ LOCKING = {"lock"}
 # Writes to a folder of its own, which is ignored until a restore has the lock.
 RECEIVING = {"receive_sessions"}
 # Run after the run that started them has released the lock, and change only what no run changes.
-BACKGROUND = {"archive", "delete_copies_later", "end_old"}
+BACKGROUND = {"archive", "delete_copies_later", "end_old", "write_metrics"}
+# Write files that no run depends on: apt's lists, and the result of a backup.
+NOTING = {"find_updates", "note_backup"}
 # New scripts belong here, unless they are added above.
-CHANGING = sorted(set(NAMES) - READ_ONLY - LOCKING - RECEIVING - BACKGROUND)
+CHANGING = sorted(set(NAMES) - READ_ONLY - LOCKING - RECEIVING - BACKGROUND - NOTING)
 # Commands that a script can call before it has checked the lock; PATH contains no others.
 HARMLESS = ("cat", "date", "dirname", "flock", "grep", "mkdir", "mktemp", "renice", "rm", "sh")
 REFUSED = 3

@@ -31,6 +31,7 @@ from tests.unit.doubles.steps_of_redis import back_up_and_restore, keep_on_sever
 from tests.unit.doubles.steps_of_servers import (
     bring,
     get_certificates,
+    patch_and_monitor,
     rehearse,
     share_an_address,
     update_beside,
@@ -92,6 +93,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         archive.execute(host.state, host, {})
     bring(hosts)
     rehearse(hosts)
+    patch_and_monitor(hosts, monkeypatch)
     update_beside(hosts, str(tmp_path / "site.jar"))
     with ctx_host.use(host):
         with_baseline = hosts.run(app_jar=str(tmp_path / "site.jar"), baseline=True)
@@ -137,4 +139,4 @@ def test_no_script_gets_variables_that_it_does_not_use(
 def test_every_part_is_included_by_a_script() -> None:
     parts = {str(path.relative_to(ROLES)) for path in ROLES.glob("**/scripts/parts/*.sh")}
     texts = [path.read_text(encoding="utf-8") for path in ROLES.glob("**/scripts/**/*.sh")]
-    assert {part for text in texts for part in PART.findall(text)} == parts
+    assert {part for text in texts for part in PART.findall(text) if "/parts/" in part} == parts

@@ -113,7 +113,7 @@ print_releases() {
     done
     [ -e "$releases/$asked_release/SHA256SUMS" ] ||
         sed -n 's/^\([0-9a-f]*\) .*\.jar$/library \1/p' "$current/SHA256SUMS" 2>/dev/null || true
-    [ -z "$java" ] || ! wants_archive "$java" "$releases/$asked_release" ||
+    [ -z "$java" ] || ! wants_archive "$java" "$releases/${asked_release:-${release:-}}" ||
         systemctl is-active --quiet "$archive_unit" || echo "wants_archive yes"
 }
 

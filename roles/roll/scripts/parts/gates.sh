@@ -1,6 +1,18 @@
 # shellcheck shell=sh disable=SC2154
 # The gates that an app server must pass on its own host; failed_gate says which one failed and how.
 
+timed() { # timed GATE COMMAND...: records its duration for the report of the run
+    gate=$1 exit_code=0
+    shift
+    clock
+    gate_began=$centiseconds
+    "$@" || exit_code=$?
+    clock
+    grep -qs "^$lock_id " "$state/checks" || rm -f "$state/checks"
+    echo "$lock_id $gate $((centiseconds - gate_began)) $exit_code" >>"$state/checks"
+    return "$exit_code"
+}
+
 gate_start() {
     systemctl daemon-reload
     systemctl reset-failed "$unit" 2>/dev/null || true

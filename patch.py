@@ -1,0 +1,17 @@
+"""Update the packages of all hosts, and restart or reboot what needs it, one host at a time.
+
+pyinfra -y INVENTORY patch.py [--data patch_updates=security] [--data patch_window=02:00-04:00]
+"""
+
+from pyinfra import host, inventory
+
+from roles.engine import locking
+from roles.patching import steps as patching
+from roles.run.run import run_of
+
+run = run_of(inventory, work="patch")
+member = run.cluster.member(host.name)
+
+locking.take(run, member)
+patching.apply(run, member)
+locking.release(run, member)

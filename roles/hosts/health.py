@@ -1,0 +1,42 @@
+"""Waits until hosts are healthy, before and after something disturbs one."""
+
+from collections.abc import Collection
+
+from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
+
+from roles.engine.member import Member
+from roles.monitoring.states import role_problem
+from roles.run.run import Run
+
+
+def peers(run: Run, member: Member) -> list[Member]:
+    """Return the other hosts that have one of a host's roles."""
+    own = set(run.cluster.roles(member))
+    return [each for each in run.members if each != member and own & {*run.cluster.roles(each)}]
+
+
+def problems(run: Run, members: Collection[Member]) -> list[str]:
+    """Return what is wrong with hosts, according to their last survey."""
+    return [
+        f"{member.name}: {problem}"
+        for member in members
+        for role in run.cluster.roles(member)
+        for survey in [run.readings.survey_or_error(member)]
+        if (problem := role_problem(run.cluster, member, role, survey))
+    ]
+
+
+def lasting_problems(run: Run, members: Collection[Member]) -> list[str]:
+    """Survey hosts until they are healthy; return the problems left after readiness_timeout."""
+
+    def look() -> list[str]:
+        for member in members:
+            run.forget(member)
+        return problems(run, members)
+
+    return Retrying(
+        retry=retry_if_result(bool),
+        stop=stop_after_delay(run.cluster.settings.readiness_timeout),
+        wait=wait_fixed(2),
+        retry_error_callback=lambda _: problems(run, members),
+    )(look)

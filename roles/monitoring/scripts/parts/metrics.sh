@@ -1,0 +1,20 @@
+# shellcheck shell=sh disable=SC2154
+# Finds and removes the timer that writes metrics.
+
+has_metrics() { [ -e "$metrics_script" ]; }
+
+print_metrics_facts() {
+    has_metrics || return 0
+    systemctl is-active --quiet "$metrics_unit.timer" || echo "metrics stopped"
+    print_sum metrics "$metrics_script" "$metrics_service_file" "$metrics_timer_file"
+}
+
+print_metrics() { say "delete the timer that writes metrics"; }
+
+remove_metrics() {
+    systemctl disable --quiet --now "$metrics_unit.timer" 2>/dev/null || true
+    systemctl stop "$metrics_unit" 2>/dev/null || true
+    rm -f "$(sed -n 's/^metrics_file=//p' "$metrics_script")" \
+        "$metrics_service_file" "$metrics_timer_file" "$metrics_script"
+    systemctl daemon-reload
+}

@@ -1,0 +1,99 @@
+"""The order in which hosts are patched, and what visitors notice of it."""
+
+from collections.abc import Iterator, Mapping
+from textwrap import shorten
+
+from roles.cluster import Cluster
+from roles.engine.member import Member
+from roles.patching.facts import Updates
+from roles.redis.sentinel.order import redis_version
+from roles.survey import HostSurvey
+from roles.virtual_ip.plan import has_virtual_ip
+
+Surveys = Mapping[Member, HostSurvey]
+
+
+def is_primary(survey: HostSurvey) -> bool:
+    return bool(survey.redis_replication and survey.redis_replication.leads)
+
+
+def patch_order(
+    cluster: Cluster, surveys: Surveys, updates: Mapping[Member, Updates]
+) -> list[Member]:
+    """Return the hosts with work: an unfinished one first, and spares before those they replace."""
+
+    def place(member: Member) -> tuple[bool, ...]:
+        has_address = has_virtual_ip(surveys[member], cluster.settings.virtual_ip)
+        is_new = not updates[member].unfinished
+        return is_new, is_primary(surveys[member]), has_address, member in cluster.lb
+
+    due = (each for each in cluster.members if updates[each].is_due or surveys[each].wants_archive)
+    return sorted(due, key=place)
+
+
+def shares_address(cluster: Cluster) -> bool:
+    return bool(cluster.settings.virtual_ip) and len(cluster.lb) > 1
+
+
+def restart_error(cluster: Cluster, surveys: Surveys, member: Member, role: str) -> str | None:
+    """Report why a host's service must not restart; None if it may."""
+    if role == "app" and len(cluster.app) == 1 and not cluster.settings.allow_downtime:
+        return (
+            f"{member.name} is the only app server and needs a restart, so the site would be "
+            "down: allow that with --data allow_downtime=true."
+        )
+    lacks_nftables = any("nftables" not in surveys[each].packages for each in cluster.lb)
+    if role == "lb" and shares_address(cluster) and lacks_nftables:
+        return "The load balancers need nftables to move the virtual address: deploy first."
+    if role != "redis" or not cluster.replicates:
+        return None
+    others = [redis_version(surveys[each]) or () for each in cluster.redis if each != member]
+    if len(others) < cluster.redis_majority:
+        return f"Without {member.name}, Redis would reject writes: bring back the others first."
+    if is_primary(surveys[member]) and min(others) > (redis_version(surveys[member]) or ()):
+        return (
+            f"{member.name} has an older Redis than all others, and could not follow them after a "
+            "restart: replace it instead (docs/new-debian.md)."
+        )
+    return None
+
+
+def _cost(cluster: Cluster, survey: HostSurvey, role: str) -> str | None:
+    if role == "lb" and not shares_address(cluster):
+        who = "the site is down" if len(cluster.lb) == 1 else "visitors who use it get errors"
+        return f"{who} until nginx is back (no second load balancer shares a virtual_ip)"
+    if role == "redis" and not cluster.replicates:
+        return "requests with a session fail until Redis is back; no session is lost"
+    if role == "app" and len(cluster.app) == 1:
+        return "the site is down until the app is back, and sessions in memory end"
+    if role == "app" and survey.old_profile:
+        return "the sessions of its previous release end"
+    return None
+
+
+def sentences(
+    cluster: Cluster, member: Member, survey: HostSurvey, updates: Updates
+) -> Iterator[str]:
+    """Yield the plan for one host."""
+    roles, settings = cluster.roles(member), cluster.settings
+    restarts = [role for role in roles if updates.interrupts(role)]
+    names = shorten(", ".join(updates.packages), 80, placeholder=" …")
+    work = {
+        "completes the last patch": updates.unfinished,
+        f"updates {len(updates.packages)} of its packages ({names})": updates.packages,
+        "reboots" if updates.will_reboot else f"restarts {' and '.join(restarts)}": restarts,
+        "makes a new class archive": survey.wants_archive,
+    }
+    yield f"{member.name}: {'; '.join(text for text, is_due in work.items() if is_due)}."
+    if not updates.is_due:
+        return
+    event = "reboots, often for a minute" if updates.will_reboot else "restarts"
+    when = f"While {member.name} {event}" if restarts else f"If {member.name} needs a restart"
+    for role in roles:
+        if cost := _cost(cluster, survey, role):
+            yield f"{when}, {cost}."
+    if "app" in roles and survey.sessions == "sticky" and len(cluster.app) > 1:
+        most = settings.linger or settings.session_timeout
+        yield f"Before a restart, {member.name} keeps its visitors for up to {most} (linger)."
+    if others := sorted({each.app for each in survey.neighbours}):
+        yield f"{when}, visitors of {' and '.join(others)} may notice it."

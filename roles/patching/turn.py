@@ -1,0 +1,109 @@
+"""Patches one host: its roles move to other hosts only if they have to restart."""
+
+from collections.abc import Collection, Iterable
+
+from tenacity import RetryError, Retrying, retry_if_not_result, stop_after_delay, wait_fixed
+
+from roles.app.steps import archive_service
+from roles.connection.sudo import reconnect
+from roles.engine.changes import command, required
+from roles.engine.facts import facts_in, read_facts
+from roles.engine.member import Member
+from roles.errors import RefusedError
+from roles.hosts.health import lasting_problems, peers
+from roles.patching import rotation
+from roles.patching.facts import Updates
+from roles.patching.plan import is_primary, restart_error, shares_address
+from roles.run.run import Run
+from roles.virtual_ip.moving import move_address
+
+# A reboot empties /run.
+BEFORE_REBOOT = "/run/session-cluster-rebooting"
+
+
+class Turn:
+    """One host's turn; its methods raise RefusedError."""
+
+    def __init__(self, run: Run, member: Member) -> None:
+        self.run, self.member, self.host = run, member, run.host(member)
+        self.roles = run.cluster.roles(member)
+        self._left = set[str]()
+
+    def patch(self, updates: Updates) -> None:
+        run, member = self.run, self.member
+        if updates.is_due:
+            command(run, member, f"touch {run.paths.state}/patching")
+            self._update(updates)
+            self._require_health([member], "is not healthy again")
+            if "app" in self._left or ("app" in self.roles and updates.unfinished):
+                rotation.put_back(run, member)
+            if self._left:
+                self._require_health(peers(run, member), "has affected other hosts")
+            command(run, member, f"rm {run.paths.state}/patching")
+        survey = run.readings.survey(member)
+        if survey.wants_archive and survey.release:
+            required(run, member, "background", archive_service(run, member, survey.release))
+            self.host.log("makes a new class archive in the background")
+
+    def _update(self, updates: Updates) -> None:
+        self._leave(filter(updates.replaces, self.roles))
+        variables = {
+            "packages": " ".join(updates.packages),
+            "lock_timeout": str(self.run.cluster.settings.apt_lock_timeout),
+            "roles": " ".join(self.roles),
+        }
+        lines = required(self.run, self.member, "install_updates", variables)
+        needs = read_facts(Updates, facts_in(lines))
+        self._leave(filter(needs.restarts, self.roles))
+        if needs.needs_reboot:
+            self._reboot()
+        elif roles := [role for role in self.roles if role in self._left or updates.unfinished]:
+            self.host.log(f"restarts {' and '.join(roles)}")
+            # Redis before the app, and the app before nginx.
+            required(self.run, self.member, "restart_services", {"roles": " ".join(roles[::-1])})
+
+    def _require_health(self, members: Collection[Member], otherwise: str) -> None:
+        if found := lasting_problems(self.run, members):
+            raise RefusedError(f"{self.member.name} {otherwise} ({'; '.join(found)}).")
+
+    def _leave(self, roles: Iterable[str]) -> None:
+        """Let other hosts take over."""
+        run, member, cluster = self.run, self.member, self.run.cluster
+        for role in roles:
+            if role in self._left:
+                continue
+            run.forget(member)
+            self._require_health(peers(run, member), "can't restart now")
+            surveys = {each: run.readings.survey(each) for each in run.members}
+            if error := restart_error(cluster, surveys, member, role):
+                raise RefusedError(error)
+            self._left.add(role)
+            if role == "app":
+                rotation.take_out(run, member)
+            elif role == "lb" and shares_address(cluster):
+                move_address(run, member)
+            elif role == "redis" and cluster.replicates and is_primary(surveys[member]):
+                self.host.log("makes a replica the primary")
+                command(run, member, f"sh {run.paths.handover_script_file}")
+
+    def _reboot(self) -> None:
+        run, seconds = self.run, self.run.cluster.settings.reboot_timeout
+        self.host.log("reboots")
+        later = "systemd-run --on-active=1 --timer-property=AccuracySec=100ms"
+        command(run, self.member, f"touch {BEFORE_REBOOT} && {later} systemctl reboot")
+
+        def is_back() -> bool:
+            if reconnect(self.host):
+                return False
+            answer = run.ask(self.member, "has_rebooted", {"marker": BEFORE_REBOOT}, timeout=10)
+            # After a long reboot, the lock counts again once it has been renewed.
+            return answer.succeeded and run.lease.lost_on is None
+
+        limit = stop_after_delay(seconds)
+        try:
+            Retrying(retry=retry_if_not_result(bool), stop=limit, wait=wait_fixed(3))(is_back)
+        except RetryError:
+            raise RefusedError(
+                f"{self.member.name} is not back {seconds} s after its reboot (reboot_timeout): "
+                "look at its console."
+            ) from None

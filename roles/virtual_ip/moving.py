@@ -1,0 +1,37 @@
+"""Moves the virtual address without breaking connections.
+
+The new holder passes packets of connections that it doesn't know to the old one, which keeps the
+address, without announcing it, until these connections have ended.
+"""
+
+from ipaddress import ip_address
+
+from roles.engine.changes import command, required
+from roles.engine.member import Member
+from roles.run.run import Run
+from roles.virtual_ip.plan import has_virtual_ip
+
+# For the steps before and after the drain.
+SPARE_SECONDS = 60
+
+
+def move_address(run: Run, member: Member) -> None:
+    """Stop a load balancer's keepalived, so that it has no visitors; raises RefusedError."""
+    settings, survey = run.cluster.settings, run.readings.survey(member)
+    if not has_virtual_ip(survey, settings.virtual_ip):
+        command(run, member, "systemctl stop keepalived")
+        return
+    address = ip_address(settings.virtual_ip)
+    in_network = (each.network.ip for each in survey.addresses if address in each.network.network)
+    variables = {
+        "virtual_ip": settings.virtual_ip,
+        "family": "ip6" if address.version == 6 else "ip",
+        "old_holder": str(next((each for each in in_network if each != address), member.address)),
+    }
+    seconds = str(settings.drain_timeout + SPARE_SECONDS)
+    for other in run.cluster.lb:
+        if other != member:
+            required(run, other, "pass_back", {**variables, "seconds": seconds})
+    drain = {"drain_timeout": str(settings.drain_timeout)}
+    for line in required(run, member, "give_up_address", {**variables, **drain}):
+        run.host(member).log(line)

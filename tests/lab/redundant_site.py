@@ -1,0 +1,35 @@
+"""A deployed site with two load balancers, three app servers and three Redis hosts."""
+
+import subprocess
+from collections.abc import Iterator
+
+from lab.commands import BIN, LAB_INVENTORY, lab_environment
+from lab.lifecycle import bring_down, bring_up
+from lab.topology import PROJECT, Topology
+from tests.lab.rig import WORKER, Rig
+from tests.lab.test_virtual_ip import settings
+
+
+def redundant_site(light: bool = True) -> Iterator[Rig]:
+    counts = {"lb": 2, "app": 3, "redis": 3}
+    name = f"session-test-ha{'light' * light}{WORKER}"
+    rig = Rig(Topology(name, "bookworm", counts, light=light))
+    bring_down(rig.topology)
+    bring_up(rig.topology)
+    rig.deploy_well(*settings(rig))
+    yield rig
+    bring_down(rig.topology)
+
+
+def check_status(rig: Rig, *data: str) -> tuple[int, str]:
+    """Return the exit code and the output of `status --check`."""
+    options = (f"--data={item}" for item in (*settings(rig), *data))
+    ended = subprocess.run(
+        [BIN / "session-cluster", "status", "--check", LAB_INVENTORY, *options],
+        cwd=PROJECT,
+        env=lab_environment(rig.topology),
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    return ended.returncode, ended.stdout.strip()

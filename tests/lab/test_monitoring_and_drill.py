@@ -1,0 +1,128 @@
+"""Tested backups, the drill, and Debian's Prometheus, in which real faults trigger every alert."""
+
+import json
+import re
+import shlex
+from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import pytest
+from tenacity import retry, stop_after_delay, wait_fixed
+
+from lab import commands
+from lab.certificates import NAMES, issue
+from roles.paths import Paths
+from roles.templates import TEMPLATES
+from tests.lab.redis_hosts import RedisHosts
+from tests.lab.redundant_site import check_status, redundant_site
+from tests.lab.rig import APP, Rig
+from tests.lab.test_virtual_ip import settings
+
+PATHS = Paths(APP)
+FOLDER = "/var/lib/prometheus/node-exporter"
+RULES = (TEMPLATES / "prometheus/session-cluster.rules.yml").read_text()
+CONSOLE = "consoles/session-cluster.html"
+INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends"
+
+
+@pytest.fixture(scope="module")
+def rig() -> Iterator[Rig]:
+    yield from redundant_site()
+
+
+def test_drill_survives_failures_and_restores_a_tested_backup(rig: Rig, tmp_path: Path) -> None:
+    data = (*settings(rig), f"backup_folder={tmp_path}", f"report_folder={tmp_path}")
+    assert check_status(rig) == (1, "WARNING: redis1: no backup yet")
+    redis = RedisHosts(rig)
+    with rig.client() as visitor:
+        for _ in range(3):
+            visitor.post(rig.page, content="a note")
+        backup = commands.backup(rig.topology, *data).output
+        assert "An empty Redis has restored 3 sessions" in backup, backup
+        assert check_status(rig) == (0, "OK: all hosts are healthy")
+        redis.ask(redis.leading(), "flushall")
+        refused = rig.deploy(*data, script="drill.py")
+        assert refused.exit_code == 1 and f"drill_confirm={APP}" in refused.output
+        rig.deploy_well(*data, "staging=true", script="drill.py")
+        assert visitor.get(rig.page).text == "a note"
+    (report,) = tmp_path.glob("*-drill.json")
+    exercises = json.loads(report.read_text())["exercises"]
+    assert [(each["passed"], each["sessions_lost"]) for each in exercises] == [(True, 0)] * 4
+    # The light app doesn't wait for a failover.
+    assert exercises[1]["failed"] > 0 and "3 sessions restored" in exercises[3]["result"]
+
+
+def start_prometheus(rig: Rig, hosts: list[str]) -> None:
+    for host in hosts:
+        rig.run(
+            host, f"{INSTALL} prometheus-node-exporter; systemctl start prometheus-node-exporter"
+        )
+    targets = [{"targets": [f"{rig.address(host)}:9100" for host in hosts]}]
+    job = {"job_name": "node", "params": {"collect[]": ["textfile"]}, "static_configs": targets}
+    often = {"scrape_interval": "2s", "evaluation_interval": "2s"}
+    main = {"global": often, "rule_files": ["rules.yml"], "scrape_configs": [job]}
+    files = {
+        "prometheus.yml": json.dumps(main),
+        # Without the waiting times.
+        "rules.yml": re.sub(r"for: \d+m", "for: 0m", RULES),
+        CONSOLE: (TEMPLATES / "prometheus" / CONSOLE).read_text(),
+    }
+    rig.run("app1", f"{INSTALL} prometheus; mkdir -p /etc/prometheus/consoles")
+    for name, text in files.items():
+        rig.run("app1", f"printf %s {shlex.quote(text)} >/etc/prometheus/{name}")
+    rig.run("app1", "systemctl restart prometheus")
+
+
+@retry(stop=stop_after_delay(60), wait=wait_fixed(1), reraise=True)
+def wait_for_dashboard(rig: Rig, alerts: set[str]) -> None:
+    page = rig.run("app1", f"curl -s localhost:9090/{CONSOLE}")
+    assert "Redis replicas" in page and "no data" not in page, page
+    assert set(re.findall(r"SessionCluster(\w+) \(firing", page)) == alerts
+
+
+def test_each_alert_fires_for_its_fault(rig: Rig, tmp_path: Path) -> None:
+    redis = RedisHosts(rig)
+    primary = redis.leading()
+    replica = min({*rig.members("redis")} - {primary})
+    hosts, firing = ["lb1", "app1", primary, replica], set[str]()
+    site = (*settings(rig), f"server_names={json.dumps(NAMES)}", *issue(rig.topology).data)
+    data = (*site, f"metrics_folder={FOLDER}", 'firewall_open={"9100": []}')
+    rig.deploy_well(*data)
+    assert rig.deploy_well(*data).changed == {}
+    start_prometheus(rig, hosts)
+
+    def expect(*alerts: str) -> None:
+        for host in hosts:
+            rig.run(host, f"sh {PATHS.metrics_script}")
+        firing.update(alerts)
+        wait_for_dashboard(rig, firing)
+
+    commands.backup(rig.topology, *data, f"backup_folder={tmp_path}")
+    expect()
+    assert commands.backup(rig.topology, *data, "backup_folder=/dev/null/none").exit_code == 1
+    expect("BackupFailed")
+    for host in hosts:
+        rig.run(host, f"date -d '27 hours ago' +%s >{PATHS.state}/backup-time")
+    expect("BackupOverdue")
+    short = issue(rig.topology, "short", not_after=datetime.now(UTC) + timedelta(days=3))
+    rig.deploy_well(*data, *short.data, "without=app3")
+    expect("CertificateExpires", "ServerOutOfRotation")
+    rig.run("app1", f"echo '# edited' >>{PATHS.properties_file}")
+    expect("Drift")
+    rig.run(replica, "systemctl stop redis-server")
+    expect("ServiceDown", "ReplicaMissing")
+    redis.ask(primary, "config set maxmemory 1mb")
+    expect("RedisMemoryLow")
+    assert check_status(rig, *data)[0] == 1
+    for lb in rig.members("lb"):
+        rig.run(lb, "systemctl stop nginx")
+    expect("SiteDown")
+    assert check_status(rig, *data)[0] == 2
+    age = f"sed -i '/^session_cluster_written/s/ .*/ 1/' {FOLDER}/session*.prom"
+    rig.run(hosts.pop(), f"systemctl stop {PATHS.metrics_unit}.timer {PATHS.metrics_unit}; {age}")
+    expect("MetricsStale")
+    assert firing == set(re.findall(r"alert: SessionCluster(\w+)", RULES))
+
+    rig.deploy_well(*site)
+    assert rig.run("lb1", f"find {FOLDER} /etc/systemd -name '*{PATHS.metrics_unit}*'") == ""

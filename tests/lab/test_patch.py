@@ -1,0 +1,94 @@
+"""Updates and reboots go unnoticed wherever there are two hosts of a kind."""
+
+from collections.abc import Iterator
+from contextlib import ExitStack
+
+import pytest
+
+from tests.lab.interrupting import deploying
+from tests.lab.redis_hosts import RedisHosts
+from tests.lab.redundant_site import redundant_site
+from tests.lab.rig import APP, Rig, Seen
+from tests.lab.test_virtual_ip import settings, wait_for_owner
+from tests.lab.updates import offer_kernel, outdate
+from tests.lab.watched import unnoticed_at
+
+PATCH = {"script": "patch.py"}
+
+
+@pytest.fixture(scope="module")
+def rig() -> Iterator[Rig]:
+    yield from redundant_site()
+
+
+@pytest.fixture
+def spring() -> Iterator[Rig]:
+    yield from redundant_site(light=False)
+
+
+def boots(rig: Rig) -> dict[str, int]:
+    return {
+        each.name: rig.container(each.name).attrs["RestartCount"] for each in rig.topology.hosts
+    }
+
+
+def test_patch_stops_at_an_unhealthy_host_and_continues_later(rig: Rig, seen: Seen) -> None:
+    data, holder = settings(rig), wait_for_owner(rig)
+    offer_kernel(rig, "app1", "app2", holder)
+    before = boots(rig)
+    rig.run("app1", f"systemctl disable {APP}")
+    with unnoticed_at("patch", rig, seen, "stopped and continued", *data):
+        stopped = rig.deploy(*data, "readiness_timeout=20", **PATCH)
+        assert stopped.exit_code == 1, stopped.output
+        assert "app1 is not healthy again (app1: the app is not ready)" in stopped.output
+        assert "Left to patch: app1, app2" in stopped.output
+        assert boots(rig) == before | {"app1": before["app1"] + 1}
+        rig.run("app1", f"systemctl enable {APP}")
+        rig.deploy_well(*data, **PATCH)
+    assert boots(rig) == before | {host: before[host] + 1 for host in ("app1", "app2", holder)}
+    assert wait_for_owner(rig) != holder
+    assert rig.deploy_well(*data).changed == {}
+
+
+@pytest.mark.sweep
+def test_server_with_sessions_in_memory_keeps_its_visitors_until_they_leave(rig: Rig) -> None:
+    data = (*settings(rig), "session_profile=sticky", "sticky_by=cookie", "session_timeout=60s")
+    rig.deploy_well(*data)
+    offer_kernel(rig, "app1")
+    with ExitStack() as stack:
+        visitors = [stack.enter_context(rig.client()) for _ in range(3)]
+        for visitor in visitors:
+            visitor.post(rig.page, content="a note")
+        patch = stack.enter_context(deploying(rig, *data, "linger=5m", **PATCH))
+        assert any("gets no new visitors" in line for line in patch.lines())
+        assert [visitor.get(rig.page).text for visitor in visitors] == ["a note"] * 3
+        assert any("sessions that end now: 0" in line for line in patch.lines())
+        assert patch.finish() == 0
+
+
+@pytest.mark.sweep
+def test_updates_of_java_nginx_redis_and_the_kernel_go_unnoticed(spring: Rig, seen: Seen) -> None:
+    data, archive = settings(spring), f"/opt/{APP}/current/app.jsa"
+    for group, package in (
+        ("lb", "nginx"),
+        ("app", "openjdk-17-jre-headless"),
+        ("redis", "redis-server"),
+    ):
+        outdate(spring, group, package)
+    spring.wait_for_archive("app1")
+    # As if the older Java had made it.
+    inode = spring.run("app1", f"touch -d 2020-01-01 {archive}; stat -c %i {archive}")
+    before, started, primary = boots(spring), spring.started(), RedisHosts(spring).leading()
+    with unnoticed_at("patch", spring, seen, "Java, nginx and Redis", *data):
+        patched = spring.deploy_well(*data, **PATCH)
+    assert list(patched.changed)[-1] == f"Patch {primary}" and len(patched.changed) == 8
+    assert boots(spring) == before and not spring.started().items() & started.items()
+    spring.wait_for_archive("app1")
+    assert spring.run("app1", f"stat -c %i {archive}") != inode
+
+    offer_kernel(spring, *before)
+    with unnoticed_at("patch", spring, seen, "a kernel on all hosts", *data):
+        spring.deploy_well(*data, "patch_updates=security", **PATCH)
+    assert boots(spring) == {host: count + 1 for host, count in before.items()}
+    assert spring.deploy_well(*data, **PATCH).changed == {}
+    spring.verify_well(*data)

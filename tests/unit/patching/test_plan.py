@@ -1,0 +1,60 @@
+"""The order of a patch, its window, and what its plan says."""
+
+from datetime import datetime
+
+import pytest
+
+from roles.patching.facts import Updates
+from roles.patching.plan import patch_order, restart_error, sentences
+from roles.survey import parse_survey
+from tests.unit.doubles.examples import cluster, site_of, survey
+
+KERNEL = Updates(("linux-image-amd64",))
+LB, APP, REDIS = ([f"192.0.2.{n}" for n in each] for each in ((1, 2), (3, 4), (5, 6, 7)))
+SITE = site_of(LB, APP, REDIS, virtual_ip="192.0.2.9")
+FACTS = {
+    LB[0]: ["address eth0 192.0.2.9/24"],
+    REDIS[0]: ["redis_replication master", "redis_version 7.0.15"],
+    **{name: ["redis_version 8.0.2"] for name in REDIS[1:]},
+}
+SURVEYS = {each: parse_survey(FACTS.get(each.name, [])) for each in SITE.members}
+
+
+def test_unfinished_host_comes_first_and_spares_before_those_they_replace():
+    updates = dict.fromkeys(SITE.members, KERNEL)
+    updates |= {SITE.app[0]: Updates(), SITE.redis[2]: Updates(unfinished=True)}
+    order = [each.name for each in patch_order(SITE, SURVEYS, updates)]
+    assert order == [REDIS[2], APP[1], REDIS[1], LB[1], LB[0], REDIS[0]]
+
+
+def test_restarts_that_would_do_harm_are_refused():
+    assert restart_error(SITE, SURVEYS, SITE.redis[1], "redis") is None
+    assert "older Redis than all others" in restart_error(SITE, SURVEYS, SITE.redis[0], "redis")
+    short = site_of(LB, APP[:1], REDIS, without=REDIS[2])
+    assert "reject writes" in restart_error(short, SURVEYS, short.redis[1], "redis")
+    assert "allow_downtime" in restart_error(short, SURVEYS, short.app[0], "app")
+
+
+def test_plan_names_the_cost_of_a_reboot_without_a_spare():
+    small = cluster()
+    assert "the site is down" in list(sentences(small, small.lb[0], survey(), KERNEL))[1]
+    assert "session fail" in list(sentences(small, small.redis[0], survey(), KERNEL))[1]
+    for member in SITE.members:
+        (line,) = sentences(SITE, member, survey(), KERNEL)
+        assert line.endswith("(linux-image-amd64); reboots.")
+
+
+@pytest.mark.parametrize(
+    ("window", "time", "is_open"),
+    [
+        ("", "12:00Z", True),
+        ("02:00-04:00", "02:00Z", True),
+        ("02:00-04:00", "04:00Z", False),
+        ("02:00-04:00", "12:00+09:00", True),
+        ("22:00-04:30", "00:10Z", True),
+        ("22:00-04:30", "21:59Z", False),
+    ],
+)
+def test_window_is_in_utc_and_may_include_midnight(window, time, is_open):
+    now = datetime.fromisoformat(f"2026-12-24T{time}")
+    assert (cluster(patch_window=window).settings.window_error(now) is None) == is_open
