@@ -81,7 +81,8 @@ def announced_restart(run: Run) -> list[str]:
 
 def announced_versions(run: Run) -> list[str]:
     """Report different versions on several Redis hosts, or that all hosts are replaced."""
-    cluster, surveys = run.cluster, {each: run.readings.survey(each) for each in run.members}
+    cluster = run.cluster
+    surveys = {each: run.readings.survey(each) for each in cluster.members}
     several = {each.name: surveys[each] for each in cluster.redis if cluster.replicates}
     return [*announced_mixture(several), *replaced_at_once(cluster, surveys)]
 

@@ -8,6 +8,7 @@ from ipaddress import ip_address
 
 from roles.engine.changes import command, required
 from roles.engine.member import Member
+from roles.errors import RefusedError
 from roles.run.run import Run
 from roles.virtual_ip.plan import has_virtual_ip
 
@@ -29,9 +30,17 @@ def move_address(run: Run, member: Member) -> None:
         "old_holder": str(next((each for each in in_network if each != address), member.address)),
     }
     seconds = str(settings.drain_timeout + SPARE_SECONDS)
-    for other in run.cluster.lb:
-        if other != member:
-            required(run, other, "pass_back", {**variables, "seconds": seconds})
+    others = [each for each in run.cluster.lb if each != member]
+    for other in others:
+        required(run, other, "pass_back", {**variables, "seconds": seconds})
     drain = {"drain_timeout": str(settings.drain_timeout)}
     for line in required(run, member, "give_up_address", {**variables, **drain}):
         run.host(member).log(line)
+    for other in others:
+        run.forget(other)
+    if not any(has_virtual_ip(run.readings.survey(each), settings.virtual_ip) for each in others):
+        command(run, member, "systemctl start keepalived")
+        raise RefusedError(
+            f"No load balancer took the virtual address, so {member.name} keeps it: see "
+            "`journalctl -u keepalived` on the others."
+        )

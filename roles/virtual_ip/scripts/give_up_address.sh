@@ -27,9 +27,10 @@ table arp session_cluster_move {
 END
 ip address replace "$virtual_ip" dev lo
 systemctl stop keepalived
-# New connections arrive until the other one has announced the address, after 1.2 s at most.
-sleep 2
+# New connections arrive until the other one has announced the address, which takes a few seconds if its keepalived
+# has only just started.
+sleep 4
 # The old workers close idle connections.
 systemctl reload nginx
 await "$drain_timeout" is_idle || say "cut $(connections) connections that were open after $drain_timeout s"
-say "has moved the virtual address"
+say "has given up the virtual address"

@@ -69,6 +69,17 @@ PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
     ),
     "before_roll": (COMMAND, ["", "./migrate.sh", 'a "b" &&\nc'], ["a\0b"]),
     "after_deploy": (COMMAND, ["", 'curl "$CHAT_URL"'], ["\0"]),
+    "rehearsal_path": (
+        'a path that starts with /, or "" for the journey\'s last one',
+        ["", "/cart?a=1"],
+        ["cart", "/a\n"],
+    ),
+    "patch_window": (
+        'two times in UTC, such as "22:00-04:30", or ""',
+        ["", "22:00-04:30"],
+        ["2-4", "22:00", "22:00-24:00"],
+    ),
+    "metrics_folder": ('an absolute path without spaces, or ""', ["", "/a/b/"], ["a", "/a b"]),
     "without": (
         "host names separated by commas, such as app3,lb2",
         ["", "app3", "app3,lb2", "192.0.2.13,2001:db8::1", "app-3.example.com"],
@@ -146,5 +157,5 @@ def test_every_pattern_is_tested_and_has_an_error_message() -> None:
     }
     nested = {"app_environment", "app_secrets", "redis_key_prefixes"}
     nested |= {"server_names", "asset_paths", "error_pages", "rolling_batch", "rolling_keep"}
-    nested |= {"firewall_open"}
+    nested |= {"firewall_open", "rehearsal_tolerance"}
     assert patterned == set(PATTERNS) == set(ACCEPTED) - nested

@@ -7,6 +7,7 @@ from pyinfra.context import ctx_host
 from roles.certificates import acme
 from roles.certificates import self_signed as certificates
 from roles.engine import changes as trial
+from roles.errors import RefusedError
 from roles.monitoring import steps as monitoring
 from roles.patching import turn
 from roles.patching.facts import Updates
@@ -86,7 +87,8 @@ def patch_and_monitor(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) ->
     for need in ("outdated redis", "needs_reboot yes"):
         hosts.answers["install_updates"] = [need]
         turn.Turn(run, member)._update(Updates())
-    move_address(run, member)
+    with pytest.raises(RefusedError, match="No load balancer took the virtual address"):
+        move_address(run, member)
     count_requests(run, member)
     (install,) = monitoring.apply._inner(run, member)
     install.function(run.inventory.state, run.host(member), *install.args)

@@ -44,5 +44,5 @@ def test_scripts_print_exactly_the_outcomes_and_gates_that_are_parsed(script: st
 
 
 def test_script_checks_the_gates_in_their_order() -> None:
-    (condition,) = re.findall(r"^if (gate_start && .*); then$", TURN, re.MULTILINE)
+    (condition,) = re.findall(r"^if (timed start gate_start && .*); then$", TURN, re.MULTILINE)
     assert re.findall(r"gate_(\w+)", condition) == [gate.value for gate in list(Gate)[:2]]
