@@ -105,7 +105,7 @@ def test_each_alert_fires_for_its_fault(rig: Rig, tmp_path: Path) -> None:
     for host in hosts:
         rig.run(host, f"date -d '27 hours ago' +%s >{PATHS.state}/backup-time")
     expect("BackupOverdue")
-    short = issue(rig.topology, "short", not_after=datetime.now(UTC) + timedelta(days=3))
+    short = issue(rig.topology, "short", not_after=datetime.now(UTC) + timedelta(days=5))
     rig.deploy_well(*data, *short.data, "without=app3")
     expect("CertificateExpires", "ServerOutOfRotation")
     rig.run("app1", f"echo '# edited' >>{PATHS.properties_file}")

@@ -63,6 +63,6 @@ def test_renamed_class_stops_the_release_unless_it_is_tolerated(
     assert len(before) > 10 and content(guestbook) == before
     assert logged_events(guestbook) == events
 
-    tolerated = guestbook.deploy_well(*new, "rehearsal_tolerance=2").output
+    tolerated = guestbook.deploy_well(*new, journey(GUEST), "rehearsal_tolerance=2").output
     assert f"Rehearsal: {NUMBERS}" in tolerated
     assert "A rollback would break sessions: the running release can't read" in tolerated
