@@ -8,7 +8,6 @@ server that restarts in place.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import replace
 
 from pyinfra.api.command import FunctionCommand
 from pyinfra.api.host import Host
@@ -19,7 +18,8 @@ from roles.engine.changes import Commands, change, run_step, show, step, step_va
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult, script_text
 from roles.lb.steps import Rotation, load, maintenance_during
-from roles.roll.failure import GATE, Outcome, RollFailure, TurnReport
+from roles.roll.beside_visits import begin_visits, visit_alone, visited
+from roles.roll.failure import Outcome, RollFailure, TurnReport
 from roles.roll.plan import BESIDE_STEP, END_STEP, RollPlan
 from roles.roll.rehearsing import rehearse_beside
 from roles.roll.side_by_side import next_port
@@ -71,28 +71,13 @@ def start(run: Run, member: Member) -> Commands:
 
 
 def _start(state: State, host: Host, run: Run, member: Member) -> bool:
-    # Most runs start nothing, and the HTTP client takes long to load.
-    from roles.roll.visits import Visits
-
-    plan = run.decision.roll_plan()
-    visits = Visits(run, member, plan.beside[member.name])
-    was_clustered = run.readings.survey(member).sessions == "clustered"
-    resumes = any(each.resumes for each in plan.servers if each.name == member.name)
-    if was_clustered and run.decision.profile == "clustered" and not resumes:
-        visits.write_probe()
+    visits = begin_visits(run, member)
     how: How = "deploy" if run.work == "deploy" else "rollback"
     variables = {**asked_revision(run, member, how), **_variables(run, member)}
     report = run_turn_script(run, member, "start_beside", variables)
-    if STILL_RUNS in report.lines:
-        # It has passed the checks with test visitors, and serves real ones.
-        visits.forget()
-    elif report.outcome == Outcome.HEALTHY:
-        failed_gate = visits.failed_gate(keeps_in_redis=run.decision.profile == "clustered")
-        lines = (*report.lines, *visits.said)
-        report = replace(report, lines=lines)
-        if failed_gate:
-            lines = (*lines, f"{GATE}{failed_gate}")
-            report = TurnReport(Outcome.RESTORED, lines)
+    # One that still runs has passed the checks with test visitors, and serves real ones.
+    if report.outcome == Outcome.HEALTHY and STILL_RUNS not in report.lines:
+        report = visited(run, visits, report.lines)
     else:
         visits.forget()
     run.reports[member.name] = report
@@ -225,6 +210,7 @@ def apply(run: Run, member: Member) -> None:
     if run.cluster.settings.restarts != "in_place":
         leave_older(run, member)
         start(run, member)
+        visit_alone(run, member)
         rehearse_beside(run, member)
         reach(run, member)
         end(run, member)
