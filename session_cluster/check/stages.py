@@ -38,7 +38,16 @@ FIXES = {
     "sticky": "Look for something that depends on the site's URL or the client's address.",
     "clustered": "Look for data that doesn't get from one server to the other.",
 }
-START_FIX = "Check spring_profiles, app_environment and app_secrets, and see docs/check.md."
+
+
+def _start_finding(settings: Settings, profile: Profile, error: AppError) -> Finding:
+    problem = f"In {profile}, {error}"
+    if profile == "sticky" and "org.springframework.session" in problem:
+        fix = "For sticky, make the beans that need Spring Session optional: docs/sessions.md."
+        is_unused = settings.session_profile == "clustered"
+        return Finding("start", problem, fix, severity="warning" if is_unused else "error")
+    fix = "Check spring_profiles, app_environment and app_secrets, and see docs/check.md."
+    return Finding("start", problem, fix)
 
 
 class Stages:
@@ -73,7 +82,7 @@ class Stages:
                     self._alone(instances[0])
                 self._behind_nginx(profile, browsers, instances)
         except AppError as error:
-            self.report.add([Finding("start", f"In {profile}, {error}", START_FIX)])
+            self.report.add([_start_finding(self.settings, profile, error)])
 
     @contextmanager
     def _journey(self, stage: str, instances: Sequence[Instance]) -> Iterator[None]:

@@ -12,7 +12,7 @@ import org.springframework.web.bind.annotation.RestController;
 @Profile("file")
 class InFile extends Notes {
 
-    private static final Path FOLDER = Path.of(System.getenv().getOrDefault("NOTES", "notes"));
+    private static final Path FOLDER = Path.of("notes");
 
     @Override
     Object read(HttpSession session) throws IOException {
