@@ -34,6 +34,8 @@ from roles.settings import Settings
 from roles.survey import HostSurvey
 
 SCRIPT_TIMEOUT = 30
+# So many sessions may all end between the survey and the snapshot.
+MAY_EXPIRE = 5
 
 
 def _refuse_without_root(stored: Stored, member: Member) -> None:
@@ -74,7 +76,14 @@ def _sessions(stored: Stored) -> Iterator[tuple[Snapshot | None, Readable | None
             reason = f"no response ({error})"
         if reason:
             raise RefusedError(f"Can't read the sessions on {source.name}: {reason}.")
-        yield read_snapshot(source.name, lines), output
+        snapshot = read_snapshot(source.name, lines)
+        live = stored.readings.survey(source).sessions_in_redis or 0
+        if snapshot.restored == 0 and live > MAY_EXPIRE:
+            raise RefusedError(
+                f"{source.name} has {live} sessions, but none could be restored from its snapshot: "
+                "see Redis's log there."
+            )
+        yield snapshot, output
 
 
 def _head(output: ChannelFile) -> tuple[list[str], bool]:
@@ -120,21 +129,22 @@ def _back_up(stored: Stored) -> str:
     try:
         file, moment, snapshot = _write(stored)
     except RefusedError as error:
-        _note(stored, is_made=False, error=str(error))
+        _note(stored, error=str(error))
         raise
     said = f"{file}: {file.stat().st_size / 2**20:.1f} MB, taken at {moment:%H:%M:%S} UTC."
-    if snapshot and snapshot.restored is None:
-        untested = f"It was not tested: {snapshot.host} lacks the memory for a second Redis."
-        _note(stored, is_made=True, error=untested)
-        return f"{said} {untested}"
-    _note(stored, is_made=True, error="")
-    if snapshot:
+    is_untested = snapshot is not None and snapshot.restored is None
+    _note(stored, file.name, is_untested)
+    if snapshot and is_untested:
+        said += f" Only its format was tested: {snapshot.host} lacks the memory for a restore."
+    elif snapshot:
         said += f" An empty Redis has restored {snapshot.restored} sessions from it."
-    return said + _remove_old(stored.cluster.settings, file)
+    return said + _remove_old(stored, file)
 
 
-def _remove_old(settings: Settings, new: Path) -> str:
-    old = [each for each in backup_files(settings)[: -settings.keep_backups] if each != new]
+def _remove_old(stored: Stored, new: Path) -> str:
+    settings = stored.cluster.settings
+    known = backup_files(settings, map(stored.readings.survey_or_error, stored.members))
+    old = [*(each for each in known if each != new), new][: -settings.keep_backups]
     try:
         for each in old:
             each.unlink()
@@ -143,9 +153,9 @@ def _remove_old(settings: Settings, new: Path) -> str:
     return f" Old backups removed: {len(old)}." if old else ""
 
 
-def _note(stored: Stored, is_made: bool, error: str) -> None:
+def _note(stored: Stored, name: str = "", is_untested: bool = False, error: str = "") -> None:
     """Tell the hosts; one that misses it reports an overdue backup later."""
-    variables = {"is_made": "yes" * is_made, "error": error}
+    variables = {"name": name, "untested": "yes" * is_untested, "error": error}
     for member in backed_up(stored.cluster):
         if isinstance(stored.readings.survey_or_error(member), HostSurvey):
             stored.ask(member, "note_backup", variables, SCRIPT_TIMEOUT)

@@ -1,6 +1,6 @@
 """Decides which hosts a backup covers, which files are old, and whether one is overdue."""
 
-import re
+from collections.abc import Iterable
 from datetime import datetime
 from pathlib import Path
 
@@ -16,11 +16,14 @@ def backed_up(cluster: Cluster) -> list[Member]:
     return list(dict.fromkeys([*redis, *(cluster.lb if cluster.settings.uses_tls else ())]))
 
 
-def backup_files(settings: Settings) -> list[Path]:
-    """Return the app's backups, the oldest first; other apps may share the folder."""
-    name = re.compile(rf"{settings.app_name}-\d{{8}}T\d{{6}}Z\.tar(\.age)?")
-    files = Path(settings.backup_folder).expanduser().glob("*")
-    return sorted(file for file in files if name.fullmatch(file.name))
+def backup_files(settings: Settings, surveys: Iterable[object]) -> list[Path]:
+    """Return the backups that a site's hosts know of, the oldest first.
+
+    Another site of the same app, such as staging, may use the same folder and file names.
+    """
+    names = {name for each in surveys if isinstance(each, HostSurvey) for name in each.backups}
+    files = Path(settings.backup_folder).expanduser().glob(f"{settings.app_name}-*.tar*")
+    return sorted(file for file in files if file.name in names)
 
 
 def backup_problem(settings: Settings, survey: HostSurvey, now: datetime) -> str | None:
@@ -28,5 +31,5 @@ def backup_problem(settings: Settings, survey: HostSurvey, now: datetime) -> str
         return f"the last backup failed: {survey.backup_error}"
     hours = (now.timestamp() - survey.backup_time) / 3600
     if not settings.backup_max_hours or hours <= settings.backup_max_hours:
-        return None
+        return "the last backup was not restored as a test" if survey.backup_untested else None
     return f"the last backup is {hours:.0f} hours old" if survey.backup_time else "no backup yet"

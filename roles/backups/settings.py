@@ -12,7 +12,7 @@ class BackupSettings(SubjectSettings):
 
     backup_folder: str
     backup_public_key: str
-    keep_backups: Annotated[int, Field(ge=0, le=10_000)]
+    keep_backups: Annotated[int, Field(ge=0, le=1000)]
     backup_max_hours: Annotated[int, Field(ge=0, le=10_000)]
     backup: str
     backup_private_key: str

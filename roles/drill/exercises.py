@@ -85,9 +85,10 @@ def _move(run: Run, visitors: Sequence[Visitor]) -> str:
 
 def _restore(run: Run, visitors: Sequence[Visitor]) -> str:
     settings, primary = run.cluster.settings, run.readings.redis_primary()
-    file = settings.backup or max(backup_files(settings), default=None)
+    known = backup_files(settings, map(run.readings.survey, run.members))
+    file = settings.backup or max(known, default=None)
     if file is None:
-        raise RefusedError(f"{settings.backup_folder} has no backup: run `session-cluster backup`.")
+        raise RefusedError(f"{settings.backup_folder} has no backup of this site: make one first.")
     backup = read_backup(settings.model_copy(update={"backup": str(file)}))
     if backup.manifest.sessions is None:
         raise RefusedError(f"{file} contains no sessions: make a new backup.")

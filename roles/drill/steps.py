@@ -15,7 +15,7 @@ from roles.drill.visitors import Noticed, visitors_with_sessions, watching
 from roles.engine.changes import Commands, refuse
 from roles.engine.member import Member
 from roles.errors import RefusedError
-from roles.hosts.health import problems
+from roles.hosts.health import refuse_unsettled
 from roles.roll.announcement import SESSIONS_LOST
 from roles.run.run import Run
 
@@ -68,10 +68,7 @@ def practise(run: Run, member: Member, exercise: Exercise) -> Commands:
 
 def apply(run: Run, member: Member) -> None:
     """Run the exercises that the site's hosts allow; every host calls this."""
-    if found := problems(run, run.members):
-        raise RefusedError(f"The site must be healthy before a drill, but {'; '.join(found)}.")
-    # Refuses a site that isn't deployed with the configured profile.
-    _ = run.decision.revision
+    refuse_unsettled(run, run.members)
     for exercise in host.loop(exercises(run)):
         if member == run.members[0]:
             skipped = f": skipped, {exercise.skipped}" if exercise.skipped else ""

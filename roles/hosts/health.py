@@ -5,7 +5,9 @@ from collections.abc import Collection
 from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 
 from roles.engine.member import Member
+from roles.errors import RefusedError
 from roles.monitoring.states import role_problem
+from roles.roll.revisions import revision_to_stay_with
 from roles.run.run import Run
 
 
@@ -24,6 +26,23 @@ def problems(run: Run, members: Collection[Member]) -> list[str]:
         for survey in [run.readings.survey_or_error(member)]
         if (problem := role_problem(run.cluster, member, role, survey))
     ]
+
+
+def refuse_unsettled(run: Run, members: Collection[Member]) -> None:
+    """Raise RefusedError if one of the hosts is unhealthy, or a restart would change the app."""
+    revision_to_stay_with(
+        {each.name: run.readings.survey(each) for each in run.cluster.app},
+        run.cluster.settings.session_profile,
+    )
+    for server in run.cluster.app:
+        survey = run.readings.survey(server)
+        if survey.moved or survey.fingerprint != survey.healthy:
+            raise RefusedError(
+                f"{server.name} has changed files, or those of an unfinished deploy, which a "
+                "restart would use: deploy first."
+            )
+    if found := problems(run, members):
+        raise RefusedError(f"The site must be healthy before a {run.work}, but {'; '.join(found)}.")
 
 
 def lasting_problems(run: Run, members: Collection[Member]) -> list[str]:

@@ -3,7 +3,7 @@
 import re
 from dataclasses import dataclass
 
-from roles.engine.facts import all_of, flag
+from roles.engine.facts import all_of, flag, text
 
 # Installing these restarts a role's service, or replaces files that it loads later.
 PACKAGES = {
@@ -18,6 +18,8 @@ class Updates:
     """The packages to update, and what earlier updates still need."""
 
     packages: tuple[str, ...] = all_of("update")
+    # The version of Redis among them.
+    redis_version: str | None = text()
     needs_reboot: bool = flag()
     # The roles whose processes use files that have been replaced.
     outdated: tuple[str, ...] = all_of()

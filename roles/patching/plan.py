@@ -1,6 +1,7 @@
 """The order in which hosts are patched, and what visitors notice of it."""
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from textwrap import shorten
 
 from roles.cluster import Cluster
@@ -35,7 +36,9 @@ def shares_address(cluster: Cluster) -> bool:
     return bool(cluster.settings.virtual_ip) and len(cluster.lb) > 1
 
 
-def restart_error(cluster: Cluster, surveys: Surveys, member: Member, role: str) -> str | None:
+def restart_error(
+    cluster: Cluster, surveys: Surveys, member: Member, role: str, updates: Updates
+) -> str | None:
     """Report why a host's service must not restart; None if it may."""
     if role == "app" and len(cluster.app) == 1 and not cluster.settings.allow_downtime:
         return (
@@ -50,7 +53,9 @@ def restart_error(cluster: Cluster, surveys: Surveys, member: Member, role: str)
     others = [redis_version(surveys[each]) or () for each in cluster.redis if each != member]
     if len(others) < cluster.redis_majority:
         return f"Without {member.name}, Redis would reject writes: bring back the others first."
-    if is_primary(surveys[member]) and min(others) > (redis_version(surveys[member]) or ()):
+    own = surveys[member]
+    updated = replace(own, redis_version=updates.redis_version or own.redis_version)
+    if is_primary(own) and min(others) > (redis_version(updated) or ()):
         return (
             f"{member.name} has an older Redis than all others, and could not follow them after a "
             "restart: replace it instead (docs/new-debian.md)."

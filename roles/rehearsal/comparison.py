@@ -27,7 +27,10 @@ class Comparison:
                 copy for copy in worse if (self._usual.get(copy.control), responses[copy]) != moved
             ]
         self._readable = [
-            copy for copy in responses if copy not in worse and not responses[copy].is_error
+            copy
+            for copy, response in responses.items()
+            if response.is_fine
+            or (copy.control in self._usual and copy not in worse and not response.is_error)
         ]
         tested = len(self._readable) + len(worse)
         return Reading(

@@ -49,7 +49,7 @@ def make_copies(run: Run, own_session: str) -> tuple[list[Copy], int]:
         }
         text = script_text("delete_copies_later", variables)
         service = {"service": run.paths.rehearsal_unit, "text": text}
-        return change(run, run.host(access.member), "background", service, SCRIPT_SECONDS)
+        return _change(run, access, "background", service)
 
     _on_redis_hosts(run, delete_later)
     variables = {
@@ -89,10 +89,15 @@ def _login(run: Run, access: RedisAccess) -> dict[str, str]:
     }
 
 
+def _change(run: Run, access: RedisAccess, script: str, given: Mapping[str, str]) -> ScriptResult:
+    # Waits for steps of Redis only: an app server on the same host may be in its turn.
+    variables = {**given, "state": run.paths.redis_state}
+    return change(run, run.host(access.member), script, variables, SCRIPT_SECONDS)
+
+
 def _run(run: Run, script: str, variables: Mapping[str, str]) -> list[str]:
     def on_host(access: RedisAccess) -> ScriptResult:
-        given = {**_login(run, access), **variables}
-        return change(run, run.host(access.member), script, given, SCRIPT_SECONDS)
+        return _change(run, access, script, {**_login(run, access), **variables})
 
     return _on_redis_hosts(run, on_host)
 

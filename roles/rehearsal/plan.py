@@ -95,6 +95,9 @@ def verdict(reading: Reading, tolerated: int, notes: tuple[str, ...]) -> Verdict
             f"--data rehearsal_tolerance={reading.unreadable}."
         )
         return Verdict(notes, f"{reading.sentence}.", advice)
+    if not reading.tested:
+        reason = "no copy got a page that proves its session. Set rehearsal_path"
+        return Verdict((f"No rehearsal: {reason}.", *notes))
     lines = [f"Rehearsal: {reading.sentence}."]
     if reading.unreadable:
         lines.append("The run continues, and visitors with such sessions will notice it.")

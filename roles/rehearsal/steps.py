@@ -6,7 +6,7 @@ from dataclasses import replace
 from uuid import uuid4
 
 from roles.rehearsal.comparison import Comparison
-from roles.rehearsal.copies import COPY_SECONDS, RehearsalError, delete_copies, make_copies
+from roles.rehearsal.copies import COPY_SECONDS, Copy, RehearsalError, delete_copies, make_copies
 from roles.rehearsal.pages import Instance, Pages
 from roles.rehearsal.plan import Reading, Verdict, verdict, without_veto
 from roles.roll.visitor_sessions import forget
@@ -61,13 +61,14 @@ def _session_of(settings: Settings, cookies: Mapping[str, str]) -> tuple[str | N
 def rehearse_with_copies(comparison: Comparison, own_session: str) -> Verdict:
     """Copy sessions, compare the releases, and always delete the copies."""
     run, notes, used = comparison.pages.run, list[str](), None
+    copies: list[Copy] = []
     try:
         copies, live = make_copies(run, own_session)
         forward = comparison.forward(copies, own_session)
         back = comparison.back() if run.work == "deploy" else Reading()
     except RehearsalError as error:
         # The owner of an external Redis decides what the app's user may do.
-        if run.cluster.settings.redis_address:
+        if run.cluster.settings.redis_address and not copies:
             return Verdict((f"No rehearsal (docs/rehearsal.md): {error}",))
         return Verdict(error=f"{error}.", advice="To skip it, set rehearsal_sessions to 0.")
     finally:

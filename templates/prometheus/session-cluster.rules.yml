@@ -3,7 +3,9 @@ groups:
 - name: session-cluster
   rules:
     - alert: SessionClusterSiteDown
-      expr: max by (app, role) (session_cluster_up) == 0
+      # A host that is switched off has no metrics.
+      expr: max by (app, role) (last_over_time(session_cluster_up[1h]))
+        unless max by (app, role) (session_cluster_up) == 1
       for: 2m
       labels: {severity: critical}
       annotations:

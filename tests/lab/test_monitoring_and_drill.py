@@ -103,7 +103,7 @@ def test_each_alert_fires_for_its_fault(rig: Rig, tmp_path: Path) -> None:
     assert commands.backup(rig.topology, *data, "backup_folder=/dev/null/none").exit_code == 1
     expect("BackupFailed")
     for host in hosts:
-        rig.run(host, f"date -d '27 hours ago' +%s >{PATHS.state}/backup-time")
+        rig.run(host, f"date -d '27 hours ago' '+backup_time %s' >{PATHS.state}/backups")
     expect("BackupOverdue")
     short = issue(rig.topology, "short", not_after=datetime.now(UTC) + timedelta(days=5))
     rig.deploy_well(*data, *short.data, "without=app3")

@@ -43,7 +43,7 @@ def test_site_moves_from_debian_12_to_13(rig: Rig, tmp_path: Path, seen: Seen) -
 
     old = inventory("lb1 app1 app2 redis1 redis2 redis3")
     rig.deploy_well(inventory=old)
-    with open_target(str(old)) as target, Traffic(target) as traffic:
+    with open_target(str(old)) as target, Traffic(target, most_seconds=3600) as traffic:
         assert "docs/new-debian.md" in refusal(NEW + " app1")
         at_once = rig.deploy_well(inventory=inventory(f"{NEW} lb1"), flags=["--dry"])
         assert "replace the hosts role by role" in at_once.output

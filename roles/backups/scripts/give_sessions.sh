@@ -35,7 +35,7 @@ exec 7<"$file"
 rm -f "$file"
 exec 8>&-
 
-# A backup without a test is better than none.
+# Without the memory for a restore, only the format is tested.
 available=$(sed -n 's/^MemAvailable: *\([0-9]*\) kB/\1/p' /proc/meminfo)
 if [ "$((available * 1024))" -gt "$(($(redis_says memory used_memory) * 5 / 4))" ]; then
     mkdir -m 0700 "$folder"
@@ -45,6 +45,8 @@ if [ "$((available * 1024))" -gt "$(($(redis_says memory used_memory) * 5 / 4))"
     echo "sessions $(ask_second keys "${sessions}sessions:*" | grep -v ':expirations$' | grep -c ':sessions:[^:]*$')"
     ask_second shutdown nosave >/dev/null
     second=
+elif ! "$redis_check" /dev/fd/7 >"$work/report"; then
+    give_up "the snapshot is damaged: $(tail -n 3 "$work/report")"
 fi
 echo "bytes $(stat -L -c %s /dev/fd/7)"
 echo "sha256 $(sha256sum </dev/fd/7 | cut -d' ' -f1)"

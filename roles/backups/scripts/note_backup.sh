@@ -3,5 +3,12 @@
 . engine/scripts/parts/common.sh
 
 [ -d "$state" ] || exit 0
-[ -z "$is_made" ] || now | place_input "$state/backup-time" 0644
 printf '%s\n' "$error" | place_input "$state/backup-error" 0644
+[ -n "$name" ] || exit 0
+{
+    echo "backup_time $(now)"
+    echo "backup_untested $untested"
+    # More than keep_backups can be.
+    grep -s '^backup ' "$state/backups" | tail -n 1000
+    echo "backup $name"
+} | place_input "$state/backups" 0644

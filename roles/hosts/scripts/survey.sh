@@ -81,7 +81,7 @@ print_keepalived
 print_certificate
 print_shown
 print_metrics_facts
-print_line backup_time "$state/backup-time"
+[ ! -e "$state/backups" ] || cat "$state/backups"
 print_line backup_error "$state/backup-error"
 [ ! -e "$access_log" ] || stat -c 'log_end %i %s' "$access_log"
 [ ! -e "$state/checks" ] || sed 's/^/timed_check /' "$state/checks"

@@ -18,4 +18,6 @@ else
     list_updates
 fi
 sed 's/^/update /' "$work/updates"
+! grep -qx "$redis_server" "$work/updates" ||
+    sed -nE "s/^Inst $redis_server [^(]*\(([0-9]+:)?([0-9]+\.[0-9]+).*/redis_version \2/p" "$work/simulated"
 print_needs

@@ -16,13 +16,16 @@ from tests.unit.doubles.examples import FRESH_HOST, INVENTORY, inventory
 HEAD = f"bytes 1\nsha256 {sha256(b'x').hexdigest()}\nformat REDIS0010\nredis-ver 7\nused-mem 1\n"
 SNAPSHOT = f"{HEAD}ctime 1798000000\n\nx"
 OLDEST = "shop-20260101T000000Z.tar.age"
-FILES = {OLDEST, "shop-20260102T000000Z.tar", "shop-2-20250101T000000Z.tar", "shop-notes.tar"}
+OWN = (OLDEST, "shop-20260102T000000Z.tar")
+# The last one is from another site.
+FILES = {*OWN, "shop-20250101T000000Z.tar"}
 
 
 @pytest.fixture
 def back_up(hosts, tmp_path, monkeypatch):
     monkeypatch.setattr(backing_up, "streaming_script", hosts.streaming_script)
     hosts.surveys["redis1"] = [*FRESH_HOST.splitlines(), "redis_replication master"]
+    hosts.surveys["redis1"] += ["sessions_in_redis 9", *(f"backup {name}" for name in OWN)]
     for name in FILES:
         (tmp_path / name).touch()
 
@@ -35,19 +38,20 @@ def back_up(hosts, tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("tested", "keep", "removed"), [(True, 2, {OLDEST}), (True, 0, set()), (False, 1, set())]
+    ("tested", "keep", "removed"), [(True, 2, {OLDEST}), (True, 0, set()), (False, 1, {*OWN})]
 )
-def test_only_a_tested_backup_replaces_old_ones(back_up, hosts, tmp_path, tested, keep, removed):
+def test_only_old_backups_of_this_site_go(back_up, hosts, tmp_path, tested, keep, removed):
     said = back_up("sessions 3\n" * tested + SNAPSHOT, keep)
-    assert ("restored 3 sessions" if tested else "not tested") in said
+    assert ("restored 3 sessions" if tested else "Only its format") in said
     assert FILES - {file.name for file in tmp_path.iterdir()} == removed
-    assert bool(hosts.given["note_backup"]["error"]) != tested
+    assert bool(hosts.given["note_backup"]["untested"]) != tested
 
 
-def test_hosts_learn_of_a_failure(back_up, hosts, tmp_path):
+@pytest.mark.parametrize("output", ["Redis can't load the backup\n", f"sessions 0\n{SNAPSHOT}"])
+def test_hosts_learn_of_a_failure(back_up, hosts, tmp_path, output):
     with pytest.raises(RefusedError):
-        back_up("Redis can't load the backup\n", 1)
-    assert "can't load" in hosts.given["note_backup"]["error"]
+        back_up(output, 1)
+    assert "redis1" in hosts.given["note_backup"]["error"]
     assert {file.name for file in tmp_path.iterdir()} == FILES
 
 

@@ -21,7 +21,7 @@ RANGES = [
     ("redis_memory_percent", 10, 90),
     ("upload_limit_mb", 1, 1024),
     ("rehearsal_sessions", 0, 2000),
-    ("keep_backups", 0, 10000),
+    ("keep_backups", 0, 1000),
     ("backup_max_hours", 0, 10000),
     ("reboot_timeout", 1, 3600),
     ("drain_timeout", 1, 3600),

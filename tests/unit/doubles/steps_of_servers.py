@@ -11,7 +11,7 @@ from roles.errors import RefusedError
 from roles.monitoring import steps as monitoring
 from roles.patching import turn
 from roles.patching.facts import Updates
-from roles.patching.steps import find_updates
+from roles.patching.turn import find_updates
 from roles.rehearsal import copies
 from roles.rehearsal.pages import Instance, Pages
 from roles.reports.steps import count_requests
@@ -86,7 +86,7 @@ def patch_and_monitor(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) ->
     find_updates(run, member)
     for need in ("outdated redis", "needs_reboot yes"):
         hosts.answers["install_updates"] = [need]
-        turn.Turn(run, member)._update(Updates())
+        turn.Turn(run, member, Updates())._update(Updates())
     with pytest.raises(RefusedError, match="No load balancer took the virtual address"):
         move_address(run, member)
     count_requests(run, member)

@@ -4,10 +4,12 @@ from datetime import datetime
 
 import pytest
 
+from roles.errors import RefusedError
+from roles.hosts.health import refuse_unsettled
 from roles.patching.facts import Updates
 from roles.patching.plan import patch_order, restart_error, sentences
 from roles.survey import parse_survey
-from tests.unit.doubles.examples import cluster, site_of, survey
+from tests.unit.doubles.examples import KEPT_REVISIONS, cluster, site_of, survey
 
 KERNEL = Updates(("linux-image-amd64",))
 LB, APP, REDIS = ([f"192.0.2.{n}" for n in each] for each in ((1, 2), (3, 4), (5, 6, 7)))
@@ -28,11 +30,15 @@ def test_unfinished_host_comes_first_and_spares_before_those_they_replace():
 
 
 def test_restarts_that_would_do_harm_are_refused():
-    assert restart_error(SITE, SURVEYS, SITE.redis[1], "redis") is None
-    assert "older Redis than all others" in restart_error(SITE, SURVEYS, SITE.redis[0], "redis")
+    assert restart_error(SITE, SURVEYS, SITE.redis[1], "redis", KERNEL) is None
+    assert "older Redis than all others" in restart_error(
+        SITE, SURVEYS, SITE.redis[0], "redis", KERNEL
+    )
+    newer = Updates(redis_version="8.0")
+    assert restart_error(SITE, SURVEYS, SITE.redis[0], "redis", newer) is None
     short = site_of(LB, APP[:1], REDIS, without=REDIS[2])
-    assert "reject writes" in restart_error(short, SURVEYS, short.redis[1], "redis")
-    assert "allow_downtime" in restart_error(short, SURVEYS, short.app[0], "app")
+    assert "reject writes" in restart_error(short, SURVEYS, short.redis[1], "redis", KERNEL)
+    assert "allow_downtime" in restart_error(short, SURVEYS, short.app[0], "app", KERNEL)
 
 
 def test_plan_names_the_cost_of_a_reboot_without_a_spare():
@@ -58,3 +64,10 @@ def test_plan_names_the_cost_of_a_reboot_without_a_spare():
 def test_window_is_in_utc_and_may_include_midnight(window, time, is_open):
     now = datetime.fromisoformat(f"2026-12-24T{time}")
     assert (cluster(patch_window=window).settings.window_error(now) is None) == is_open
+
+
+def test_release_of_an_interrupted_deploy_is_not_started(hosts):
+    for name, files in (("app1", "sum2"), ("app2", "unchecked")):
+        hosts.surveys[name] = [*KEPT_REVISIONS, "healthy sum2", f"fingerprint {files}"]
+    with pytest.raises(RefusedError, match="app2 has changed files"):
+        refuse_unsettled(hosts.run("patch"), [])
