@@ -108,7 +108,8 @@ tell_sentinel() {
     echo "SENTINEL SET $redis_group auth-pass $(cat "$sentinel_password_file")"
     echo "SENTINEL CONFIG SET sentinel-pass $(cat "$sentinel_password_file")"
     own_sentinel_users | sed 's/^user \([^ ]*\)/ACL SETUSER \1 reset/'
-    [ -z "$(strangers)" ] || echo "SENTINEL RESET $redis_group"
+    # Sentinel doesn't save a reset by itself, and would count the former hosts again after a restart.
+    [ -z "$(strangers)" ] || printf 'SENTINEL %s\n' "RESET $redis_group" FLUSHCONFIG
 }
 
 sees_the_leading() { [ -n "$(leading_as_sentinel_has_it)" ]; }
