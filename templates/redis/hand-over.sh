@@ -12,6 +12,7 @@ limit=15
 # Longer than a failover takes: a paused write may time out, but none is lost.
 pause_ms=20000
 chosen=${1:-}
+required=
 
 setting() { sed -n "s/^sentinel $1 //p" "$conf" | tr -d '"'; }
 
@@ -125,7 +126,12 @@ sentinels_know_promoted() {
     done
 }
 
+require_replicas() { # require_replicas NUMBER
+    [ -z "$required" ] || ask "$primary" config set min-replicas-to-write "$1" >/dev/null
+}
+
 fail() {
+    require_replicas "$required"
     ask "$primary" client unpause >/dev/null
     echo "$*"
     exit 1
@@ -143,24 +149,30 @@ await "$limit" can_promote || fail "no replica can take over from $primary"
 if [ "$answers" = 1 ]; then
     ask "$primary" client pause "$pause_ms" write >/dev/null
     await 2 replicas_have_all_writes || fail "the replicas can't keep up with $primary"
+    # Redis rejects a write instead of pausing it if it lacks replicas, or if it is one itself.
+    required=$(ask "$primary" config get min-replicas-to-write | sed -n '2 { /^[0-9]/p; }')
+    require_replicas 0
 fi
 reply=$(ask_sentinel failover "$group")
 [ "$reply" = OK ] || fail "Sentinel did not start a failover ($reply)"
 await "$limit" has_been_promoted || fail "no replica became the primary within $limit s"
 # Sentinel would do this a second later. A host that has received anything else by then, even a PING, would
 # need a full resync.
-others=$(echo "$replicas $primary" | tr ' ' '\n' | grep -vxF "$promoted")
+others=$(echo "$replicas" | grep -vxF "$promoted")
 for other in $others; do
     ask "$other" slaveof "$promoted" "$port" >/dev/null &
 done
 wait
 # Writes stay paused until all Sentinels know the new primary: the app asks one of them when its connections
 # are closed.
-await "$limit" sentinels_know_promoted || fail "not all Sentinels knew the primary $promoted within $limit s"
-printf '%s\n' MULTI "CLIENT KILL TYPE normal" "CLIENT KILL TYPE pubsub" "CLIENT UNPAUSE" EXEC |
-    ask "$primary" >/dev/null
+await "$limit" sentinels_know_promoted
+known=$?
+printf '%s\n' MULTI "SLAVEOF $promoted $port" "CLIENT KILL TYPE normal" "CLIENT KILL TYPE pubsub" \
+    "CLIENT UNPAUSE" EXEC | ask "$primary" >/dev/null
+[ "$known" = 0 ] || fail "not all Sentinels knew the primary $promoted within $limit s"
+require_replicas "$required"
 # Sentinel does this too, unless the one on that host is down.
-for other in $others; do
+for other in $others $primary; do
     ask "$other" config rewrite >/dev/null
 done
 # This host's Sentinel may stop next, and the app may still be asking it for the primary.

@@ -94,7 +94,7 @@ def test_each_alert_fires_for_its_fault(rig: Rig, tmp_path: Path) -> None:
 
     def expect(*alerts: str) -> None:
         for host in hosts:
-            rig.run(host, f"sh {PATHS.metrics_script}")
+            rig.run(host, f"systemctl reset-failed; systemctl restart {PATHS.metrics_unit}")
         firing.update(alerts)
         wait_for_dashboard(rig, firing)
 

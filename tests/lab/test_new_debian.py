@@ -9,6 +9,7 @@ from lab.inventory import lab_groups
 from lab.ledger.traffic import Traffic
 from lab.lifecycle import bring_down, bring_up
 from lab.topology import Topology
+from tests.lab.redis_hosts import RedisHosts
 from tests.lab.rig import WORKER, Rig, Seen
 from verify.target import open_target
 
@@ -55,5 +56,6 @@ def test_site_moves_from_debian_12_to_13(rig: Rig, tmp_path: Path, seen: Seen) -
             rig.deploy_well(inventory=inventory(f"{NEW} lb1 {staying}"))
     seen("from Debian 12 to 13", traffic)
     assert traffic.totals.clean, str(traffic.totals)
+    assert "sentinels=3" in RedisHosts(rig).ask("redis4", "-p 26379 info sentinel")
     rig.deploy_well(inventory=inventory(NEW))
     rig.verify_well(inventory=inventory(NEW))

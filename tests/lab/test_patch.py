@@ -1,10 +1,12 @@
 """Updates and reboots go unnoticed wherever there are two hosts of a kind."""
 
+import shlex
 from collections.abc import Iterator
 from contextlib import ExitStack
 
 import pytest
 
+from roles.paths import Paths
 from tests.lab.interrupting import deploying
 from tests.lab.redis_hosts import RedisHosts
 from tests.lab.redundant_site import redundant_site
@@ -14,6 +16,13 @@ from tests.lab.updates import offer_kernel, outdate
 from tests.lab.watched import unnoticed_at
 
 PATCH = {"script": "patch.py"}
+# Each connection is idle until its one write, like that of an app with few visitors.
+WRITES_DURING_HANDOVER = f"""for tenths in $(seq 40); do
+    exec 3<>/dev/tcp/127.0.0.1/6379
+    echo "auth $(cat {Paths.redis_admin_password_file})" >&3; read -r <&3
+    {{ sleep "$tenths"e-1; echo 'set written 1 ex 9' >&3; head -n 1 <&3; }} 2>/dev/null &
+done
+sh {Paths.handover_script_file}; wait"""
 
 
 @pytest.fixture(scope="module")
@@ -48,6 +57,17 @@ def test_patch_stops_at_an_unhealthy_host_and_continues_later(rig: Rig, seen: Se
     assert boots(rig) == before | {host: before[host] + 1 for host in ("app1", "app2", holder)}
     assert wait_for_owner(rig) != holder
     assert rig.deploy_well(*data).changed == {}
+
+
+def test_primary_rejects_no_write_while_it_hands_over(rig: Rig) -> None:
+    redis = RedisHosts(rig)
+    redis.well()
+    old = redis.leading()
+    replies = rig.run(old, f"bash -c {shlex.quote(WRITES_DURING_HANDOVER)}").split()
+    assert set(replies) <= {"+OK"}
+    redis.well()
+    assert redis.leading() != old
+    assert redis.ask(old, "config get min-replicas-to-write").split()[1] == "1"
 
 
 @pytest.mark.sweep

@@ -14,7 +14,7 @@ from roles.templates import render
 REDIS_RIGHTS = (
     "resetkeys resetchannels &__sentinel__:hello nocommands +psync +replconf +ping +info +role "
     "+multi +exec +slaveof +config|rewrite +client|setname +client|kill +client|pause "
-    "+client|unpause +script|kill +publish +subscribe"
+    "+client|unpause +config|get +config|set +script|kill +publish +subscribe"
 )
 # Commands that Sentinels send each other, and scripts to the local one. An app only looks up the
 # primary.

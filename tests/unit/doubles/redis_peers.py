@@ -61,7 +61,8 @@ case "$port $*" in
     ;;
 *" ping") cat ping ;;
 "6379 client pause"* | "6379 client unpause" | "6379 slaveof"*) echo "$host $*" >>told ;;
-"6379 config rewrite") echo "$host $*" >>told ;;
+"6379 config get "*) printf '%s\\n1\\n' "$3" ;;
+"6379 config "*) echo "$host $*" >>told ;;
 *) sed "s/^/$host /" >>told ;;
 esac
 """

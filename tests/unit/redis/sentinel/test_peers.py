@@ -43,8 +43,10 @@ def test_sentinel_accepts_apps_only_while_it_can_know_primary(
 def test_primary_hands_over_before_it_stops(peers: RedisPeers) -> None:
     handed_over = peers.run(SCRIPTS["handover_script"])
     assert handed_over.returncode == 0, handed_over.stdout
-    assert f"{PRIMARY} failover" in peers.told
-    assert f"{PRIMARY} slaveof {NEXT} 6379" in peers.told
+    required = "config set min-replicas-to-write"
+    steps = (f"{required} 0", "failover", "MULTI", f"SLAVEOF {NEXT} 6379", "EXEC", f"{required} 1")
+    places = [peers.told.index(f"{PRIMARY} {step}") for step in steps]
+    assert places == sorted(places)
 
 
 def test_primary_that_rejects_writes_hands_over(peers: RedisPeers) -> None:
