@@ -151,7 +151,7 @@ def _previous_release_needs_redis(run: Run) -> bool:
 @step("Close the firewall to all other hosts")
 def shut_out(run: Run, member: Member) -> Commands:
     """Block all other connections; the host reverts that if the kit can't connect any more."""
-    if _previous_release_needs_redis(run):
+    if member in run.cluster.redis and _previous_release_needs_redis(run):
         return
     survey = run.readings.survey(member)
     found, wanted = survey.firewall, _rules(run, member)

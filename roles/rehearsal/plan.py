@@ -24,7 +24,7 @@ class Response:
 
     @property
     def symptom(self) -> str:
-        """What the visitor gets, for messages."""
+        """The effect on the visitor, for messages."""
         if self.status == NO_RESPONSE:
             return "no response"
         is_replaced = self.ends_session and not self.is_error
@@ -43,7 +43,7 @@ def is_worse(response: Response, usual: Response) -> bool:
 
 @dataclass(frozen=True)
 class Reading:
-    """How a release has read the `tested` sessions.
+    """A release's results for the `tested` sessions.
 
     `symptoms` counts the unreadable ones by what their visitors would get, `classes` by the class
     that is the cause, if it is known. `untested` sessions allow no conclusion.

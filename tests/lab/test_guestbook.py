@@ -132,6 +132,8 @@ def test_unmodified_guestbook_keeps_one_session_per_account(guestbook: Stranger)
 @pytest.mark.sweep
 def test_guestbook_stays_available_during_deploys_and_profile_changes(guestbook: Stranger) -> None:
     guestbook.deploy_well()
+    with guestbook.visitor_at("app1", KEEPER) as keeper:
+        keeper.arrive()
     with guestbook.unnoticed("a deploy"):
         guestbook.deploy_well("release_label=v2")
     with guestbook.unnoticed("a rollback"):

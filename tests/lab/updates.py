@@ -1,4 +1,4 @@
-"""Give lab hosts updates to install."""
+"""Offer updates to lab hosts."""
 
 from tests.lab.rig import Rig
 

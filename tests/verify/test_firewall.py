@@ -1,5 +1,6 @@
 """Each host's firewall has the configured rules, also after a reboot."""
 
+from dataclasses import replace
 from shlex import quote
 
 from roles.cluster import Cluster
@@ -41,12 +42,18 @@ def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
     facts = host.run(f"{FACTS}\nports= && print_listeners '' && print_ssh").stdout.split("\n")
     ports = sorted({int(line.split()[1]) for line in facts if line.startswith("ssh_port ")})
     rules = str(host.file(target.paths.firewall_rules).content_string).splitlines()
+    asks = bool(rules) and rules[0].startswith(ASKS)
+    expected = render_rules(cluster, member, ports, asks)
+    # After a switch to sticky, the previous release needs Redis for its visitors.
+    clustered = cluster.settings.model_copy(update={"session_profile": "clustered"})
+    before_switch = render_rules(replace(cluster, settings=clustered), member, ports, asks)
+    if rules == before_switch != expected:
+        expected = before_switch
+        evidence.saw(member.name, "Redis stays open to the app servers until a later deploy")
     check(
         member.name,
         "its firewall accepts only configured sources",
-        expected=render_rules(
-            cluster, member, ports, asks=bool(rules) and rules[0].startswith(ASKS)
-        ),
+        expected=expected,
         found=rules,
         command=f"cat {target.paths.firewall_rules}",
     )

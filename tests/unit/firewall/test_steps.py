@@ -71,9 +71,11 @@ def test_firewall_stays_open_while_a_previous_release_needs_redis(
     hosts.surveys["app2"] = [*FRESH_HOST.splitlines(), *in_redis, "available_mb 2000"]
     data = {"session_profile": "sticky", "allow_session_loss": True}
     found = (*in_redis, "available_mb 2000")
-    assert run_steps(hosts, deploy(hosts, tmp_path, *found, **data)) == []
-    in_place = deploy(hosts, tmp_path, *found, **data, restarts="in_place")
-    assert run_steps(hosts, in_place) != []
+    hosts.surveys["redis1"] = [*FRESH_HOST.splitlines(), SSH]
+    for restarts, closes_redis in (("auto", False), ("in_place", True)):
+        run = deploy(hosts, tmp_path, *found, **data, restarts=restarts)
+        assert any(firewall.shut_out._inner(run, run.cluster.redis[0])) is closes_redis
+        assert run_steps(hosts, run) != []
 
 
 def test_current_firewall_is_loaded_again_only_if_inactive(
