@@ -30,8 +30,6 @@ from roles.run.surveying import SESSIONS_METRIC
 # In seconds: for the load balancers' check, and for a script that waits for no app.
 REACH_TIMEOUT = 30
 END_TIMEOUT = 60
-# start_beside.sh prints this if the release needed no start.
-STILL_RUNS = "still runs, and is ready"
 
 
 def _variables(run: Run, member: Member) -> dict[str, str]:
@@ -75,8 +73,7 @@ def _start(state: State, host: Host, run: Run, member: Member) -> bool:
     how: How = "deploy" if run.work == "deploy" else "rollback"
     variables = {**asked_revision(run, member, how), **_variables(run, member)}
     report = run_turn_script(run, member, "start_beside", variables)
-    # One that still runs has passed the checks with test visitors, and serves real ones.
-    if report.outcome == Outcome.HEALTHY and STILL_RUNS not in report.lines:
+    if report.outcome == Outcome.HEALTHY:
         report = visited(run, visits, report.lines)
     else:
         visits.forget()

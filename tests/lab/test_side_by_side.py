@@ -104,6 +104,16 @@ def test_rollback_returns_at_once_to_a_release_that_still_runs(
     assert sticky.deploy_well(STICKY).changed == {}
 
 
+def test_rollback_to_a_release_that_still_runs_needs_its_journey(sticky, tmp_path):
+    sticky.deploy_well(releases.light(tmp_path / "kept.jar"), STICKY)
+    before = sticky.started()
+    outcome = sticky.deploy(STICKY, 'journey=[{"get": "/missing"}]', script="rollback.py")
+    assert "because it still runs" in outcome.output
+    assert outcome.exit_code == 1 and "gate failed: smoke" in outcome.output
+    assert sticky.started() == before
+    sticky.serves()
+
+
 def test_app_that_cannot_run_twice_on_a_host_restarts_in_place(
     cluster: Rig, traffic: Traffic, tmp_path: Path
 ) -> None:
@@ -133,6 +143,10 @@ def test_host_ends_a_previous_release_that_keeps_its_visitors(
         return port in ports(sticky)
 
     previous_release_runs()
+    for _ in range(20):
+        # An API client keeps only the session cookie.
+        with sticky.client() as client:
+            assert client.get("/note", headers={"Cookie": "SESSION=ended"}).status_code == 200
     assert "previous release until" not in sticky.status().output
     sticky.verify_well(*data)
 

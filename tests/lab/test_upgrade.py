@@ -22,7 +22,7 @@ from tests.lab.rig import WORKER, Rig, Seen
 from tests.lab.test_unnoticed import assert_nothing_lost
 from verify.target import Target, open_target
 
-RELEASED = ("16bd434", "7b47fce", "fa9026a")
+RELEASED = ("16bd434", "7b47fce", "fa9026a", "ed41728")
 INVENTORY = """
 _ssh = {{"ssh_user": "admin", "ssh_key": "{state}/id_ed25519", "_sudo": True,
          "ssh_known_hosts_file": "{state}/known_hosts"}}

@@ -4,6 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
+import yaml
 
 from lab.topology import PROJECT
 from roles.settings import Settings
@@ -37,6 +38,14 @@ def test_mentioned_tests_and_modules_exist(document: str) -> None:
     text = (PROJECT / document).read_text(encoding="utf-8")
     for path in re.findall(r"`((?:tests|roles|templates|setup|lab)/[\w./-]+)`", text):
         assert (PROJECT / path).exists(), path
+
+
+def test_pipelines_deploy_only_the_main_branch() -> None:
+    page = (PROJECT / "docs/pipelines.md").read_text(encoding="utf-8")
+    recipes = re.findall(r"```yaml\n(.+?)```", page, re.DOTALL)
+    github, gitlab = (yaml.load(recipe, yaml.BaseLoader) for recipe in recipes)
+    assert github["on"] == {"push": {"branches": ["main"]}}
+    assert gitlab["deploy"]["rules"] == [{"if": "$CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH"}]
 
 
 def anchors(page: Path) -> set[str]:
