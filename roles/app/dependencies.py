@@ -18,9 +18,9 @@ SESSION_STARTERS = {
 }
 
 
-def has_library(artifact: Artifact, name: str) -> bool:
-    """Return whether a JAR contains a library whose file name starts like this."""
-    return any(library.startswith(name) for library in artifact.libraries)
+def has_library(artifact: Artifact, *names: str) -> bool:
+    """Return whether a JAR contains a library whose file name starts like one of these."""
+    return any(library.startswith(names) for library in artifact.libraries)
 
 
 def boot_version(artifact: Artifact) -> str | None:

@@ -148,7 +148,17 @@ def _with_imports(archive: ZipFile, document: Document) -> Iterator[Document]:
 
 def active_properties(documents: tuple[Document, ...], spring_profiles: str) -> list[Property]:
     """Return the properties that apply to profiles such as "prod,metrics"; later ones win."""
-    profiles = frozenset(filter(None, spring_profiles.split(",")))
+    general = _applying(documents, frozenset())
+    included = list_elements(effective(general, "spring.profiles.include"))
+    profiles = [*filter(None, spring_profiles.split(",")), *included] or ["default"]
+    # The list grows, because a group may contain other groups.
+    for profile in profiles:
+        group = list_elements(effective(general, f"spring.profiles.group.{profile}"))
+        profiles += [member for member in group if member not in profiles]
+    return _applying(documents, frozenset(profiles))
+
+
+def _applying(documents: tuple[Document, ...], profiles: frozenset[str]) -> list[Property]:
     return [
         Property(name, value, document)
         for document in documents

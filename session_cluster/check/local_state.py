@@ -6,10 +6,10 @@ from contextlib import suppress
 from os.path import dirname, normpath
 from pathlib import Path
 
+from session_cluster.check.databases import EMBEDDED_DATABASE
 from session_cluster.check.instance import Instance
 from session_cluster.check.report import Finding
 
-EMBEDDED_DATABASE = re.compile(r"jdbc:(h2|hsqldb|derby|sqlite|duckdb):(?!(\w+:)?//|tcp:|ssl:)")
 LOCAL_CACHE = re.compile(r"ConcurrentMap|SimpleCacheManager|caffeine|ehcache|cache2k")
 # Logs, the probe's recording, compiled pages, and H2's files, which have their own finding.
 NO_STATE = re.compile(r"(^|/)logs?/|\.(log|jfr|class|java|so|mv\.db|trace\.db)$|/upload_\w+\.tmp$")

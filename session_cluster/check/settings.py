@@ -37,6 +37,12 @@ def read_settings(jar: str | None, inventory: str | None, data: Sequence[str]) -
         return build_cluster(read_inventory(str(file), data)).settings
 
 
+def without_app_overrides(data: Sequence[str]) -> list[str]:
+    """Return the items of --data that can't name a database."""
+    overrides = ("spring_properties=", "app_environment=", "app_java_opts=")
+    return [item for item in data if not item.startswith(overrides)]
+
+
 def local_cluster(settings: Settings, profile: Profile, redis_port: int) -> Cluster:
     """Return a site on this machine; its two servers use app_port and second_port."""
     # A proxy in front of the site usually ends TLS.

@@ -150,3 +150,13 @@ def write_jar(
         for name, java in (classes or {}).items():
             archive.writestr(name, bytes.fromhex("cafebabe0000") + bytes([0, 44 + java]) + b"rest")
     return path
+
+
+def write_app(path: Path, *libraries: str, **files: str) -> Path:
+    """Write a JAR with empty libraries, and with .properties files."""
+    with ZipFile(write_jar(path), "a") as archive:
+        for library in libraries:
+            archive.writestr(f"BOOT-INF/lib/{library}.jar", "")
+        for name, text in files.items():
+            archive.writestr(f"BOOT-INF/classes/{name}.properties", text)
+    return path

@@ -7,7 +7,7 @@ import httpx
 import pytest
 
 from lab.commands import BIN
-from session_cluster.check.local_state import EMBEDDED_DATABASE
+from session_cluster.check.databases import EMBEDDED_DATABASE
 from session_cluster.check.proxy import response_findings
 from session_cluster.check.redis import local_redis
 from session_cluster.check.report import Finding, Report, SessionCost

@@ -1,0 +1,60 @@
+"""The properties that an app gets from its JAR and from the operator's settings."""
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from roles.app.artifact import Artifact
+from roles.app.jar_properties import active_properties
+from roles.app.settings import AppSettings
+from roles.app.spring import application_json, canonical, flattened
+
+PLACEHOLDER = re.compile(r"\$\{([^${}:]+)(?::([^{}]*))?\}")
+SYSTEM_PROPERTY = re.compile(r"""-D([\w.-]+)=["']?([^\s"']*)""")
+JVM_VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS")
+# Placeholders may refer to each other in a circle.
+MOST_REPLACEMENTS = 50
+
+
+@dataclass(frozen=True)
+class Entry:
+    """A property as it is written; `source` is a file in the JAR, or a setting."""
+
+    name: str
+    text: str
+    source: str
+
+
+class Configuration:
+    """An app's properties, after Spring's order of precedence has been applied."""
+
+    def __init__(
+        self, artifact: Artifact, settings: AppSettings, secrets: Mapping[str, str]
+    ) -> None:
+        environment = {**settings.app_environment, **secrets}
+        options = [*(environment.get(name, "") for name in JVM_VARIABLES), settings.app_java_opts]
+        sources = {
+            "spring_properties": settings.spring_properties,
+            "app_environment": settings.app_environment,
+            "app_secrets": secrets,
+            "the JVM's options": dict(SYSTEM_PROPERTY.findall(" ".join(options))),
+            "SPRING_APPLICATION_JSON": application_json(environment),
+        }
+        entries = [
+            Entry(each.name, str(each.value), each.document.file)
+            for each in active_properties(artifact.documents, settings.active_profiles)
+        ]
+        for source, properties in sources.items():
+            entries += [Entry(name, str(value), source) for name, value in flattened(properties)]
+        self.entries = {canonical(entry.name): entry for entry in entries}
+
+    def value(self, name: str) -> str:
+        """Return a property with its placeholders replaced; "" if it is not set."""
+        text = self._text(name)
+        for _ in range(MOST_REPLACEMENTS):
+            text = PLACEHOLDER.sub(lambda found: self._text(found[1], found[2] or ""), text, 1)
+        return text
+
+    def _text(self, name: str, default: str = "") -> str:
+        entry = self.entries.get(canonical(name))
+        return entry.text if entry else default
