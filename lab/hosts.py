@@ -19,6 +19,7 @@ from lab.engine import (
     lab_containers,
 )
 from lab.errors import LabError
+from lab.memory import SHOW_LIMIT, memory_options
 from lab.network import host_addresses, machine_has_ipv6
 from lab.topology import LabHost, Topology
 from roles.app.steps import SENDS_AGAIN, SYSCTL_NAME
@@ -109,6 +110,7 @@ def _create(topology: Topology, host: LabHost, network: Network, image: str) -> 
             tmpfs={"/run": "", "/run/lock": "", "/tmp": "exec"},
             restart_policy={"Name": "unless-stopped"},
             sysctls=SYSCTLS.get(host.group, {}) | (IPV6_SYSCTLS if machine_has_ipv6() else {}),
+            **memory_options(topology.memory_gb),
         ),
         networking_config=api.create_networking_config({network.name: endpoint}),
         stop_signal="SIGRTMIN+3",
@@ -133,15 +135,19 @@ def _wait_until_booted(container: Container) -> None:
 
 def _prepare(topology: Topology, container: Container) -> None:
     key = (topology.state / "id_ed25519.pub").read_text().strip()
+    sshd = "ssh.socket" if topology.like_ubuntu else "ssh"
     script = (
         f"ssh-keygen -q -t ed25519 -N '' -f {HOST_KEY}"
         " && install -d -m 0700 -o admin -g admin /home/admin/.ssh"
         f" && echo '{key}' >/home/admin/.ssh/authorized_keys"
-        " && chown admin: /home/admin/.ssh/authorized_keys && systemctl enable --now --quiet ssh"
+        " && chown admin:admin /home/admin/.ssh/authorized_keys"
+        f" && systemctl enable --now --quiet {sshd}"
     )
+    if topology.memory_gb:
+        script += f" && {SHOW_LIMIT}"
     ended = execute(str(container.name), script)
     if ended.returncode:
-        raise LabError(f"Could not set up SSH on {container.name}: {ended.stdout}")
+        raise LabError(f"Could not set up {container.name}: {ended.stdout}")
 
 
 def remove_hosts(name: str) -> list[str]:

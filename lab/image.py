@@ -54,19 +54,23 @@ def _tag(name: str, recipe: str) -> str:
     return f"{REPOSITORY}:{name}-{sha256(recipe.encode()).hexdigest()[:8]}"
 
 
+def installing(*packages: str) -> str:
+    """Return the command that adds packages to an image."""
+    install = f"apt-get install -qq --no-install-recommends {' '.join(packages)} >/dev/null"
+    return f"apt-get update -qq && {install} && apt-get clean"
+
+
 def ensure_image(suite: str) -> str:
     """Return the tag of a suite's image, and build the image if it is missing.
 
     Raises LabError if the build fails.
     """
     tag = _tag(suite, " ".join([suite, *PACKAGES, FINISH]))
-    install = f"apt-get install -qq --no-install-recommends {' '.join(PACKAGES)}"
     with _locked(tag):
         if not _is_there(tag):
             print(f"Building the image of a bare Debian {suite} host …", flush=True)
             if base := _pulled(suite):
-                script = f"apt-get update -qq && {install} >/dev/null && {FINISH}"
-                _make(tag, base, script)
+                _make(tag, base, f"{installing(*PACKAGES)} && {FINISH}")
             else:
                 _make(tag, _bootstrapped(suite, tag), FINISH)
     return tag

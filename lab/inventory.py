@@ -6,7 +6,7 @@ from typing import Any
 from lab.engine import GROUP_LABEL, NUMBER_LABEL, engine, lab_containers
 from lab.errors import LabError
 from lab.light import light_data
-from lab.network import host_addresses, visitor_addresses
+from lab.network import host_addresses, public_address, visitor_addresses
 from lab.topology import GROUPS, Topology
 
 Host = tuple[str, dict[str, Any]]
@@ -32,6 +32,11 @@ def lab_groups(topology: Topology) -> dict[str, list[Host]]:
             "ssh_known_hosts_file": str(topology.state / "known_hosts"),
             "_sudo": True,
         }
+        if topology.cloud.nat:
+            data |= {
+                "address": data["ssh_hostname"],
+                "ssh_hostname": public_address(network, number),
+            }
         if group == "lb":
             data["visitor_addresses"] = visitor_addresses(network, topology.family)
         if restarts := os.environ.get("RESTARTS"):
@@ -39,4 +44,6 @@ def lab_groups(topology: Topology) -> dict[str, list[Host]]:
         if topology.light:
             data |= light_data(topology, group)
         groups[group].append((container.name.removeprefix(f"{topology.name}-"), data))
+    if not groups["lb"]:
+        groups["lb"], groups["redis"] = groups["app"][:1], groups["redis"] or groups["app"][:1]
     return groups

@@ -7,7 +7,7 @@ from docker.models.networks import Network
 
 from lab.engine import NUMBER_LABEL, execute
 from lab.hosts import HOST_KEY
-from lab.network import host_addresses
+from lab.network import host_addresses, public_address
 from lab.topology import Topology
 
 
@@ -25,6 +25,7 @@ def write_known_hosts(topology: Topology, hosts: list[Container], network: Netwo
     lines = []
     for container in hosts:
         key = execute(str(container.name), f"cat {HOST_KEY}.pub").stdout
-        for address in host_addresses(network, int(container.labels[NUMBER_LABEL])).values():
+        number = int(container.labels[NUMBER_LABEL])
+        for address in (*host_addresses(network, number).values(), public_address(network, number)):
             lines.append(f"{address} {' '.join(key.split()[:2])}\n")
     (topology.state / "known_hosts").write_text("".join(lines))

@@ -6,7 +6,7 @@ from docker.models.containers import Container
 
 from lab.engine import engine, execute
 from lab.errors import LabError
-from lab.network import host_addresses
+from lab.network import host_addresses, public_address
 from lab.topology import Topology
 from roles.engine.member import url_address
 from roles.paths import Paths
@@ -36,11 +36,19 @@ class Lab:
         return ended.stdout
 
     def address(self, name: str) -> str:
-        number = next(host.number for host in self.topology.hosts if host.name == name)
         network = engine().networks.get(self.topology.name)
-        return host_addresses(network, number)[self.topology.family]
+        return host_addresses(network, self._number(name))[self.topology.family]
+
+    def visible_address(self, name: str) -> str:
+        """Return the address at which this machine reaches a host."""
+        if not self.topology.cloud.nat:
+            return self.address(name)
+        return public_address(engine().networks.get(self.topology.name), self._number(name))
+
+    def _number(self, name: str) -> int:
+        return next(host.number for host in self.topology.hosts if host.name == name)
 
     @property
     def url(self) -> str:
         """Return the site's URL at the first load balancer."""
-        return f"http://{url_address(self.address('lb1'))}"
+        return f"http://{url_address(self.visible_address(self.topology.hosts[0].name))}"

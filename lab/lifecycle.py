@@ -5,13 +5,15 @@ import shutil
 
 from docker.errors import NotFound
 
+from lab.cloud import apply_cloud
 from lab.engine import engine
 from lab.hosts import ensure_hosts, remove_hosts
 from lab.image import PYTHON, ensure_image, ensure_image_upon
 from lab.keys import make_key, write_known_hosts
 from lab.light import ensure_light_image, light_jar, write_light_jar
 from lab.network import add_visitor_addresses, ensure_network
-from lab.topology import LabHost, Topology
+from lab.topology import Cloud, LabHost, Topology
+from lab.ubuntu import ensure_ubuntu_image
 
 
 def _image(topology: Topology, host: LabHost) -> str:
@@ -19,6 +21,8 @@ def _image(topology: Topology, host: LabHost) -> str:
     image = ensure_image(suite)
     if topology.python:
         image = ensure_image_upon(image, f"{suite}-python", PYTHON)
+    if topology.like_ubuntu:
+        image = ensure_ubuntu_image(image)
     return ensure_light_image(image, suite) if topology.light and host.group == "app" else image
 
 
@@ -33,6 +37,7 @@ def bring_up(topology: Topology) -> int:
     hosts = ensure_hosts(topology, network, images)
     add_visitor_addresses(network, next(iter(images.values())))
     write_known_hosts(topology, hosts, network)
+    apply_cloud(topology, topology.cloud)
     return len(hosts)
 
 
@@ -43,6 +48,7 @@ def bring_down(topology: Topology) -> int:
     """
     removed = remove_hosts(topology.name)
     with contextlib.suppress(NotFound):
+        apply_cloud(topology, Cloud())
         engine().networks.get(topology.name).remove()
     shutil.rmtree(topology.state, ignore_errors=True)
     return len(removed)

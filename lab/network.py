@@ -18,6 +18,8 @@ CANDIDATES = [
 # Hosts have addresses in the first /24, and visitors in the /24s of VISITOR_NETWORKS.
 FIRST_HOST = 11
 VISITOR_NETWORKS = range(101, 117)
+# The /24 of the addresses that are translated to the hosts' own.
+PUBLIC_NETWORK = 200
 
 
 def machine_has_ipv6() -> bool:
@@ -65,6 +67,15 @@ def host_addresses(network: Network, number: int) -> dict[Family, str]:
     }
 
 
+def public_address(network: Network, number: int) -> str:
+    """Return the address of a host behind NAT, which none of its interfaces has."""
+    return str(_subnets(network)["ipv4"][PUBLIC_NETWORK * 256 + FIRST_HOST + number])
+
+
+def bridge_name(network: Network) -> str:
+    return f"br-{network.id[:12]}"
+
+
 def visitor_addresses(network: Network, family: Family = "ipv4") -> list[str]:
     """Return this machine's addresses on the lab's bridge; IPv4 ones are each in their own /24."""
     subnet = _subnets(network)[family]
@@ -77,7 +88,7 @@ def add_visitor_addresses(network: Network, image: str) -> None:
     A container on the machine's own network does this, so no root access is needed here. The
     addresses disappear with the bridge.
     """
-    bridge = f"br-{network.id[:12]}"
+    bridge = bridge_name(network)
     commands = [f"ip address replace {a}/16 dev {bridge}" for a in visitor_addresses(network)]
     if "ipv6" in _subnets(network):
         sixes = visitor_addresses(network, "ipv6")

@@ -13,7 +13,7 @@ SUITES = ("bookworm", "trixie")
 GROUPS = ("lb", "app", "redis")
 DEFAULT_TOPOLOGY = "lb=1,app=2,redis=1"
 # Short names that TOPOLOGY accepts.
-TOPOLOGIES = {"ha": "lb=2,app=3,redis=3"}
+TOPOLOGIES = {"one": "app=1", "ha": "lb=2,app=3,redis=3"}
 DEFAULT_NAME = "session-cluster"
 # The address family that the inventory uses for the hosts.
 Family = Literal["ipv4", "ipv6"]
@@ -31,12 +31,25 @@ class LabHost:
 
 
 @dataclass(frozen=True)
+class Cloud:
+    """A provider's network. With `nat`, this machine reaches the hosts only at public addresses.
+
+    The firewall allows `open_ports` from this machine and `private_ports` between the hosts; all
+    ports if there are none.
+    """
+
+    nat: bool = False
+    open_ports: tuple[int, ...] = ()
+    private_ports: tuple[int, ...] = ()
+
+
+@dataclass(frozen=True)
 class Topology:
     """A lab: its name, Debian suite, number of hosts in each group, and address family.
 
     With `light`, app servers run a small process instead of a JVM (lab/light.py). With `python`,
     Python is installed on the hosts, as in cloud images; the kit does not need it. `newer` has the
-    names of hosts that already run the newest suite.
+    names of hosts that already run the newest suite. lab/ubuntu.py explains `like_ubuntu`.
     """
 
     name: str
@@ -46,6 +59,9 @@ class Topology:
     light: bool = False
     python: bool = False
     newer: frozenset[str] = frozenset()
+    cloud: Cloud = Cloud()
+    memory_gb: int | None = None
+    like_ubuntu: bool = False
 
     @property
     def hosts(self) -> list[LabHost]:
@@ -73,7 +89,7 @@ class Topology:
 
 
 def read_topology(environment: Mapping[str, str] = os.environ) -> Topology:
-    """Read LAB_NAME, SUITE, TOPOLOGY, ADDRESSES and LIGHT.
+    """Read the variables that docs/lab.md lists.
 
     Raises LabError, with the accepted values, if one is invalid.
     """
@@ -87,7 +103,30 @@ def read_topology(environment: Mapping[str, str] = os.environ) -> Topology:
     if family not in get_args(Family):
         raise LabError(f"ADDRESSES is {family!r}: expected {' or '.join(get_args(Family))}.")
     counts = _counts(environment.get("TOPOLOGY") or DEFAULT_TOPOLOGY)
-    return Topology(name, suite, counts, cast(Family, family), light=bool(environment.get("LIGHT")))
+    memory = environment.get("MEMORY_GB")
+    if memory and memory not in ("1", "2", "4"):
+        raise LabError(f"MEMORY_GB is {memory!r}: expected 1, 2 or 4.")
+    like_ubuntu = bool(environment.get("LIKE_UBUNTU"))
+    if like_ubuntu and suite != "trixie":
+        raise LabError("LIKE_UBUNTU needs the packages of SUITE=trixie.")
+    ports = (_ports(environment, name) for name in ("OPEN_PORTS", "PRIVATE_PORTS"))
+    return Topology(
+        name,
+        suite,
+        counts,
+        cast(Family, family),
+        light=bool(environment.get("LIGHT")),
+        cloud=Cloud(bool(environment.get("NAT")), *ports),
+        memory_gb=int(memory) if memory else None,
+        like_ubuntu=like_ubuntu,
+    )
+
+
+def _ports(environment: Mapping[str, str], name: str) -> tuple[int, ...]:
+    text = environment.get(name, "")
+    if not re.fullmatch(r"(\d{1,5}(,\d{1,5})*)?", text):
+        raise LabError(f"{name} is {text!r}: expected ports, such as 22,80.")
+    return tuple(map(int, re.findall(r"\d+", text)))
 
 
 def _counts(text: str) -> dict[str, int]:
@@ -96,7 +135,7 @@ def _counts(text: str) -> dict[str, int]:
         match = re.fullmatch(r"(\w+)=(\d{1,2})", part.strip())
         if not match or match[1] not in GROUPS or match[1] in counts:
             raise LabError(
-                f"TOPOLOGY is {text!r}: expected something like {DEFAULT_TOPOLOGY}, or ha."
+                f"TOPOLOGY is {text!r}: expected something like {DEFAULT_TOPOLOGY}, one or ha."
             )
         counts[match[1]] = int(match[2])
     return counts

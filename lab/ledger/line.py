@@ -9,7 +9,8 @@ import httpcore
 import httpx
 
 from roles.engine.member import Member
-from roles.visits.clients import PROXY_PROTOCOL, site_url, trusting
+from roles.network.site import PROXY_PROTOCOL, site_url
+from roles.visits.clients import trusting
 from verify.target import Target
 
 # The receive buffer of a slow visitor, in bytes; the rest of a response waits at the load balancer.

@@ -95,5 +95,5 @@ def test_addresses_variable_selects_ipv4_or_ipv6() -> None:
     ["app", "app=", "app=two", "app=-1", "app=100", "app=1;lb=1", "db=1", "app=1,app=2", "app=1,"],
 )
 def test_invalid_topology_is_refused(topology: str) -> None:
-    expected = "expected something like lb=1,app=2,redis=1, or ha."
+    expected = "expected something like lb=1,app=2,redis=1, one or ha."
     assert error_message(TOPOLOGY=topology) == f"TOPOLOGY is {topology!r}: {expected}"
