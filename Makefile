@@ -9,6 +9,7 @@ ANSIBLE := .venv-ansible
 SAMPLE_JAR := sample-app/target/sample-app.jar
 SAMPLE_JARS := $(SAMPLE_JAR) sample-app/target-boot3/sample-app.jar
 APP_JARS := $(foreach app,$(APPS),tests/apps/$(app)/target/$(app).jar)
+OLD_BOOT_JARS := $(foreach boot,2.7.18 3.1.12,tests/apps/notes/target/$(boot)/notes.jar)
 # Let Python cache its bytecode: compiling takes half of a short run.
 unexport PYTHONDONTWRITEBYTECODE
 # The tests of each lab run in one process, so that its hosts are created only once.
@@ -66,7 +67,7 @@ audit: supply-chain-tools ## Check the pinned Python packages for known vulnerab
 supply-chain-tools:
 	@setup/venv.sh $(SUPPLY_CHAIN) requirements-supply-chain.txt
 
-app-tests: browser $(SAMPLE_JAR) $(APP_JARS) ## Test the sample app with Spring Boot 3 and 4, and in a browser
+app-tests: browser $(SAMPLE_JAR) $(APP_JARS) $(OLD_BOOT_JARS) ## Test the sample app with Spring Boot 3 and 4, and in a browser
 	@$(PYTEST) -q $(REPORT) tests/apps tests/browser
 
 unit: browser ## The tests that need no hosts
@@ -107,6 +108,9 @@ tests/apps/$(1)/target/$(1).jar: tests/apps/$(1)/pom.xml $$(shell find tests/app
 endef
 $(foreach app,$(APPS),$(eval $(call app-jar,$(app))))
 
+tests/apps/notes/target/%/notes.jar: tests/apps/notes/pom.xml $(shell find tests/apps/notes/src -type f)
+	@setup/maven.sh --file $< -Dboot=$* -DskipTests package
+
 define sample-jar
 $(1)/sample-app.jar: sample-app/pom.xml $$(shell find sample-app/src/main -type f)
 	@setup/sample-app.sh package $(2)
@@ -116,7 +120,7 @@ $(eval $(call sample-jar,sample-app/target-boot3,boot3))
 
 sample-app: $(SAMPLE_JARS) ## Build the sample app's JARs
 
-jars: $(SAMPLE_JARS) $(APP_JARS)
+jars: $(SAMPLE_JARS) $(APP_JARS) $(OLD_BOOT_JARS)
 
 core-jars: $(SAMPLE_JAR) tests/apps/shop/target/shop.jar
 

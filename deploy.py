@@ -11,8 +11,10 @@ from roles.certificates import acme, self_signed
 from roles.engine import locking
 from roles.firewall import steps as firewall
 from roles.hooks import steps as hooks
+from roles.hosts import needrestart
 from roles.hosts import steps as hosts
 from roles.monitoring import steps as monitoring
+from roles.network import steps as network
 from roles.redis import steps as redis
 from roles.roll import steps as roll
 from roles.run.run import run_of
@@ -25,8 +27,10 @@ member = cluster.member(host.name)
 locking.take(run, member)
 roll.print_new_plan(run, member)
 hosts.check(run, member)
+needrestart.exclude_services(run, member)
 hosts.install_packages(run, member)
 firewall.let_in(run, member)
+network.check_connections(run, member)
 
 if member in cluster.lb:
     acme.forget(run, member)
@@ -53,3 +57,4 @@ firewall.shut_out(run, member)
 baseline.bring_to_baseline(run, member)
 monitoring.apply(run, member)
 locking.release(run, member)
+network.show_site_at_end(run)

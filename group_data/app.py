@@ -1,13 +1,14 @@
 """Settings of the app servers."""
 
-# The app: an executable Spring Boot JAR or WAR (3.5 or 4.x) on this machine.
+# The app: an executable Spring Boot JAR or WAR (2.7 to 4.x) on this machine.
 app_jar = "sample-app/target/sample-app.jar"
 
 # The port that the load balancers connect to. The app listens on its host's address only, not on
 # localhost.
 app_port = 8080
 
-# The Debian package that provides `java`: 17 on Debian 12, 21 on Debian 13.
+# The package that provides `java`. If this default is too old for the JAR, the deploy installs a
+# newer OpenJDK of the distribution instead.
 java_package = "default-jre-headless"
 
 # The path of another `java` that you have installed on the app servers; java_package is then not

@@ -7,6 +7,7 @@ redis            Redis and its users; sentinel/ for failover, tls/ for encryptio
 certificates     TLS certificates of the load balancers: self-signed, your own, or from an authority
 firewall, virtual_ip, baseline (hardening of sshd and the kernel)
 hosts            every host: preflight checks, packages, status
+network          which hosts reach each other, and whether this machine reaches the site
 roll             rolling restarts, health checks and rollback
 rehearsal        tests a release with copies of live sessions
 visits           the journey and the test visitor
@@ -29,3 +30,8 @@ templates, errors
 Each subject has the same files, as far as it needs them: settings, facts (what hosts report),
 paths, plan (decisions), files (rendered files), steps (operations) and scripts/.
 """
+
+import sys
+
+if sys.platform == "win32":
+    sys.exit("The kit doesn't run on Windows itself: install and run it in WSL (`wsl --install`).")

@@ -4,6 +4,7 @@ from roles.app.paths import AppPaths
 from roles.baseline.paths import BaselinePaths
 from roles.certificates.paths import CertificatePaths
 from roles.firewall.paths import FirewallPaths
+from roles.hosts.paths import HostPaths
 from roles.lb.paths import LbPaths
 from roles.monitoring.paths import MonitoringPaths
 from roles.redis.paths import RedisPaths
@@ -14,6 +15,7 @@ from roles.virtual_ip.paths import VirtualIpPaths
 
 class Paths(
     AppPaths,
+    HostPaths,
     LbPaths,
     CertificatePaths,
     RedisPaths,

@@ -10,6 +10,7 @@ from roles.engine.facts import facts_in, read_facts
 from roles.firewall.facts import FirewallFacts
 from roles.hosts.facts import SystemFacts
 from roles.lb.facts import LbFacts
+from roles.network.facts import NetworkFacts
 from roles.redis.facts import RedisFacts
 from roles.redis.sentinel.facts import SentinelFacts
 from roles.reports.facts import ReportFacts
@@ -19,6 +20,7 @@ from roles.virtual_ip.facts import VirtualIpFacts
 @dataclass(frozen=True)
 class HostSurvey(
     SystemFacts,
+    NetworkFacts,
     LbFacts,
     CertificateFacts,
     AppFacts,

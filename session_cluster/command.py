@@ -156,11 +156,11 @@ def verify(arguments: Sequence[str], data: Sequence[str]) -> None:
     inventory = next((each for each in arguments if each.endswith(".py")), None)
     if inventory is None:
         raise click.ClickException("Name an inventory: session-cluster verify production.py.")
-    sys.path.insert(0, str(KIT))
     options = [each for each in arguments if each != inventory]
     given = [f"--inventory={inventory}", *(f"--data={item}" for item in data)]
-    # Warnings are for those who work on the kit.
-    sys.exit(pytest.main(["-q", "-W", "ignore", str(KIT / "tests/verify"), *given, *options]))
+    with kit_modules():
+        # Warnings are for those who work on the kit.
+        sys.exit(pytest.main(["-q", "-W", "ignore", str(KIT / "tests/verify"), *given, *options]))
 
 
 @cli.command()

@@ -7,7 +7,6 @@ import sys
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 import click
 from rich.console import Console
@@ -15,6 +14,7 @@ from rich.table import Table
 
 from roles.configuration.inventory_file import read_inventory
 from roles.connection.advice import CHANGED_KEY, connection_advice
+from roles.connection.ssh_login import ssh_folder
 from roles.errors import RefusedError
 from verify.shown_key import HostKey, KeyStatus, read_host_key
 
@@ -46,7 +46,7 @@ def add(found: Sequence[HostKey]) -> None:
 def compare(inventory: str, adds_keys: bool) -> bool:
     """Show the hosts' keys, add new ones if wanted, and return whether all were known or added."""
     hosts = read_inventory(inventory)
-    with TemporaryDirectory(prefix="keys-") as folder, ThreadPoolExecutor(len(hosts)) as pool:
+    with ssh_folder() as folder, ThreadPoolExecutor(len(hosts)) as pool:
         found = list(pool.map(lambda host: read_host_key(host, Path(folder)), hosts))
     Console(width=TABLE_WIDTH).print(_table(found))
     for host in found:

@@ -18,7 +18,7 @@ class SshWithPassword(SshBackend):  # type: ignore[misc]
         self._password = password
 
     def get_sudo_command(self, command: str, sudo_user: str | None) -> str:
-        return f"sh -c {shlex.quote(f'{ASKING} /bin/sh -c {shlex.quote(command)}')}"
+        return f"{ASKING} /bin/sh -c {shlex.quote(command)}"
 
     def run_local(self, command: str, *args: str) -> CommandResult:
         encoded = self.encode(self.quote(command, *args))

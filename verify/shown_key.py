@@ -44,7 +44,7 @@ class HostKey:
     @property
     def files(self) -> list[Path]:
         """Return the known_hosts files; new keys are added to the first."""
-        return [BASE / Path(file).expanduser() for file in self.route.end.known_hosts.split()]
+        return [BASE / Path(file).expanduser() for file in self.route.end.known_hosts]
 
     @property
     def status(self) -> KeyStatus:

@@ -8,17 +8,17 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 import testinfra
 from testinfra.host import Host
 
 from roles.cluster import Cluster, build_cluster
 from roles.configuration.inventory_file import read_inventory
-from roles.connection.ssh_login import SshLogin, render_ssh_config
+from roles.connection.ssh_login import SshLogin, render_ssh_config, ssh_folder
 from roles.connection.ssh_route import read_route
 from roles.connection.sudo import sudo_password
 from roles.engine.member import InventoryHost, Member, url_address
+from roles.engine.scripts import script_text
 from roles.errors import RefusedError
 from roles.paths import Paths
 from verify.root import SshWithPassword
@@ -51,6 +51,11 @@ class Target:
     def host(self, member: Member) -> Host:
         """Return testinfra's connection to a member; its commands run as root."""
         return self._connections[member.name]
+
+    def ask(self, member: Member, script: str, variables: Mapping[str, str]) -> list[str]:
+        """Run one of the kit's scripts, with variables that are no secrets; return its lines."""
+        output: str = self.host(member).run("sh -c %s", script_text(script, variables)).stdout
+        return output.splitlines()
 
     def visible_address(self, member: Member) -> str:
         """Return a member's address for URLs, as this machine's SSH configuration resolves it."""
@@ -101,18 +106,18 @@ class Target:
 
     def connect(self) -> list[str]:
         """Connect to all hosts in parallel; return an error message for each unreachable one."""
-        with ThreadPoolExecutor(len(self.logins)) as pool:
-            errors = pool.map(SshLogin.connect, self.logins.values())
-            return [
-                f"{name} can't be reached over SSH: {error}"
-                for name, error in zip(self.logins, errors, strict=True)
-                if error
-            ]
+        return connect_all(self.logins)
 
     def hang_up(self) -> None:
         """Close the shared connections."""
         for login in self.logins.values():
             login.hang_up()
+
+
+def connect_all(logins: Mapping[str, SshLogin]) -> list[str]:
+    with ThreadPoolExecutor(len(logins)) as pool:
+        errors = zip(logins, pool.map(SshLogin.connect, logins.values()), strict=True)
+        return [f"{name} can't be reached over SSH: {error}" for name, error in errors if error]
 
 
 def read_target(
@@ -128,16 +133,23 @@ def read_target(
     all_hosts = read_inventory(inventory, data, environment)
     cluster = build_cluster(all_hosts)
     hosts = [host for host in all_hosts if host.name not in cluster.without]
+    logins = write_logins(hosts, folder, os.environ if environment is None else environment)
+    return Target(cluster, {host.name: host for host in hosts}, logins)
+
+
+def write_logins(
+    hosts: Sequence[InventoryHost], folder: Path, environment: Mapping[str, str]
+) -> dict[str, SshLogin]:
+    """Write each host's SSH configuration to a folder, and return the logins by name."""
     logins = {}
-    variables = os.environ if environment is None else environment
     for number, host in enumerate(hosts):
         route = read_route(host.name, host.data)
         # One file per host: two may have the same ssh_hostname, with different ports.
         config = folder / f"ssh_config_{number}"
         config.write_text(render_ssh_config(host, route, folder))
-        password = sudo_password(host.name, host.data, variables)
+        password = sudo_password(host.name, host.data, environment)
         logins[host.name] = SshLogin(route, host.data.get("ssh_user"), config, password)
-    return Target(cluster, {host.name: host for host in hosts}, logins)
+    return logins
 
 
 @contextmanager
@@ -148,8 +160,7 @@ def open_target(
 
     Raises RefusedError for invalid settings.
     """
-    # A short path, because the paths of SSH's control sockets have a length limit.
-    with TemporaryDirectory(prefix="target-") as folder:
+    with ssh_folder() as folder:
         target = read_target(inventory, data, Path(folder), environment)
         try:
             yield target

@@ -2,14 +2,14 @@
 
 import re
 import zlib
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cache
 from hashlib import file_digest
 from itertools import takewhile
 from pathlib import Path
 from zipfile import BadZipFile, ZipFile
 
-from roles.app.classes import java_of_classes, sets_up_redis
+from roles.app.classes import RedisCode, java_of_classes, own_classes, redis_code, sets_up_redis
 from roles.app.jar_properties import Document, read_documents
 from roles.errors import RefusedError
 
@@ -23,6 +23,8 @@ SAMPLE = "BOOT-INF/classes/kit/sample/"
 # The file's name in its release. Tomcat serves the static files of a WAR only if the name ends in
 # .war.
 JAR, WAR = "app.jar", "app.war"
+# Maven and Gradle also leave files that can't be started.
+BY_PRODUCT = re.compile(r"-(plain|sources|javadoc|tests)(?=\.[jw]ar$)|(?<=ar)\.original$")
 
 
 @dataclass(frozen=True)
@@ -43,6 +45,7 @@ class Artifact:
     sets_up_redis: bool = False
     libraries: frozenset[str] = frozenset()
     is_sample: bool = False
+    redis_code: RedisCode = field(default_factory=RedisCode)
 
     def release(self, label: str) -> str:
         """Return the identifier of this JAR's release; each label makes a different one."""
@@ -85,10 +88,9 @@ def _read(path: Path) -> Artifact:
             main_class = _main_class(archive.read(MANIFEST))
             if main_class is None:
                 raise RefusedError(
-                    f"app_jar is {str(path)!r}: the JAR has no Main-Class. Deploy the executable "
-                    "JAR or WAR, which spring-boot-maven-plugin's repackage goal creates."
+                    f"app_jar is {str(path)!r}: the JAR has no Main-Class. {_advice(path)}"
                 )
-            names = archive.namelist()
+            names, classes = archive.namelist(), own_classes(archive)
             is_war = any(name.startswith("WEB-INF/") for name in names)
             return Artifact(
                 path,
@@ -97,7 +99,8 @@ def _read(path: Path) -> Artifact:
                 java=java_of_classes(archive, main_class),
                 name=WAR if is_war else JAR,
                 documents=read_documents(archive),
-                sets_up_redis=sets_up_redis(archive),
+                sets_up_redis=sets_up_redis(archive, classes),
+                redis_code=redis_code(classes),
                 libraries=frozenset(
                     name.rpartition("/")[2] for name in names if name.endswith(".jar")
                 ),
@@ -108,6 +111,17 @@ def _read(path: Path) -> Artifact:
             f"app_jar is {str(path)!r}: the file is not a JAR (no ZIP archive, no {MANIFEST}, or "
             "damaged)."
         ) from None
+
+
+def _advice(path: Path) -> str:
+    """Say which file to deploy instead of one that can't be started."""
+    executable = path.with_name(BY_PRODUCT.sub("", path.name))
+    if executable != path and executable.is_file():
+        return f"Deploy {executable} instead, which the same build has created."
+    return (
+        "Deploy the executable JAR or WAR, which Gradle's bootJar task or "
+        "spring-boot-maven-plugin's repackage goal creates."
+    )
 
 
 def _main_class(manifest: bytes) -> str | None:

@@ -1,6 +1,10 @@
-"""Read from a JAR's classes which Java they need and whether they configure Redis."""
+"""Read from a JAR's classes which Java they need and how they use Redis."""
 
+import re
+from dataclasses import dataclass
 from zipfile import ZipFile
+
+from roles.app.bytecode import cache_names
 
 # The folders of the app's own classes in Spring Boot's JARs and WARs.
 CLASSES = ("BOOT-INF/classes/", "WEB-INF/classes/")
@@ -9,6 +13,15 @@ MULTI_RELEASE = "META-INF/versions/"
 # Spring Session's annotations, and the type of the bean that replaces its setup of Redis.
 INDEXED = (b"EnableRedisIndexedHttpSession", b"EnableRedisIndexedWebSession")
 OWN_SETUP = b"ConfigureRedisAction"
+# Before Spring Session 3, this one enables the indexed repository.
+OLD_INDEXED = b"EnableRedisHttpSession"
+OLD_SESSION = "/spring-session-data-redis-2."
+# Methods that return such a bean.
+FACTORY = re.compile(rb"\)Lorg/springframework/data/redis/connection/[\w/]*ConnectionFactory;")
+CACHE_MANAGER = re.compile(rb"\)Lorg/springframework/[\w/]*CacheManager;")
+# The name of a class that the code instantiates, unlike the types in a signature.
+CREATES_FACTORY = re.compile(rb"(lettuce/Lettuce|jedis/Jedis)ConnectionFactory(?![;$\w])")
+OWN_CACHE_KEYS = (b"computePrefixWith", b"prefixCacheNameWith", b"disableKeyPrefix")
 MAGIC = b"\xca\xfe\xba\xbe"
 # Classes for Java 1 have version 45.
 FIRST_VERSION = 44
@@ -30,18 +43,58 @@ def java_of_classes(archive: ZipFile, main_class: str) -> int | None:
     return max(versions) - FIRST_VERSION if versions else None
 
 
-def sets_up_redis(archive: ZipFile) -> bool:
+@dataclass(frozen=True)
+class RedisCode:
+    """The app's own code for Redis; `factories` are classes that create a connection factory.
+
+    `caches` are those that annotations name, unless the code keeps them elsewhere or chooses their
+    keys. `has_cache_manager` means that it puts them into Redis, whatever the properties are.
+    """
+
+    factories: tuple[str, ...] = ()
+    sets_user: bool = False
+    caches: frozenset[str] = frozenset()
+    has_cache_manager: bool = False
+
+
+def own_classes(archive: ZipFile) -> dict[str, bytes]:
+    """Return the app's own classes by name."""
+    return {
+        name.split("/", 2)[2].removesuffix(".class").replace("/", "."): archive.read(name)
+        for name in archive.namelist()
+        if name.startswith(CLASSES) and name.endswith(".class")
+    }
+
+
+def _mention(classes: dict[str, bytes], *words: bytes) -> bool:
+    return any(word in code for code in classes.values() for word in words)
+
+
+def sets_up_redis(archive: ZipFile, classes: dict[str, bytes]) -> bool:
     """Return whether Spring Session sets up Redis because of an annotation in the app's code.
 
     Properties can't prevent that; only a ConfigureRedisAction bean of the app can.
     """
-    classes = [
-        archive.read(name)
-        for name in archive.namelist()
-        if name.startswith(CLASSES) and name.endswith(".class")
-    ]
-    is_indexed = any(annotation in code for code in classes for annotation in INDEXED)
-    return is_indexed and not any(OWN_SETUP in code for code in classes)
+    is_old = any(OLD_SESSION in name for name in archive.namelist())
+    annotations = (OLD_INDEXED,) if is_old else INDEXED
+    return _mention(classes, *annotations) and not _mention(classes, OWN_SETUP)
+
+
+def redis_code(classes: dict[str, bytes]) -> RedisCode:
+    beans = {name: code for name, code in classes.items() if b"annotation/Bean;" in code}
+    factories = {
+        name: code
+        for name, code in beans.items()
+        if FACTORY.search(code) and CREATES_FACTORY.search(code)
+    }
+    managers = {name: code for name, code in beans.items() if CACHE_MANAGER.search(code)}
+    in_redis = _mention(managers, b"RedisCacheManager")
+    cached = [code for code in classes.values() if b"/cache/annotation/" in code]
+    is_own = _mention(beans, *OWN_CACHE_KEYS) or (managers and not in_redis)
+    if is_own or not _mention(classes, b"/EnableCaching;"):
+        cached = []
+    names = frozenset(name for code in cached for name in cache_names(code))
+    return RedisCode(tuple(factories), _mention(factories, b"setUsername"), names, in_redis)
 
 
 def _version(archive: ZipFile, name: str) -> int | None:

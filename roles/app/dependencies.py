@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from roles.app.artifact import Artifact
 
 BOOT, ACTUATOR, SESSION = "spring-boot-", "spring-boot-actuator", "spring-session-data-redis"
+OTHER_STORES = ("spring-session-jdbc", "spring-session-hazelcast", "spring-session-data-mongodb")
 BOOT_VERSION = re.compile(r"spring-boot-(\d+[\w.-]*)\.jar")
 ACTUATOR_STARTER = "org.springframework.boot:spring-boot-starter-actuator"
 # Spring Boot 4 has a starter for sessions in Redis.
@@ -29,12 +30,28 @@ def boot_version(artifact: Artifact) -> str | None:
     return next((match[1] for match in found), None)
 
 
+def boot_is_before(artifact: Artifact, *version: int) -> bool:
+    """Return whether a JAR has a Spring Boot that is older than a version such as 3, 1."""
+    found = boot_version(artifact)
+    return found is not None and tuple(map(int, re.findall(r"\d+", found))) < version
+
+
+def own_session_store(artifact: Artifact) -> str | None:
+    """Return the library with which an app stores its sessions elsewhere than in Redis."""
+    return next((name for name in OTHER_STORES if has_library(artifact, name)), None)
+
+
+def keeps_own_sessions(artifact: Artifact) -> bool:
+    """Return whether an app's sessions stay in its own store, because it has none for Redis."""
+    return own_session_store(artifact) is not None and not has_library(artifact, SESSION)
+
+
 def session_starters(artifact: Artifact) -> Sequence[str]:
     """Return what an app without Spring Session must add to store its sessions in Redis."""
     version = boot_version(artifact)
     if version is None or has_library(artifact, SESSION):
         return ()
-    return SESSION_STARTERS[3 if version.startswith("3.") else 4]
+    return SESSION_STARTERS[3 if boot_is_before(artifact, 4) else 4]
 
 
 def actuator_starter(artifact: Artifact) -> Sequence[str]:

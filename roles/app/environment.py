@@ -1,10 +1,13 @@
 """The app's environment variables, which include Spring's properties for the session profile."""
 
-import re
-from collections.abc import Iterable, Mapping, Sequence
-from ipaddress import IPv6Address, ip_address, ip_network
+from collections.abc import Mapping
 
 from roles.app.actuator import LOOPBACK
+from roles.app.artifact import Artifact
+from roles.app.dependencies import boot_is_before, keeps_own_sessions
+from roles.app.jar_properties import active_properties, effective, list_elements
+from roles.app.old_boot import boot2_variables
+from roles.app.proxies import internal_proxies
 from roles.app.spring import (
     OWNED,
     REDIS_AUTO_CONFIGURATIONS,
@@ -23,33 +26,6 @@ from roles.settings import Settings
 from roles.templates import environment_value
 
 COOKIE = "server.servlet.session.cookie"
-# The proxies that Tomcat trusts by default (RemoteIpValve's internalProxies). Tomcat 11 lists them
-# as networks, Tomcat 10.1 as a regular expression; both accept an expression without slashes.
-INTERNAL_NETWORKS = [
-    ip_network(network)
-    for network in (
-        "10.0.0.0/8",
-        "172.16.0.0/12",
-        "192.168.0.0/16",
-        "169.254.0.0/16",
-        "100.64.0.0/10",
-        "127.0.0.0/8",
-        "::1/128",
-        "fe80::/10",
-        "fc00::/7",
-    )
-]
-INTERNAL_PATTERNS = (
-    r"10\.[\d.]+",
-    r"172\.(1[6-9]|2\d|3[01])\.[\d.]+",
-    r"192\.168\.[\d.]+",
-    r"169\.254\.[\d.]+",
-    r"100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.[\d.]+",
-    r"127\.[\d.]+",
-    "(0:0:0:0:0:0:0|:):1",
-    "fe[89ab][0-9a-f]:.*",
-    "f[cd][0-9a-f]{2}:.*",
-)
 # Space for the other fields of a multipart request.
 FORM_ALLOWANCE_MB = 1
 INTERNAL_PROXIES = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES"
@@ -82,37 +58,18 @@ def cookie_attributes(settings: Settings) -> dict[str, str]:
     }
 
 
-def internal_proxies(addresses: Iterable[str]) -> str | None:
-    """Return the pattern of Tomcat's trusted proxies; None if its default covers the addresses."""
-    others = [
-        address
-        for address in addresses
-        if not any(ip_address(address) in network for network in INTERNAL_NETWORKS)
-    ]
-    return "|".join([*INTERNAL_PATTERNS, *map(_pattern, others)]) if others else None
-
-
-def _pattern(address: str) -> str:
-    parsed = ip_address(address)
-    if isinstance(parsed, IPv6Address):
-        # Java's notation: no leading zeros in a group, and no :: for groups of zeros.
-        return ":".join(f"{int(group, 16):x}" for group in parsed.exploded.split(":"))
-    return re.escape(address)
-
-
 def app_environment(
     cluster: Cluster,
     member: Member,
     redis_password: str | None,
-    packaged_exclusions: Sequence[str] = (),
+    artifact: Artifact | None = None,
     redis_authority: str = "",
 ) -> dict[str, str]:
     """Return an app server's environment for its session profile.
 
-    `redis_password` is only needed if the app uses Redis. `packaged_exclusions` are the JAR's
-    excluded auto-configurations, which the environment would otherwise replace. `redis_authority`
-    is the CA that the app trusts for the kit's Redis over TLS. Names follow Spring's rule for
-    environment variables: upper case, _ for dots, no dashes.
+    `redis_password` is only needed if the app uses Redis. `redis_authority` is the CA that the app
+    trusts for the kit's Redis over TLS. Names follow Spring's rule for environment variables: upper
+    case, _ for dots, no dashes.
     """
     settings = cluster.settings
     defaults, excluded = _defaults(settings), dict[str, str]()
@@ -138,8 +95,14 @@ def app_environment(
     if settings.session_profile != "clustered":
         # An app that uses Redis for caches and locks only loses Spring Session.
         own = SESSION_AUTO_CONFIGURATIONS if settings.uses_redis else REDIS_AUTO_CONFIGURATIONS
-        others = _exclusions(settings) or packaged_exclusions
-        excluded[EXCLUDE] = ",".join(dict.fromkeys((*own, *others)))
+        needed = SESSION_AUTO_CONFIGURATIONS if artifact and keeps_own_sessions(artifact) else ()
+        others = _exclusions(settings) or (
+            packaged_exclusions(artifact, settings) if artifact else []
+        )
+        classes = [name for name in own if name not in needed] + others
+        excluded[EXCLUDE] = ",".join(dict.fromkeys(classes))
+    if artifact and boot_is_before(artifact, 3):
+        defaults |= boot2_variables(environment | defaults)
     # The environment would override the operator's properties, so it leaves out their defaults.
     names = asked_names([settings.spring_properties, settings.app_environment])
     defaults = {name: value for name, value in defaults.items() if canonical(name) not in names}
@@ -182,6 +145,12 @@ def plain_names(cluster: Cluster) -> frozenset[str]:
     defaults = {*_defaults(cluster.settings), *redis_defaults(cluster)}
     own = {*OWNED, *SENTINEL, *defaults, *redis_speech(True, "any"), EXCLUDE, INTERNAL_PROXIES}
     return frozenset(map(canonical, own - SECRET))
+
+
+def packaged_exclusions(artifact: Artifact, settings: Settings) -> list[str]:
+    """Return the auto-configurations that a JAR's own properties exclude."""
+    properties = active_properties(artifact.documents, settings.active_profiles)
+    return list_elements(effective(properties, EXCLUDE))
 
 
 def _exclusions(settings: Settings) -> list[str]:

@@ -36,6 +36,10 @@ class AppFacts:
     sends_again: int | None = number()
     java: str | None = text()
     java_version: int | None = number()
+    # The distribution's installed Javas by version, and the one in the app's unit.
+    openjdk: dict[str, str] = by_name()
+    running_java: str | None = text()
+    running_java_version: int | None = number()
 
     release: str | None = text()
     installed: tuple[str, ...] = all_of()

@@ -1,10 +1,11 @@
 """An app server's environment, properties and unit, as text."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from hashlib import sha256
 
 import yaml
 
+from roles.app.artifact import Artifact
 from roles.app.environment import app_environment
 from roles.app.spring import shutdown_seconds, stop_seconds
 from roles.cluster import Cluster
@@ -58,13 +59,11 @@ def render_environment(
     member: Member,
     redis_password: str | None,
     secrets: Mapping[str, str],
-    packaged_exclusions: Sequence[str] = (),
+    artifact: Artifact | None = None,
     redis_authority: str = "",
 ) -> str:
     """Render an app server's environment file, with the app's secrets and the Redis password."""
-    environment = app_environment(
-        cluster, member, redis_password, packaged_exclusions, redis_authority
-    )
+    environment = app_environment(cluster, member, redis_password, artifact, redis_authority)
     return render(
         "app/etc/app.env.j2",
         session_profile=cluster.settings.session_profile,

@@ -3,8 +3,14 @@
 import json
 
 from roles.app.artifact import Artifact
-from roles.app.dependencies import actuator_starter, session_starters
+from roles.app.dependencies import (
+    actuator_starter,
+    keeps_own_sessions,
+    own_session_store,
+    session_starters,
+)
 from roles.app.jar_checks import other_profiles
+from roles.app.redis_use import redis_warnings
 from roles.certificates.given import given_certificate
 from roles.certificates.pem import missing_issuer
 from roles.configuration.journeys import SMOKE_DEFAULTS as DEFAULTS
@@ -33,6 +39,8 @@ def announced_doubts(run: Run) -> list[str]:
     return [
         *_profiles(artifact, settings),
         *(_journey(artifact, settings) if is_new else []),
+        *redis_warnings(artifact, settings),
+        *_two_stores(artifact),
         *_smoke_settings(run),
         *_chain(settings),
         *_limits(run),
@@ -54,6 +62,11 @@ def _error(artifact: Artifact, settings: Settings) -> str | None:
         )
     starters = session_starters(artifact)
     needs_redis = settings.session_profile == "clustered" and may_have_session(settings.journey)
+    if keeps_own_sessions(artifact) and needs_redis:
+        return (
+            f"app_jar stores its sessions with {own_session_store(artifact)}, not in Redis: set "
+            "session_profile to sticky, which leaves them there."
+        )
     if starters and needs_redis:
         return (
             "app_jar has no Spring Session, which stores the sessions in Redis: add "
@@ -71,6 +84,16 @@ def _profiles(artifact: Artifact, settings: Settings) -> list[str]:
     return [
         f"The app runs with the profile {settings.active_profiles}, not with {profiles} as its JAR "
         "says: set spring_profiles to choose."
+    ]
+
+
+def _two_stores(artifact: Artifact) -> list[str]:
+    store = own_session_store(artifact)
+    if not store or keeps_own_sessions(artifact):
+        return []
+    return [
+        f"app_jar has both {store} and Spring Session for Redis, so its sessions may not stay in "
+        "its own store: remove the library that you don't want."
     ]
 
 

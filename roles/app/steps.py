@@ -109,7 +109,8 @@ def archive_classes(run: Run, member: Member) -> Commands:
     if member not in run.cluster.app or artifact is None or run.failure:
         return
     survey = run.readings.survey(member)
-    if run.decision.release not in survey.whole or survey.wants_archive:
+    has_new_java = survey.running_java not in (None, run.decision.java(member))
+    if run.decision.release not in survey.whole or survey.wants_archive or has_new_java:
         background = archive_service(run, member, run.decision.release)
         yield FunctionCommand(run_step, (run, "background", background), {})
 

@@ -91,7 +91,8 @@ def _settings_in(path: Path) -> Iterator[tuple[str, dict[str, Any]]]:
         return
     if error := misnamed_file(path, set(ctx_inventory.get().groups)):
         raise RefusedError(error)
-    for file in sorted(path.glob("*.py")) if path.is_dir() else []:
+    # macOS adds files such as ._production.py to archives and shared disks.
+    for file in sorted(path.glob("[!.]*.py")) if path.is_dir() else []:
         yield file.stem, settings_of(run_file(file))
 
 

@@ -3,11 +3,12 @@
 import json
 import sys
 from collections.abc import Iterable, Sequence
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from functools import cache
 from typing import Any, NoReturn
 
 import click
+from gevent.pool import Group
 from pyinfra.api.exceptions import PyinfraError
 from pyinfra_cli.exceptions import CliError
 from rich.console import Console
@@ -18,7 +19,8 @@ from roles.backups.stored import Stored
 from roles.engine.lock import read_lock
 from roles.errors import RefusedError
 from roles.hosts.status import StatusRow, status_rows
-from roles.monitoring.states import backup_warning, with_states
+from roles.monitoring.states import backup_warning, service_problem, with_states
+from roles.network.steps import closed_to_this_machine
 from roles.run.run import Run
 from roles.survey import HostSurvey
 from roles.version import VERSION
@@ -59,6 +61,7 @@ def show_status(run: Run) -> NoReturn:
 def _result(run: Run) -> NothingToExecuteError:
     found = {member.name: run.readings.survey_or_error(member) for member in run.cluster.members}
     rows = with_states(run.cluster, status_rows(run.cluster, found), found)
+    rows = Group().map(lambda row: _with_reachability(run, row), rows)
     # Hosts behind the same jump host share their advice.
     errors = (error for error in found.values() if isinstance(error, RefusedError))
     advice = list(dict.fromkeys(map(str, errors)))
@@ -70,6 +73,18 @@ def _result(run: Run) -> NothingToExecuteError:
     locks = {survey.lock for survey in surveys if survey.lock}
     output = _page(rows, locks, backup_warning(run.cluster, found))
     return NothingToExecuteError(output, advice, is_for_machines=False)
+
+
+def _with_reachability(run: Run, row: StatusRow) -> StatusRow:
+    """Add a warning for a closed port; visitors may still get through."""
+    if row.role != "lb" or service_problem(
+        "lb", run.readings.survey_or_error(run.cluster.member(row.host))
+    ):
+        return row
+    if not (problem := closed_to_this_machine(run, run.cluster.member(row.host))):
+        return row
+    state = "warning" if row.state == "ok" else row.state
+    return replace(row, state=state, problems=[*row.problems, problem], is_blocked=True)
 
 
 def show_backup(stored: Stored) -> NoReturn:
@@ -122,6 +137,8 @@ def _table(rows: Sequence[StatusRow]) -> Table:
 
 def _health(row: StatusRow) -> str:
     lines = [row.health]
+    if row.is_blocked:
+        lines.append("this machine can't connect")
     if row.has_virtual_ip:
         lines.append("has the virtual address")
     if row.certificate_days is not None:

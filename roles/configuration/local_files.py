@@ -23,7 +23,7 @@ def with_files_of(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
     """
     found = {name: _found(folder, data[name]) if name in FILES else data[name] for name in data}
     if KNOWN_HOSTS in found:
-        # Several files are separated by spaces, which a full path may contain.
+        # Messages show this path in commands.
         found[KNOWN_HOSTS] = _found(folder, data[KNOWN_HOSTS], relpath)
     return found
 

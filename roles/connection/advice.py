@@ -78,7 +78,8 @@ def _jump_advice(jump: Stop, names: str, route: Route, error: str) -> str:
 
 
 def _advice(name: str, stop: Stop, source: Source, error: str) -> str:
-    address, port, known_hosts = stop.address, stop.port, stop.known_hosts
+    address, port, file = stop.address, stop.port, stop.known_hosts[0]
+    known_hosts = f"~/{quote(file[2:])}" if file.startswith("~/") else quote(file)
     if error.startswith(CHANGED_KEY):
         return (
             f"{name} has a different SSH host key than in {known_hosts}. If the host was "

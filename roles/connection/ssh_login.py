@@ -1,11 +1,12 @@
 """Logs in to the hosts of an inventory with OpenSSH."""
 
+import os
 import shlex
 import subprocess
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from tempfile import TemporaryFile
+from tempfile import TemporaryDirectory, TemporaryFile
 from typing import Any
 
 from roles.configuration.folders import BASE
@@ -24,6 +25,14 @@ SSH_OPTIONS = {
 PASSWORDS = ("ssh_password", "ssh_key_password")
 # More than the time-outs of the connections to the host and to a jump host.
 LIMIT_SECONDS = 30
+
+
+def ssh_folder() -> "TemporaryDirectory[str]":
+    """Return a private folder for ssh's files.
+
+    The path of a socket may have about 100 characters, and macOS's TMPDIR takes half of them.
+    """
+    return TemporaryDirectory(prefix="ssh-", dir="/tmp" if os.access("/tmp", os.W_OK) else None)
 
 
 def render_ssh_config(host: InventoryHost, route: Route, folder: Path) -> str:
@@ -64,7 +73,8 @@ def _options(data: Mapping[str, Any]) -> list[str]:
 
 def _absolute(key: str, value: Any) -> str:
     is_file = key in ("ssh_key", "ssh_known_hosts_file")
-    return str(BASE / Path(value).expanduser()) if is_file else str(value)
+    # In paths, ssh expands tokens such as %h.
+    return str(BASE / Path(value).expanduser()).replace("%", "%%") if is_file else str(value)
 
 
 @dataclass(frozen=True)
@@ -87,6 +97,12 @@ class SshLogin:
         destination = shlex.quote(f"{self.user}@{name}" if self.user else name)
         error = self.run("-fN")
         return error and f"{error.rstrip('.')}. Debug it with: ssh -v {destination}"
+
+    def output(self, script: str) -> list[str]:
+        """Run a script as the SSH user, over the shared connection; return its lines."""
+        command = [*self.command(), "sh -s"]
+        ended = subprocess.run(command, input=script, capture_output=True, text=True, check=False)
+        return ended.stdout.splitlines()
 
     def hang_up(self) -> None:
         """Close the shared connection."""

@@ -81,7 +81,7 @@ class Stop:
     name: str
     address: str
     port: int
-    known_hosts: str
+    known_hosts: tuple[str, ...]
     checking: str | None = None
 
     @property
@@ -94,7 +94,7 @@ class Stop:
         """Return whether the host key is unknown, so that pyinfra would stop."""
         if self.checking not in (None, "ask", "yes"):
             return False
-        return known_hosts(tuple(self.known_hosts.split())).lookup(self.known_name) is None
+        return known_hosts(self.known_hosts).lookup(self.known_name) is None
 
 
 @dataclass(frozen=True)
@@ -127,7 +127,7 @@ def read_route(name: str, data: Mapping[str, Any]) -> Route:
             hostname,
             options["hostname"],
             int(data.get("ssh_port") or options.get("port") or SSH_PORT),
-            str(data.get("ssh_known_hosts_file") or _known_hosts(options)),
+            (str(file),) if (file := data.get("ssh_known_hosts_file")) else _known_hosts(options),
         )
         jumps = tuple(_jumps(configuration, hostname, (hostname,), path))
         return Route(end, jumps, options.get("proxycommand"), path)
@@ -164,5 +164,5 @@ def _jumps(
         )
 
 
-def _known_hosts(options: Mapping[str, str]) -> str:
-    return options.get("userknownhostsfile", KNOWN_HOSTS)
+def _known_hosts(options: Mapping[str, str]) -> tuple[str, ...]:
+    return tuple(options.get("userknownhostsfile", KNOWN_HOSTS).split())

@@ -26,9 +26,18 @@ VARIABLE = "SESSION_CLUSTER_SUDO"
 # sudo gets the password from the program in SUDO_ASKPASS, which it calls with its prompt. printenv
 # is on every host and prints the variable of that name: no file is needed, and /tmp may be noexec.
 # The rest of standard input is the command's, whether or not sudo has asked.
+WITH_ASKPASS = (
+    f'export {VARIABLE}; SUDO_ASKPASS=/usr/bin/printenv exec sudo -H -A -k -p {VARIABLE} "$@"'
+)
+# sudo-rs changes the prompt, and with -S it may read the command's input too. So a first call only
+# authenticates. It counts for children of the same shell, which `exit` keeps from being replaced.
+WITH_TIMESTAMP = (
+    f'printf "%s\\n" "${VARIABLE}" | sudo -S -v 2>/dev/null || '
+    '{ echo "sudo refuses this user or its password" >&2; exit 1; }; sudo -H -n "$@"; exit'
+)
 ASKING = (
-    f"IFS= read -r {VARIABLE} && export {VARIABLE} && "
-    f"SUDO_ASKPASS=/usr/bin/printenv exec sudo -H -A -k -p {VARIABLE}"
+    f"sh -c 'IFS= read -r {VARIABLE}; case $(sudo -V 2>&1) in "
+    f"sudo-rs*) {WITH_TIMESTAMP};; *) {WITH_ASKPASS};; esac' sh"
 )
 # The start of pyinfra's commands for a sudo without a password.
 WITHOUT_PASSWORD = ("sudo", "-H", "-n")

@@ -70,3 +70,5 @@ class SystemFacts:
     baseline: str | None = text()
     # The checksum of the timer that writes metrics, or "stopped".
     metrics: str | None = text()
+    # The checksum of the exceptions for needrestart.
+    needrestart: str | None = text()

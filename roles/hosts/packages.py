@@ -1,7 +1,9 @@
 """The packages that hosts need for their roles."""
 
 from collections.abc import Collection
+from itertools import chain
 
+from roles.app.java import OPENJDK, VERSIONS
 from roles.cluster import Cluster
 from roles.engine.member import Member
 
@@ -24,9 +26,16 @@ TIME_PACKAGES = ("systemd-timesyncd", "chrony", "ntpsec", "ntp", "openntpd")
 
 
 def packages(
-    cluster: Cluster, member: Member, installed: Collection[str], firewall: bool = False
+    cluster: Cluster,
+    member: Member,
+    installed: Collection[str],
+    firewall: bool = False,
+    java: str = "",
 ) -> list[str]:
-    """Return the missing packages for a host's roles and its firewall."""
+    """Return the missing packages for a host's roles and its firewall.
+
+    `java` is a package that replaces java_package.
+    """
     paths = cluster.settings.paths
     needed = [*BASE_PACKAGES, *(FIREWALL_PACKAGES if firewall else ())]
     if member in cluster.lb:
@@ -35,7 +44,7 @@ def packages(
         needed += ACME_PACKAGES if cluster.settings.tls == "acme" else ()
         needed += VIRTUAL_IP_PACKAGES if cluster.settings.virtual_ip else ()
     if member in cluster.app:
-        needed += [] if cluster.settings.java_command else [cluster.settings.java_package]
+        needed += [] if cluster.settings.java_command else [java or cluster.settings.java_package]
         needed += APP_PACKAGES
     if cluster.deploys_redis(member):
         needed.append(paths.redis_server)
@@ -56,4 +65,5 @@ def known_packages(cluster: Cluster) -> list[str]:
         *(LB_PACKAGES + CERTIFICATE_PACKAGES + ACME_PACKAGES + VIRTUAL_IP_PACKAGES),
         *(APP_PACKAGES + REDIS_CLIENT_PACKAGES),
         *(settings.paths.redis_server, settings.paths.sentinel_service, settings.java_package),
+        *(OPENJDK.format(version) for version in sorted({*chain(*VERSIONS.values())})),
     ]

@@ -7,6 +7,7 @@ from roles.certificates.plan import certificate_on_host_error
 from roles.cluster import Cluster
 from roles.engine.member import Member
 from roles.lb.conflicts import nginx_clash
+from roles.network.addresses import address_error
 from roles.redis.memory import memory_error
 from roles.redis.preflight import existing_redis_error, shared_redis_error
 from roles.redis.sentinel.preflight import moved_ports
@@ -41,6 +42,7 @@ def preflight_error(
     return (
         _wrong_system(survey)
         or not_root(survey)
+        or address_error(member, survey)
         or _too_few_sessions(survey)
         or _outdated_package(cluster, member, survey)
         or _port_of_other_app(cluster, member, survey)
@@ -117,11 +119,13 @@ def _needed_ports(cluster: Cluster, member: Member) -> dict[int, str]:
 
 def _port_of_other_app(cluster: Cluster, member: Member, survey: HostSurvey) -> str | None:
     owners = _needed_ports(cluster, member)
+    own = [site for site in survey.nginx_sites if site.file == cluster.settings.paths.site_link]
     for neighbour in survey.neighbours:
         setting = owners.get(neighbour.port)
         can_share = {setting, neighbour.setting} <= SHARED_PORTS
-        # Sites with server_names can share a port.
-        if setting and not (can_share and cluster.settings.server_names):
+        # Sites with server_names can share a port, and join one without.
+        was_first = any(neighbour.port in site.default_at for site in own)
+        if setting and not (can_share and (cluster.settings.server_names or was_first)):
             return (
                 f"{setting} is {neighbour.port}, and so is {neighbour.setting} of "
                 f"{neighbour.app} on this host: choose another port"

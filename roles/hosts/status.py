@@ -38,6 +38,8 @@ class StatusRow:
     kit_version: str | None = None
     previous_until: str | None = None
     previous_sessions: int | None = None
+    # This machine can't connect to the site's port.
+    is_blocked: bool = False
     # For monitoring (roles/monitoring/states.py): "ok", "warning" or "critical", and why.
     state: str = "ok"
     problems: Sequence[str] = ()

@@ -10,7 +10,7 @@ from pyinfra.api.state import State, StateStage
 from pyinfra.context import host
 from pyinfra.operations import apt
 
-from roles.app.jar_checks import java_error
+from roles.app.java import choose_java, java_error
 from roles.connection.transport import send_files_by_scp, transport_of
 from roles.engine.changes import Commands, change, refuse, step, steps
 from roles.engine.member import Member
@@ -133,7 +133,8 @@ def install_packages(run: Run, member: Member) -> Commands:
     """Install the missing packages of a host in one transaction."""
     survey = run.readings.survey(member)
     firewall = has_firewall(run.cluster, member, survey)
-    missing = packages(run.cluster, member, survey.packages, firewall)
+    java = choose_java(run.cluster.settings, survey, run.decision.artifact)
+    missing = packages(run.cluster, member, survey.packages, firewall, java.package)
     if missing:
         lock_timeout = run.cluster.settings.apt_lock_timeout
         yield FunctionCommand(refresh, (run,), {})

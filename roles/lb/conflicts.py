@@ -29,6 +29,13 @@ def ports_without_default(cluster: Cluster, survey: HostSurvey) -> list[int]:
     return [port for port in cluster.settings.listen_ports if port not in taken]
 
 
+def unused_defaults(cluster: Cluster, survey: HostSurvey) -> list[str]:
+    """Return the kit's default server for HTTPS if neither this site nor another one needs it."""
+    port = cluster.settings.https_port
+    is_used = port in cluster.settings.listen_ports or _others(cluster, survey, port)
+    return [] if is_used else [nginx_default_file(port)]
+
+
 def _others(cluster: Cluster, survey: HostSurvey, port: int) -> list[NginxSite]:
     """Return the sites on a port that are neither the app's nor the kit's default server."""
     paths = cluster.settings.paths

@@ -37,7 +37,7 @@ def lb_paths(cluster: Cluster) -> list[str]:
     """Return the paths of a load balancer's files, in the order of their checksum."""
     settings, paths = cluster.settings, cluster.settings.paths
     pages = [f"{paths.error_pages}/{status}.html" for status in ERROR_PAGES]
-    defaults = [nginx_default_file(port) for port in (settings.http_port, settings.https_port)]
+    defaults = [nginx_default_file(port) for port in settings.listen_ports]
     return [paths.upstream_file, paths.site_file, *pages, *defaults, LbPaths.nginx_unit_options]
 
 
@@ -49,7 +49,7 @@ def lb_files(
     pages = [error_page(status, settings.error_pages) for status in ERROR_PAGES]
     defaults = [
         render_default(settings, nginx, port) if port in moment.default_ports else None
-        for port in (settings.http_port, settings.https_port)
+        for port in settings.listen_ports
     ]
     texts = [
         render_upstream(

@@ -18,7 +18,7 @@ from roles.engine.member import Member
 from roles.engine.placed_files import PlacedFile, plain
 from roles.engine.scripts import BUSY_TIMEOUT
 from roles.lb.balancing import Balancing
-from roles.lb.conflicts import ports_without_default
+from roles.lb.conflicts import ports_without_default, unused_defaults
 from roles.lb.files import Moment, lb_files, lb_fingerprint
 from roles.lb.nginx_features import HostNginx, host_nginx
 from roles.lb.site import SiteState
@@ -172,6 +172,7 @@ def load(state: State, host: Host, run: Run, member: Member, rotation: Rotation)
     """Install nginx's files and load them; if that fails, the host restores the previous files."""
     texts = _texts(run, member, rotation)
     wanted = lb_fingerprint(texts.values(), _nginx(run, member))
+    texts |= dict.fromkeys(unused_defaults(run.cluster, run.readings.survey(member)))
     drain_timeout = run.cluster.settings.drain_timeout if rotation.drains else 0
     placed = [
         *(_placed("0600", path, secret) for path, secret in lb_secrets(run).items()),

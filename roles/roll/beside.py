@@ -99,14 +99,14 @@ def reach(run: Run, member: Member) -> Commands:
 
 
 def _reach(state: State, host: Host, run: Run, member: Member, places: Mapping[str, str]) -> bool:
-    result = run.ask(member, "reaches", {"places": " ".join(places)}, REACH_TIMEOUT)
-    if result.succeeded:
+    result = run.ask(member, "connections", {"endpoints": " ".join(places)}, REACH_TIMEOUT)
+    unreached = [place for place in places if f"open {place}" not in result.lines]
+    if not unreached:
         return True
-    what = f"{member.name} does not reach the new release at {', '.join(result.lines)}."
+    what = f"{member.name} does not reach the new release at {', '.join(unreached)}."
     cure = "Open these ports between the hosts, or set restarts to in_place."
-    for place in result.lines:
-        if name := places.get(place):
-            run.reports[name] = TurnReport(Outcome.IN_PLACE, (what, cure))
+    for place in unreached:
+        run.reports[places[place]] = TurnReport(Outcome.IN_PLACE, (what, cure))
     return show(host, ScriptResult(True, [what, cure]))
 
 

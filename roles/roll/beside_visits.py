@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from math import ceil
+from time import monotonic
 from typing import TYPE_CHECKING
 
 from pyinfra.api.command import FunctionCommand
@@ -10,11 +12,14 @@ from pyinfra.api.state import State
 
 from roles.engine.changes import Commands, step
 from roles.engine.member import Member
-from roles.roll.failure import GATE, Gate, Outcome, TurnReport, failed_gate
+from roles.roll.failure import GATE, LOG, Gate, Outcome, TurnReport, failed_gate, with_root_cause
+from roles.roll.turn import known_secrets
 from roles.run.run import Run
 
 if TYPE_CHECKING:
     from roles.roll.visits import Visits
+
+LOG_TIMEOUT = 30
 
 
 def begin_visits(run: Run, member: Member) -> Visits:
@@ -33,8 +38,12 @@ def begin_visits(run: Run, member: Member) -> Visits:
 
 def visited(run: Run, visits: Visits, lines: tuple[str, ...] = ()) -> TurnReport:
     """Check the new release; return a report that begins with `lines`."""
+    began = monotonic()
     if gate := visits.failed_gate(keeps_in_redis=run.decision.profile == "clustered"):
-        return TurnReport(Outcome.RESTORED, (*lines, *visits.said, f"{GATE}{gate}"))
+        since = {"seconds": str(ceil(monotonic() - began) + 1)}
+        log = run.ask(visits.member, "new_log", since, LOG_TIMEOUT).lines or [LOG]
+        cause = with_root_cause(log, known_secrets(run))
+        return TurnReport(Outcome.RESTORED, (*lines, *visits.said, f"{GATE}{gate}", *cause))
     return TurnReport(Outcome.HEALTHY, (*lines, *visits.said))
 
 

@@ -15,6 +15,7 @@ from roles.engine.member import Member
 from roles.engine.placed_files import PlacedFile, compared, plain
 from roles.errors import RefusedError
 from roles.firewall import steps as firewall
+from roles.hosts import needrestart
 from roles.lb import steps as lb
 from roles.lb.paths import LbPaths
 from roles.lb.steps import settled_rotation
@@ -66,7 +67,7 @@ def _placed_files(run: Run, member: Member) -> list[PlacedFile]:
     if member in run.cluster.lb:
         placed += lb.placed_files(run, member, settled_rotation(run))
     if run.work == "deploy":
-        placed += baseline.placed_files(run)
+        placed += [*baseline.placed_files(run), needrestart.placed_file(run, member)]
     if run.work == "deploy" and member in run.cluster.lb:
         placed += virtual_ip.placed_files(run, member)
     # A rollback restores the files that the host has kept.

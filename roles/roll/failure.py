@@ -1,12 +1,15 @@
 """The result of a server's turn, and why a rolling restart stopped."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
+from itertools import groupby
 
+from roles.app.log import masked, root_cause
 from roles.roll.plan import RollPlan
 
-OUTCOME, GATE = "outcome: ", "gate failed: "
+OUTCOME, GATE, LOG = "outcome: ", "gate failed: ", "log:"
+LOG_LINES, LINE_LENGTH = 12, 400
 
 
 class Outcome(StrEnum):
@@ -64,6 +67,19 @@ def read_turn(succeeded: bool, lines: Iterable[str], refused: bool = False) -> T
         ]
         outcome = known[0] if known else Outcome.UNKNOWN
     return TurnReport(outcome, said, refused=refused)
+
+
+def with_root_cause(lines: Iterable[str], secrets: Collection[str]) -> Iterator[str]:
+    """Replace the app's log in a script's output by its end, and the cause of its last error."""
+    for is_log, group in groupby(lines, lambda line: line.startswith(LOG)):
+        if not is_log:
+            yield from group
+            continue
+        log = masked("\n".join(line[len(LOG) + 1 :] for line in group), secrets)
+        yield "the last lines of its log:"
+        yield from (line[:LINE_LENGTH] for line in log.splitlines()[-LOG_LINES:] if line)
+        cause = root_cause(log)[:LINE_LENGTH]
+        yield f"root cause: {cause}" if cause else "its log has no exception"
 
 
 def failed_gate(lines: Iterable[str]) -> str | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Literal
@@ -15,10 +16,11 @@ from roles.engine.changes import change, show
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
 from roles.redis.app_environment import redis_place, redis_speech
-from roles.roll.failure import Outcome, TurnReport, read_turn, turn_failed
+from roles.roll.failure import Outcome, TurnReport, read_turn, turn_failed, with_root_cause
 from roles.roll.rehearsing import can_rehearse, gate_after, rehearsal, rehearses
 from roles.roll.remaining import remaining
 from roles.run.run import Run
+from roles.visits.journey import variables as variables_of_journey
 
 if TYPE_CHECKING:
     from roles.roll.visits import Visits
@@ -131,7 +133,16 @@ def run_turn_script(
     )
     timeout = BUSY_TIMEOUT + limits + TURN_ALLOWANCE
     result = change(run, run.host(member), script, {**common, **variables}, timeout)
-    return read_turn(result.succeeded, result.lines, result.refused)
+    return read_turn(
+        result.succeeded, with_root_cause(result.lines, known_secrets(run)), result.refused
+    )
+
+
+def known_secrets(run: Run) -> list[str]:
+    """Return the secrets on this machine that an app might log."""
+    settings = run.cluster.settings
+    names = [*settings.app_secrets, *variables_of_journey(settings.journey)]
+    return [run.decision.redis_password() or "", *(os.environ.get(name, "") for name in names)]
 
 
 def end_turn(run: Run, member: Member, report: TurnReport) -> None:

@@ -14,7 +14,7 @@ from roles.app.files import (
     render_unit,
     revision_name,
 )
-from roles.app.jar_checks import packaged_exclusions
+from roles.app.java import choose_java
 from roles.app.settings import Profile
 from roles.engine.member import Member
 from roles.lb.balancing import Affinity
@@ -129,7 +129,7 @@ class Decision:
                 # Not part of a revision, which stays the same with a new password.
                 None if member == ANY_SERVER else self.redis_password(),
                 self.secrets,
-                packaged_exclusions(artifact, cluster.settings),
+                artifact,
                 self.redis_authority(),
             ),
             "properties": render_properties(cluster),
@@ -143,7 +143,7 @@ class Decision:
             return settings.java_command
         if member == ANY_SERVER:
             return settings.java_package
-        return self.readings.survey(member).java or ANY_JAVA
+        return choose_java(settings, self.readings.survey(member), self.artifact).path or ANY_JAVA
 
     def app_fingerprint(self, member: Member) -> str:
         """Return the checksum of the files that an app server should run from.

@@ -11,6 +11,7 @@ from pyinfra.api.inventory import Inventory
 
 from roles.app.artifact import read_artifact
 from roles.app.jar_checks import refuse_packaged_contradictions
+from roles.app.old_boot import version_error
 from roles.certificates.given import check_certificate
 from roles.configuration.control_environment import app_secrets, journey_secrets
 from roles.engine.failures import stop_at_failures
@@ -75,6 +76,8 @@ class Run(ClusterHosts, EngineRun):
         if work == "deploy":
             artifact = read_artifact(settings.jar)
             refuse_packaged_contradictions(artifact, settings)
+            if error := version_error(artifact, self.cluster):
+                raise RefusedError(error)
             asked_release = artifact.release(settings.release_label)
             secrets = app_secrets(settings.app_secrets)
         if work != "status" and settings.uses_redis:

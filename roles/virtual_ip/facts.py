@@ -1,17 +1,8 @@
-"""Facts about a host's addresses and keepalived."""
+"""Facts about a host's keepalived."""
 
 from dataclasses import dataclass
-from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
 from roles.engine.facts import all_of, flag, part, text
-
-
-@dataclass(frozen=True)
-class HostAddress:
-    """An address with its network and interface."""
-
-    interface: str
-    network: IPv4Interface | IPv6Interface
 
 
 @dataclass(frozen=True)
@@ -21,11 +12,6 @@ class VirtualAddress:
     address: str
     router: int
     apps: tuple[str, ...]
-
-
-def _host_address(value: str) -> HostAddress:
-    interface, network = value.split()
-    return HostAddress(interface, ip_interface(network))
 
 
 def _virtual_address(value: str) -> VirtualAddress:
@@ -51,7 +37,6 @@ class FoundKeepalived:
 
 @dataclass(frozen=True)
 class VirtualIpFacts:
-    """A host's addresses, and its keepalived."""
+    """A host's keepalived."""
 
-    addresses: tuple[HostAddress, ...] = all_of("address", _host_address)
     keepalived: FoundKeepalived = part(FoundKeepalived)

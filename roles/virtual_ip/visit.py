@@ -5,8 +5,9 @@ import time
 import httpx
 
 from roles.engine.member import url_address
+from roles.network.site import PROXY_PROTOCOL
 from roles.run.run import Run
-from roles.visits.clients import PROXY_PROTOCOL, LoadBalancer, SiteTransport, trusting
+from roles.visits.clients import LoadBalancer, SiteTransport, trusting
 
 # Time limits for the address to appear, and for one request, in seconds.
 PATIENCE, REQUEST_SECONDS = 12, 2

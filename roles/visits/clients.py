@@ -10,14 +10,10 @@ from paramiko import Transport
 
 from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.lb.settings import DEFAULT_PORTS
+from roles.network.site import PROXY_PROTOCOL, site_url
 from roles.settings import Settings
 from roles.visits.forwarding import ForwardedTransport, Forwarding
 from roles.visits.visitor import cookie_jar
-
-# The start of a connection with the PROXY protocol, version 1. UNKNOWN means that the client's
-# address is the one that connects.
-PROXY_PROTOCOL = b"PROXY UNKNOWN\r\n"
 
 
 def trusting(certificate: bytes | None) -> ssl.SSLContext:
@@ -67,13 +63,6 @@ class SiteTransport(httpx.HTTPTransport):
         self._pool = httpcore.ConnectionPool(
             network_backend=load_balancer, ssl_context=context, local_address=source
         )
-
-
-def site_url(settings: Settings, address: str) -> str:
-    """Return the site's URL, with the load balancer's address if the site has no name."""
-    host = settings.site_host or address
-    is_default = settings.visitor_port == DEFAULT_PORTS[settings.scheme]
-    return f"{settings.scheme}://{host}{'' if is_default else f':{settings.visitor_port}'}"
 
 
 def forwarded_headers(cluster: Cluster) -> dict[str, str]:

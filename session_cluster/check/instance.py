@@ -1,7 +1,6 @@
 """Runs the app on this machine with the environment that a deploy would give it."""
 
 import os
-import re
 import shlex
 import socket
 from collections.abc import Iterator, Sequence
@@ -12,16 +11,12 @@ from select import select
 from roles.app.artifact import read_artifact
 from roles.app.environment import app_environment
 from roles.app.files import render_properties
-from roles.app.jar_checks import packaged_exclusions
+from roles.app.log import root_cause
 from roles.cluster import Cluster
 from roles.configuration.control_environment import app_secrets
 from session_cluster.check.processes import LOOPBACK, program, running, unused_port, wait_until
 
 REPLY_SECONDS = 60
-# Spring Boot's analysis of a failed start, or an exception.
-CAUSE = re.compile(
-    r"^(?:Description:\s+(.+)|(?:Caused by: |\t)?([\w.$]+(?:Exception|Error)\b.*))", re.MULTILINE
-)
 # Options that name files of the servers, or ports that two instances can't share.
 FOR_SERVERS = ("-javaagent", "-agent", "-Xlog", "-Xms", "-XX:", "-Dcom.sun.management", "@")
 
@@ -61,7 +56,6 @@ class Instance:
     def _environment(self, cluster: Cluster, redis_password: str) -> dict[str, str]:
         settings, properties = cluster.settings, self.folder / "application.yml"
         properties.write_text(render_properties(cluster), encoding="utf-8")
-        excluded = packaged_exclusions(read_artifact(settings.jar), settings)
         actuator = {
             "MANAGEMENT_SERVER_PORT": str(unused_port()),
             "MANAGEMENT_SERVER_ADDRESS": LOOPBACK,
@@ -70,7 +64,7 @@ class Instance:
             "PATH": os.environ.get("PATH", os.defpath),
             "LANG": "C.UTF-8",
             **{f"{n.upper()}_DIRECTORY": str(self.disk / n) for n in ("state", "cache", "logs")},
-            **app_environment(cluster, cluster.app[0], redis_password, excluded),
+            **app_environment(cluster, cluster.app[0], redis_password, read_artifact(settings.jar)),
             **app_secrets(settings.app_secrets),
             **(actuator if settings.actuator.has_own_port else {}),
             "SERVER_PORT": str(self.port),
@@ -104,8 +98,7 @@ class Instance:
 
     def last_error(self) -> str:
         """Return the root cause of the last exception in the app's log; "" if there is none."""
-        found = CAUSE.findall(self._log.read_text("utf-8", errors="replace"))
-        return "".join(found[-1]) if found else ""
+        return root_cause(self._log.read_text("utf-8", errors="replace"))
 
 
 @contextmanager

@@ -5,8 +5,9 @@ import subprocess
 from collections.abc import Iterator
 
 from roles.app.artifact import Artifact
-from roles.app.dependencies import session_starters
+from roles.app.dependencies import keeps_own_sessions, own_session_store, session_starters
 from roles.app.jar_checks import refuse_packaged_contradictions
+from roles.app.redis_use import cache_changes, factory_changes
 from roles.errors import RefusedError
 from roles.settings import Settings
 from roles.visits.journey import proves_sessions
@@ -29,9 +30,18 @@ def refuse_unsafe_start(artifact: Artifact, settings: Settings) -> None:
 
 
 def findings(artifact: Artifact, settings: Settings) -> Iterator[Finding]:
-    if starters := session_starters(artifact):
+    if keeps_own_sessions(artifact):
+        problem = f"The app stores its sessions with {own_session_store(artifact)}, not in Redis."
+        yield Finding("redis", problem, "Deploy it in sticky.", severity="warning")
+    elif starters := session_starters(artifact):
         problem = "The app has no Spring Session, so it can't run in clustered."
         yield Finding("redis", problem, f"Add {' and '.join(starters)} to its build.")
+    if not keeps_own_sessions(artifact):
+        # A factory may be for another profile. If it is used, the journey fails too.
+        for change in factory_changes(artifact, settings):
+            yield Finding("redis", change.problem, change.fix, severity="warning")
+        for change in cache_changes(artifact, settings):
+            yield Finding("redis", change.problem, change.fix)
     if not proves_sessions(settings.journey):
         yield Finding(
             "journey",

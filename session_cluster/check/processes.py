@@ -33,7 +33,8 @@ def program(name: str) -> str:
     missing = ", ".join(each for each in PROGRAMS if not find_program(each))
     raise RefusedError(
         f"The check runs the site on this machine, which lacks {missing}. On Debian and Ubuntu: "
-        "sudo apt install default-jdk-headless nginx redis-server"
+        "sudo apt install default-jdk-headless nginx redis-server. On macOS: brew install openjdk "
+        "nginx redis"
     )
 
 

@@ -16,15 +16,16 @@ from session_cluster.check.report import Finding
 
 @dataclass(frozen=True)
 class LocalRedis:
-    """A running Redis; the app and the administrator have the same password."""
+    """A running Redis, with the passwords of the app's user and of the default one."""
 
     port: int
     password: str
+    admin_password: str
 
     def ask(self, *command: str) -> str:
         return subprocess.run(
             [program("redis-cli"), "-p", str(self.port), *command],
-            env={"REDISCLI_AUTH": self.password},
+            env={"REDISCLI_AUTH": self.admin_password},
             capture_output=True,
             errors="replace",
             check=True,
@@ -56,7 +57,7 @@ class LocalRedis:
 @contextmanager
 def local_redis(settings: Settings, folder: Path, sets_up: bool = False) -> Iterator[LocalRedis]:
     """Run an empty Redis; `sets_up` is true for an app that configures Redis itself."""
-    redis = LocalRedis(unused_port(), token_hex(16))
+    redis = LocalRedis(unused_port(), token_hex(16), token_hex(16))
     # The owner of an external Redis decides on the rights.
     rights = "~* &* +@all" if settings.redis_address else redis_rights(settings, sets_up)
     lines = [
@@ -64,7 +65,7 @@ def local_redis(settings: Settings, folder: Path, sets_up: bool = False) -> Iter
         f"port {redis.port}",
         'save ""',
         "notify-keyspace-events gxE",
-        f"requirepass {redis.password}",
+        f"requirepass {redis.admin_password}",
         f"user {settings.app_name} on >{redis.password} {rights}",
     ]
     (folder / "redis.conf").write_text("\n".join(lines))

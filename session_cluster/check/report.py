@@ -4,7 +4,8 @@ import json
 from collections.abc import Iterable
 from dataclasses import asdict, dataclass, field, replace
 from typing import Literal
-from urllib.parse import quote
+
+from roles.app.log import masked
 
 Kind = Literal[
     "start", "journey", "redis", "serialization", "unsaved", "race", "size", "state", "cookie",
@@ -66,9 +67,7 @@ class Report:
     def add(self, findings: Iterable[Finding]) -> None:
         """Add findings, each once; errors come first."""
         for finding in findings:
-            problem = finding.problem
-            for secret in filter(None, self.secrets):
-                problem = problem.replace(secret, "***").replace(quote(secret), "***")
+            problem = masked(finding.problem, self.secrets)
             if all(problem != known.problem for known in self.findings):
                 self.findings.append(replace(finding, problem=problem))
         self.findings.sort(key=lambda finding: finding.severity)

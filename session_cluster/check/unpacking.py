@@ -7,12 +7,12 @@ from pathlib import Path
 from zipfile import ZipFile
 
 from roles.app.artifact import MANIFEST, UNREADABLE, WAR, Artifact
-from roles.app.dependencies import boot_version
+from roles.app.dependencies import boot_is_before, boot_version
 from roles.errors import RefusedError
 from session_cluster.check.processes import program
 
 PROBE = "sessioncluster.probe.Probe"
-SOURCES = sorted(map(str, Path(__file__).with_name("probe").glob("*.java")))
+SOURCES = sorted(Path(__file__).with_name("probe").glob("*.java"))
 
 
 def unpack_with_probe(artifact: Artifact, folder: Path) -> list[str]:
@@ -45,12 +45,16 @@ def unpack_with_probe(artifact: Artifact, folder: Path) -> list[str]:
 def _build_probe(artifact: Artifact, folder: Path, class_path: str) -> Path:
     built, jar = folder / "probe", folder / "probe.jar"
     options = ["-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", class_path, "-d", str(built)]
-    command = [program("javac"), *options, *SOURCES]
+    servlets = "javax.servlet" if boot_is_before(artifact, 3) else "jakarta.servlet"
+    for source in SOURCES:
+        text = source.read_text("utf-8").replace("jakarta.servlet", servlets)
+        (folder / source.name).write_text(text, "utf-8")
+    command = [program("javac"), *options, *(str(folder / source.name) for source in SOURCES)]
     compiled = subprocess.run(command, capture_output=True, errors="replace", check=False)
     if compiled.returncode:
         error = compiled.stderr.partition("error: ")[2].partition("\n")[0]
         raise RefusedError(
-            "The check needs a servlet app with Spring Boot 3 or 4, and a JDK 17 or newer. Found "
+            "The check needs a servlet app with Spring Boot 2.7 to 4 and a JDK 17 or newer. Found "
             f"Spring Boot {boot_version(artifact)} and {command[0]}, which says: {error}."
         )
     with ZipFile(jar, "w") as archive:

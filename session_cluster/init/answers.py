@@ -1,25 +1,27 @@
 """The questions about a new site, for which no option was given."""
 
+import os
 from collections.abc import Callable, Iterable, Mapping
 from getpass import getuser
 from pathlib import Path
+from shlex import quote
 from typing import Any
 
 import click
 from pydantic import TypeAdapter, ValidationError
 
 from roles.app.actuator import CONTEXT_PATH
-from roles.app.artifact import Artifact, read_artifact
+from roles.app.artifact import BY_PRODUCT, Artifact, read_artifact
 from roles.cli.invocation import can_ask
 from roles.configuration.setting_errors import ACCEPTED
 from roles.configuration.setting_types import AppName, EnvironmentName
 from roles.errors import RefusedError
 from roles.lb.settings import ServerName
+from roles.visits.journey import Path as PagePath
 from session_cluster.init.app import suggested_name
 
-# Where Maven and Gradle put the app. They also leave JARs that can't be started.
-BUILT = ("target/*.[jw]ar", "build/libs/*.[jw]ar")
-NOT_EXECUTABLE = ("-plain", "-sources", "-javadoc", "-tests")
+# Where Maven and Gradle put the app, and the current folder.
+BUILT = ("target/*.[jw]ar", "build/libs/*.[jw]ar", "*.[jw]ar")
 
 
 class Answers:
@@ -27,6 +29,9 @@ class Answers:
 
     def __init__(self, given: Mapping[str, str | None]) -> None:
         self._given = given
+
+    def is_given(self, name: str) -> bool:
+        return self._given[name] is not None
 
     def ask(
         self,
@@ -71,7 +76,7 @@ def _read(path: str) -> Artifact:
 
 def _newest_jar(folder: Path) -> str | None:
     found: Iterable[Path] = (file for pattern in BUILT for file in folder.glob(pattern))
-    jars = [file for file in found if not file.stem.endswith(NOT_EXECUTABLE)]
+    jars = [file for file in found if not BY_PRODUCT.search(file.name)]
     return str(max(jars, key=lambda file: file.stat().st_mtime)) if jars else None
 
 
@@ -90,13 +95,14 @@ def _valid_name(name: str) -> None:
     )
 
 
-def ask_domain(answers: Answers) -> str:
-    """Return the site's host name; "" if it accepts every name."""
-    return answers.ask("domain", "The site's host name (empty: any)", "", _valid_domain)
+def ask_domains(answers: Answers) -> list[str]:
+    """Return the site's host names; none if it accepts every name."""
+    text = answers.ask("domain", "The site's host name (empty: any)", "", _valid_domains)
+    return text.replace(",", " ").split()
 
 
-def _valid_domain(domain: str) -> None:
-    if domain:
+def _valid_domains(text: str) -> None:
+    for domain in text.replace(",", " ").split():
         _check(ServerName, domain, f"{domain!r} is no host name: write it as in shop.example.")
 
 
@@ -115,12 +121,26 @@ def ask_ssh_user(answers: Answers) -> str:
 
 def ask_ssh_key(answers: Answers) -> str:
     """Return the private key file for SSH; "" if ssh finds the key itself."""
-    return answers.ask("ssh_key", "Its private key file (empty: as ssh does)", "", _existing_file)
+    question = "The private key file for SSH (empty: as ssh does)"
+    return _private_key(answers.ask("ssh_key", question, "", _private_key))
 
 
-def _existing_file(path: str) -> None:
-    if path and not Path(path).expanduser().is_file():
-        raise RefusedError(f"{path} is not a file.")
+def _private_key(given: str) -> str:
+    """Return the path of a private key; for a public key, the one next to it."""
+    if not given:
+        return given
+    if not Path(given).expanduser().is_file():
+        raise RefusedError(f"{given} is not a file.")
+    path = given.removesuffix(".pub").removesuffix("-cert") if given.endswith(".pub") else given
+    file = Path(path).expanduser()
+    if not os.access(file, os.R_OK) or b"PRIVATE KEY" not in file.read_bytes():
+        raise RefusedError(
+            f"{given} is no readable private key in OpenSSH's or the PEM format. Name that file, "
+            "or none if an SSH agent has the key."
+        )
+    if file.stat().st_uid == os.getuid() and file.stat().st_mode & 0o077:
+        raise RefusedError(f"ssh ignores a key that others can read: chmod 600 {quote(str(file))}")
+    return path
 
 
 def ask_journey(answers: Answers, places: Mapping[str, str]) -> list[dict[str, object]]:
@@ -135,14 +155,19 @@ def ask_journey(answers: Answers, places: Mapping[str, str]) -> list[dict[str, o
     variable = answers.ask(
         "password_from", "The environment variable with its password", "TEST_PASSWORD", _variable
     )
-    shown = answers.ask("shows", "Text that the start page shows only after a login", user)
-    password = f"{{env:{variable}}}"
     site = places.get(CONTEXT_PATH, "").removesuffix("/")
+    page = answers.ask("page", "A page that differs after the login", f"{site}/", _valid_path)
+    shown = answers.ask("shows", "Text that this page shows only after a login", user)
+    password = f"{{env:{variable}}}"
     return [
         {"get": f"{site}/login"},
         {"post": f"{site}/login", "form": {"username": user, "password": password}},
-        {"get": f"{site}/", "shows": shown},
+        {"get": page, "shows": shown},
     ]
+
+
+def _valid_path(path: str) -> None:
+    _check(PagePath, path, f"{path!r} is no path of a page: write it as in /account.")
 
 
 def _variable(name: str) -> None:

@@ -1,16 +1,14 @@
 """Reads from an app's JAR what its site needs."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from roles.app.actuator import BASE_PATH, CONTEXT_PATH, OWN_CONTEXT_PATH, PORT, SERVLET_PATH
 from roles.app.artifact import Artifact
 from roles.app.dependencies import (
-    actuator_starter,
     boot_version,
     build_lines,
-    session_starters,
 )
 from roles.app.jar_checks import ACTIVE
 from roles.app.jar_properties import active_properties, effective, list_elements
@@ -52,9 +50,8 @@ def open_properties(artifact: Artifact) -> Iterator[str]:
             yield f"The JAR has {name}={value}: set {setting} in group_data/."
 
 
-def missing_libraries(artifact: Artifact, is_clustered: bool) -> Iterator[str]:
-    """Yield what to add to an app's build."""
-    wanted = [*actuator_starter(artifact), *(session_starters(artifact) if is_clustered else ())]
+def missing_libraries(artifact: Artifact, wanted: Sequence[str]) -> Iterator[str]:
+    """Yield the lines that add libraries to an app's build."""
     if wanted:
         build = build_file(artifact.path)
         lines = build_lines(wanted, is_gradle=build.name != "pom.xml")

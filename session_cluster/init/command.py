@@ -2,25 +2,37 @@
 
 import sys
 from collections.abc import Mapping
+from functools import partial
 from pathlib import Path
 
 import click
 
 from session_cluster.kit_modules import kit_modules
 
+# Takes a list with commas, and may be repeated.
+list_option = partial(
+    click.option, multiple=True, callback=lambda _, __, given: ",".join(given) if given else None
+)
+
 
 @click.command(short_help="Write the inventory and the settings of a new site.")
 @click.option("--jar", help="The app's executable JAR or WAR.")
 @click.option("--name", help="A short name for the app's service, user and folders.")
-@click.option("--domain", help='The site\'s host name; "" accepts every name.')
-@click.option("--lb", help="The load balancers, such as www1=203.0.113.10,www2=203.0.113.11.")
-@click.option("--app", help="The app servers.")
-@click.option("--redis", help='The Redis hosts; "" keeps the sessions in the app servers\' memory.')
+@list_option("--domain", help='The site\'s host names; "" accepts every name.')
+@list_option(
+    "--host",
+    help="Hosts as for ssh: ubuntu@203.0.113.10, host:2222, or an alias. All run the app, the "
+    "first also nginx and Redis.",
+)
+@list_option("--lb", help="The load balancers, such as www1=203.0.113.10,www2=203.0.113.11.")
+@list_option("--app", help="The app servers.")
+@list_option("--redis", help='The Redis hosts; "" keeps the sessions in the app servers\' memory.')
 @click.option("--ssh-user", help="The user for SSH, who may use sudo.")
 @click.option("--ssh-key", help="A private key file, if ssh needs to be told.")
 @click.option("--login", help='A test user for the health checks; "" is none.')
 @click.option("--password-from", help="The environment variable with the test user's password.")
-@click.option("--shows", help="Text that the start page shows only after a login.")
+@click.option("--page", help="A page that differs after the login; by default the start page.")
+@click.option("--shows", help="Text that this page shows only after a login.")
 @click.option("--add-host-keys", is_flag=True, help="Trust the SSH keys that the hosts show now.")
 @click.option("--inventory", default="production.py", show_default=True, help="The file to write.")
 def init(inventory: str, add_host_keys: bool, **given: str | None) -> None:

@@ -1,22 +1,31 @@
 """Asks about a new site, writes its files, and checks the app and the hosts."""
 
-from collections.abc import Mapping
-from itertools import chain
+from collections.abc import Iterator, Mapping
 from os import environ
 from pathlib import Path
+from shlex import quote
 from tempfile import TemporaryDirectory
 
 import click
 
 from roles.app.artifact import Artifact
+from roles.app.dependencies import (
+    actuator_starter,
+    keeps_own_sessions,
+    own_session_store,
+    session_starters,
+)
 from roles.app.jar_checks import refuse_packaged_contradictions
-from roles.cluster import GROUPS
+from roles.app.redis_use import redis_warnings
+from roles.cluster import GROUPS, Cluster, build_cluster
+from roles.configuration.inventory_file import read_inventory
 from roles.errors import RefusedError
-from roles.visits.journey import read_journey, variables
+from roles.visits.journey import variables
+from session_cluster.init.addresses import find_addresses
 from session_cluster.init.answers import (
     Answers,
     ask_artifact,
-    ask_domain,
+    ask_domains,
     ask_journey,
     ask_name,
     ask_ssh_key,
@@ -31,8 +40,9 @@ from session_cluster.init.app import (
     own_profiles,
 )
 from session_cluster.init.files import Site, render_site
-from session_cluster.init.hosts import ask_hosts, host_errors, refuse_two_addresses
-from verify.target import read_target
+from session_cluster.init.hosts import Hosts
+from session_cluster.init.readiness import deploy_error, host_errors
+from verify.host_keys import compare
 
 
 def write_site(inventory: Path, given: Mapping[str, str | None], adds_keys: bool) -> bool:
@@ -56,72 +66,108 @@ def write_site(inventory: Path, given: Mapping[str, str | None], adds_keys: bool
     artifact = ask_artifact(answers)
     click.echo(description(artifact))
     site = _ask_site(answers, artifact)
-    texts = render_site(site)
-    contradiction = _check_files(inventory.name, texts, artifact)
-    settings.parent.mkdir(parents=True, exist_ok=True)
-    inventory.write_text(texts["hosts"], encoding="utf-8")
-    settings.write_text(texts["settings"], encoding="utf-8")
+    to_do = list(_app_errors(site, artifact, _read_like_a_deploy(site, inventory.name)))
+    _write(site, inventory)
     (inventory.parent / "known_hosts").touch()
     click.echo(f"Wrote {inventory} and {settings}.")
-    is_ready = True
+    if not site.groups["redis"] and not answers.is_given("redis"):
+        _explain_sticky(artifact)
+    for error in to_do:
+        click.echo(f"\n{error}")
     # The hosts come last, because they may need an answer or take a while.
-    for to_do in chain(
-        missing_libraries(artifact, is_clustered=bool(site.groups["redis"])),
-        open_properties(artifact),
-        filter(None, [contradiction]),
-        _missing_variables(site),
-        host_errors(inventory, adds_keys),
-    ):
-        click.echo(f"\n{to_do}")
-        is_ready = False
-    then = "Everything is ready. Deploy" if is_ready else "Then deploy"
-    click.echo(f"\n{then}: session-cluster deploy {inventory}")
-    return is_ready
+    for error in check_hosts(site, inventory, adds_keys, is_app_ready=not to_do):
+        click.echo(f"\n{error}")
+        to_do.append(error)
+    then = "Then deploy" if to_do else "Everything is ready. Deploy"
+    click.echo(f"\n{then}: session-cluster deploy {quote(str(inventory))}")
+    return not to_do
 
 
 def _ask_site(answers: Answers, artifact: Artifact) -> Site:
-    name = ask_name(answers, artifact)
-    domain = ask_domain(answers)
-    groups = {
-        "lb": ask_hosts(answers, "lb", "The load balancers, separated by commas"),
-        "app": ask_hosts(answers, "app", "The app servers"),
-        "redis": ask_hosts(answers, "redis", "The Redis hosts (empty: sticky sessions)", False),
-    }
-    refuse_two_addresses(groups)
+    name, domains, hosts = ask_name(answers, artifact), ask_domains(answers), Hosts()
+    hosts.ask(answers, uses_redis=not session_starters(artifact))
+    if answers.is_given("ssh_user") or not all(host.has_user for host in hosts.by_name.values()):
+        user = ask_ssh_user(answers)
+    else:
+        users = {host.user for host in hosts.by_name.values()}
+        user = users.pop() if len(users) == 1 else ""
+    key, profiles = ask_ssh_key(answers), own_profiles(artifact)
     places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
-    profiles = own_profiles(artifact)
+    journey = ask_journey(answers, places)
     return Site(
         name=name,
         jar=str(artifact.path),
-        groups=groups,
-        ssh_user=ask_ssh_user(answers),
-        ssh_key=ask_ssh_key(answers),
-        domain=domain,
+        hosts=hosts.by_name,
+        groups=hosts.groups,
+        ssh_user=user,
+        ssh_key=key,
+        domains=domains,
+        readiness_path=str(journey[0]["get"]) if journey and actuator_starter(artifact) else "",
         spring_profiles=profiles if is_fixed(profiles) else "",
         spring_properties=places,
-        journey=ask_journey(answers, places),
+        journey=journey,
     )
 
 
-def _missing_variables(site: Site) -> list[str]:
-    """Return what to do about the test user's password, if it isn't in the environment."""
-    missing = [name for name in variables(read_journey(site.journey)) if name not in environ]
-    return [f"Put the test user's password into the variable {name}." for name in missing]
+def _write(site: Site, inventory: Path) -> None:
+    texts, settings = render_site(site), inventory.parent / "group_data" / inventory.name
+    settings.parent.mkdir(parents=True, exist_ok=True)
+    inventory.write_text(texts["hosts"], encoding="utf-8")
+    settings.write_text(texts["settings"], encoding="utf-8")
 
 
-def _check_files(inventory: str, texts: Mapping[str, str], artifact: Artifact) -> str | None:
-    """Read the files like a deploy, before they are written to their places.
+def _read_like_a_deploy(site: Site, inventory: str) -> Cluster:
+    """Validate the files before they are written to their places; raises RefusedError."""
+    # The hosts' own addresses are not known yet, and nothing connects to these.
+    placeholders = {name: f"2001:db8::{number}" for number, name in enumerate(site.hosts, 1)}
+    with TemporaryDirectory(prefix="site-") as folder:
+        _write(site.with_addresses(placeholders), Path(folder, inventory))
+        return build_cluster(read_inventory(f"{folder}/{inventory}"))
 
-    Raises RefusedError for invalid answers. Returns what in the JAR contradicts the settings.
-    """
-    with TemporaryDirectory(prefix="site-") as name:
-        folder = Path(name)
-        (folder / "group_data").mkdir()
-        (folder / inventory).write_text(texts["hosts"], encoding="utf-8")
-        (folder / "group_data" / inventory).write_text(texts["settings"], encoding="utf-8")
-        target = read_target(str(folder / inventory), (), folder)
+
+def _explain_sticky(artifact: Artifact) -> None:
+    if keeps_own_sessions(artifact):
+        click.echo(f"The sessions stay where {own_session_store(artifact)} stores them.")
+        return
+    for lines in missing_libraries(artifact, session_starters(artifact)):
+        click.echo(
+            "The app has no Spring Session, so its sessions are in memory (sticky), and a restart "
+            f"ends them. For clustered, it would need this. {lines}"
+        )
+
+
+def _app_errors(site: Site, artifact: Artifact, cluster: Cluster) -> Iterator[str]:
+    """Yield what to change in the app, in its settings and in this machine's environment."""
+    actuator = () if site.readiness_path else actuator_starter(artifact)
+    sessions = session_starters(artifact) if cluster.redis else ()
+    yield from missing_libraries(artifact, [*actuator, *sessions])
+    yield from open_properties(artifact)
     try:
-        refuse_packaged_contradictions(artifact, target.cluster.settings)
+        refuse_packaged_contradictions(artifact, cluster.settings)
     except RefusedError as error:
-        return str(error)
-    return None
+        yield str(error)
+    yield from redis_warnings(artifact, cluster.settings)
+    for name in variables(cluster.settings.journey):
+        if name not in environ:
+            yield f"Put the test user's password into the variable {name}."
+
+
+def check_hosts(site: Site, inventory: Path, adds_keys: bool, is_app_ready: bool) -> list[str]:
+    """Log in, write the hosts' own addresses to the inventory, and return what must be fixed."""
+    try:
+        if not compare(str(inventory), adds_keys):
+            return [
+                "Not all SSH keys are known yet. Compare them, and add them with: session-cluster "
+                f"host-keys {quote(str(inventory))} --add"
+            ]
+        addresses = find_addresses(inventory)
+        _write(site.with_addresses(addresses), inventory)
+        for name, address in addresses.items():
+            roles = ", ".join(group for group, names in site.groups.items() if name in names)
+            click.echo(f"{name} ({roles}) has the address {address}.")
+        errors = list(host_errors(inventory))
+    except RefusedError as error:
+        return [str(error)]
+    if is_app_ready and not errors and (refusal := deploy_error(inventory)):
+        return [refusal]
+    return errors

@@ -11,6 +11,7 @@ import pytest
 from lab.commands import BIN
 from lab.topology import PROJECT
 from session_cluster.check.processes import wait_until
+from tests.apps.old_boot import notes
 from tests.lab.rig import JAR_BOOT4
 from tests.lab.stranger import journey
 from tests.lab.test_guestbook import GUESTBOOK
@@ -127,3 +128,19 @@ def test_interrupted_check_leaves_nothing_behind(tmp_path):
     assert len(children) == 4
     assert not [child for child in children if Path("/proc", child).exists()]
     assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("boot", ["2.7", "3.1"])
+def test_older_spring_boot_passes(tmp_path, boot):
+    report = check(notes(tmp_path, boot, "redis"), NOTES)
+    assert report["passed"] and not failed_stages(report)
+
+
+@pytest.mark.thorough
+def test_own_connection_factory_and_all_caches_are_named(tmp_path):
+    report = check(notes(tmp_path, "3.1", "redis", "factory", "caches"), NOTES)
+    text = " ".join(f"{each['problem']} {each['fix']}" for each in report["findings"])
+    assert "kit.notes.RedisConfig creates its own" in text and "setUsername" in text
+    assert 'redis_key_prefixes = ["prices::", "rates::", "taxes::"]' in text
+    assert report["stages"]["clustered"] == "failed" and "WRONGPASS" in text

@@ -7,7 +7,8 @@ from pathlib import Path
 from secrets import token_bytes
 from shlex import quote
 
-from roles.visits.clients import lb_client, site_url
+from roles.network.site import site_url
+from roles.visits.clients import lb_client
 from tests.lab.rig import Rig
 from verify.target import Target
 

@@ -12,7 +12,6 @@ import pytest
 from lab import commands
 from lab.ledger import stay
 from lab.ledger.traffic import Traffic
-from lab.lifecycle import bring_down, bring_up
 from lab.topology import PROJECT
 from tests.lab.findings import write_findings
 from tests.lab.host_logs import last_lines, rigs_among
@@ -65,10 +64,8 @@ def _restarts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -
 def _lab(suite: str, lbs: int = 1, light: bool = False) -> Iterator[Rig]:
     name = f"session-test-{suite}-{lbs}{'light' * light}{WORKER}"
     rig = Rig.of(name, suite, lbs, light)
-    bring_down(rig.topology)
-    bring_up(rig.topology)
-    yield rig
-    bring_down(rig.topology)
+    with rig.running():
+        yield rig
 
 
 @pytest.fixture(scope="session")

@@ -8,7 +8,7 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from lab.topology import GROUPS, PROJECT
+from lab.topology import PROJECT
 from tests.lab.rig import APP, JAR_BOOT4, Rig
 
 PIP = [sys.executable, "-m", "pip", "--quiet", "--disable-pip-version-check"]
@@ -24,10 +24,13 @@ class InstalledKit:
 
     def run(self, *arguments: str, exit_code: int = 0, **environment: str) -> str:
         """Run the command and return its output."""
+        # At least as long as on macOS.
+        temporary = self.folder.parent / "var/folders/zz/zyxvpxvq6csfxvn_n0000000000000/T"
+        temporary.mkdir(parents=True, exist_ok=True)
         ended = subprocess.run(
             [self.command, *arguments],
             cwd=self.folder,
-            env={"PATH": os.environ["PATH"], **environment},
+            env={"PATH": os.environ["PATH"], "TMPDIR": str(temporary), **environment},
             stdin=subprocess.DEVNULL,
             start_new_session=True,
             capture_output=True,
@@ -55,7 +58,7 @@ def install(folder: Path) -> InstalledKit:
     )
     versions = folder / "versions.txt"
     versions.write_text("\n".join(pinned))
-    environment, site = folder / "environment", folder / "site"
+    environment, site = folder / "Application Support", folder / "100% my site"
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", environment], check=True)
     target = [*PIP, "--python", environment / "bin/python", "install", "--constraint", versions]
     subprocess.run([*target, build_wheel(folder)], check=True)
@@ -68,8 +71,8 @@ def write_site(kit: InstalledKit, rig: Rig) -> None:
     shutil.copy(PROJECT / JAR_BOOT4, kit.folder / "studio.jar")
     shutil.copy(rig.topology.state / "id_ed25519", kit.folder / "key")
     hosts = [
-        f"--{group}={','.join(f'{name}={rig.address(name)}' for name in rig.members(group))}"
-        for group in GROUPS
+        f"--{host.group}={host.name}={rig.visible_address(host.name)}"
+        for host in rig.topology.hosts
     ]
     answers = ["--jar=studio.jar", f"--name={APP}", "--ssh-user=admin", "--ssh-key=key"]
     output = kit.run("init", *answers, *hosts, "--add-host-keys")

@@ -10,7 +10,6 @@ from tenacity import retry, retry_if_exception_type, retry_if_result, stop_after
 
 from lab.commands import LAB_INVENTORY
 from lab.errors import LabError
-from lab.lifecycle import bring_down, bring_up
 from lab.topology import PROJECT, Topology
 from roles.paths import Paths
 from tests.lab.rig import WORKER, Rig
@@ -25,16 +24,18 @@ SETTLE_SECONDS = 90
 
 
 def three_redis_hosts(
-    lbs: int = 1, light: bool = False, suite: str = "trixie", newer: frozenset[str] = frozenset()
+    lbs: int = 1,
+    light: bool = False,
+    suite: str = "trixie",
+    newer: frozenset[str] = frozenset(),
+    memory_gb: int | None = None,
 ) -> Iterator[Rig]:
     """Provide a lab that is bare until a test deploys; hosts in `newer` always run Debian 13."""
     counts = {"lb": lbs, "app": 2, "redis": 3}
     name = f"session-test-redis{WORKER}"
-    rig = Rig(Topology(name, suite, counts, light=light, newer=newer))
-    bring_down(rig.topology)
-    bring_up(rig.topology)
-    yield rig
-    bring_down(rig.topology)
+    rig = Rig(Topology(name, suite, counts, light=light, newer=newer, memory_gb=memory_gb))
+    with rig.running():
+        yield rig
 
 
 def inventory_of_one(folder: Path, host: str) -> Path:

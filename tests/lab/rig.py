@@ -1,8 +1,9 @@
 """Use a lab in tests: run commands on its hosts, visit the site, and run the kit."""
 
 import os
-from collections.abc import Callable
-from dataclasses import dataclass
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -10,10 +11,12 @@ import httpx
 import pytest
 
 from lab import commands
+from lab.cloud import apply_cloud
 from lab.commands import LAB_INVENTORY, Outcome
 from lab.lab import Lab, print_app_port
 from lab.ledger.traffic import Traffic
-from lab.topology import Topology
+from lab.lifecycle import bring_down, bring_up
+from lab.topology import Cloud, Topology
 from roles.paths import Paths
 from roles.roll.plan import SETTLE_STEP
 from roles.visits.clients import trusting
@@ -28,6 +31,8 @@ APP = "image-studio"
 BOTH = pytest.mark.parametrize(
     "either", ["settled", "settled_two"], ids=["lb=1", "lb=2"], indirect=True, scope="module"
 )
+# A provider's usual rules.
+CLOUD = Cloud(nat=True, open_ports=(22, 80))
 SETTLE = SETTLE_STEP
 # Enables HTTPS, with a self-signed certificate on each load balancer.
 SELF_SIGNED = ("tls=self_signed", 'server_names=["studio.example"]')
@@ -47,6 +52,25 @@ class Rig(Lab):
     def of(cls, name: str, suite: str, lbs: int = 1, light: bool = False) -> "Rig":
         """Return the lab with that name."""
         return cls(Topology(name, suite, {"lb": lbs, "app": 2, "redis": 1}, light=light))
+
+    @contextmanager
+    def running(self) -> Iterator["Rig"]:
+        """Start bare hosts, and remove them at the end."""
+        bring_down(self.topology)
+        try:
+            bring_up(self.topology)
+            yield self
+        finally:
+            bring_down(self.topology)
+
+    @contextmanager
+    def in_cloud(self, cloud: Cloud) -> Iterator["Rig"]:
+        """Provide the same hosts behind other rules of a provider, for a while."""
+        apply_cloud(self.topology, cloud)
+        try:
+            yield Rig(replace(self.topology, cloud=cloud))
+        finally:
+            apply_cloud(self.topology, self.topology.cloud)
 
     @property
     def page(self) -> str:

@@ -13,7 +13,6 @@ from tenacity import retry, stop_after_delay, wait_fixed
 from lab import commands
 from lab.commands import LAB_INVENTORY, Outcome
 from lab.ledger.traffic import Traffic
-from lab.lifecycle import bring_down, bring_up
 from roles.paths import Paths
 from tests.lab.authority import DIRECTORY, Authority
 from tests.lab.rig import APP, WORKER, Rig, Seen
@@ -76,10 +75,8 @@ class Site:
 def two_lbs_on_bookworm() -> Iterator[Rig]:
     """Yield bare Debian 12 hosts with two load balancers."""
     rig = Rig.of(f"session-test-acme{WORKER}", "bookworm", lbs=2)
-    bring_down(rig.topology)
-    bring_up(rig.topology)
-    yield rig
-    bring_down(rig.topology)
+    with rig.running():
+        yield rig
 
 
 @pytest.fixture(params=["two_lbs", pytest.param("two_lbs_on_bookworm", marks=pytest.mark.sweep)])

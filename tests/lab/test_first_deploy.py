@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -9,7 +10,7 @@ import pytest
 from roles.version import VERSION
 from tests.lab.installed import install, write_site
 from tests.lab.polling import polling
-from tests.lab.rig import APP, Rig
+from tests.lab.rig import APP, CLOUD, Rig
 
 # Blocks connections out of the hosts' network, except for DNS (TCP and UDP on port 53) and for apt,
 # which downloads packages as its own user.
@@ -56,12 +57,15 @@ def test_installed_kit_deploys_to_bare_hosts_and_second_deploy_changes_nothing(
     bookworm: Rig, tmp_path: Path
 ) -> None:
     kit = install(tmp_path)
-    write_site(kit, bookworm)
-    with polling(bookworm.url) as pages, only_apt_downloads(bookworm):
-        assert "0 sessions lost" in kit.run("deploy", "-y", "production.py")
+    with bookworm.in_cloud(CLOUD) as cloud:
+        write_site(kit, cloud)
+        with polling(cloud.url) as pages, only_apt_downloads(cloud):
+            output = kit.run("deploy", "-y", "production.py")
+        report = kit.run("verify", "production.py", "--junitxml=report.xml")
+    assert "0 sessions lost" in output
+    assert output.endswith(f"--> The site answers with status 302: {cloud.url}/\n")
     # Its package would have started nginx with a welcome page.
     assert pages and not any("Welcome to nginx" in page for page in pages), pages
-    report = kit.run("verify", "production.py", "--junitxml=report.xml")
     assert 'failures="0"' in (kit.folder / "report.xml").read_text()
     assert "served by app1 and app2; the journey's last step always correct" in report
     assert "sessionAttr:uploadedImage contains exactly what the visitor sent" in report
@@ -70,11 +74,13 @@ def test_installed_kit_deploys_to_bare_hosts_and_second_deploy_changes_nothing(
     assert log.count("Redis is starting") == 1
     # systemd's exposure level of the app must not exceed 2.0 of 10.
     bookworm.run("app1", f"systemd-analyze security --no-pager --threshold=20 {APP}")
-    assert "Nothing was changed" in kit.run("deploy", "-y", "production.py")
     assert bookworm.deploy_well().changed == {}
     assert f'"kit_version": "{VERSION}"' in bookworm.status("--json").output
-    assert "Started" in kit.run("logs", "production.py")
-    assert kit.run("exec", "production.py", "--limit", "lb", "--", "id -un").endswith("root\n")
+    with bookworm.in_cloud(replace(CLOUD, open_ports=(22,))):
+        output = kit.run("deploy", "-y", "production.py")
+        assert "Nothing was changed" in output and "Allow TCP port 80 from your visitors" in output
+        assert "Started" in kit.run("logs", "production.py")
+        assert kit.run("exec", "production.py", "--limit", "lb", "--", "id -un").endswith("root\n")
 
 
 @pytest.mark.parametrize(

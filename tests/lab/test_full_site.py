@@ -5,6 +5,7 @@ from secrets import token_hex
 
 import pytest
 
+from roles.paths import Paths
 from tests.lab.knocking import ELSEWHERE, open_ways, ways
 from tests.lab.redis_faults import kill
 from tests.lab.redis_hosts import RedisHosts, three_redis_hosts
@@ -20,10 +21,10 @@ SITE = (*SHOP, "firewall=on", REDIS_TLS, "tls=self_signed", 'server_names=["shop
 
 @pytest.fixture(scope="module")
 def rig() -> Iterator[Rig]:
-    """Yield bare hosts: two load balancers, two app servers and three Redis hosts."""
+    """Yield bare hosts of 1 GB: two load balancers, two app servers and three Redis hosts."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("SHOP_PASSWORD", token_hex(16))
-        yield from three_redis_hosts(lbs=2)
+        yield from three_redis_hosts(lbs=2, memory_gb=1)
 
 
 @pytest.fixture
@@ -38,6 +39,13 @@ def test_first_deploy_is_verified_and_second_changes_nothing(shop: Stranger) -> 
     assert "the journey's last step always correct" in report
     assert "its certificate covers shop.example" in report
     assert shop.deploy_well().changed == {}
+
+
+def test_kit_and_jvm_see_the_memory_limit(shop: Stranger) -> None:
+    assert "maxmemory 614mb" in shop.rig.run("redis1", f"cat {Paths.redis_settings}")
+    in_a_unit = "systemd-run -q --wait --pipe -p ProtectProc=invisible"
+    java = "java -XX:MaxRAMPercentage=50 -XX:+PrintCommandLineFlags -version"
+    assert f"MaxHeapSize={512 * 2**20} " in shop.rig.run("app1", f"{in_a_unit} {java}")
 
 
 def test_only_ssh_is_open_on_redis_hosts_from_outside(shop: Stranger) -> None:

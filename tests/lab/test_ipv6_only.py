@@ -6,7 +6,6 @@ import pytest
 
 from lab import commands
 from lab.ledger.traffic import Traffic
-from lab.lifecycle import bring_down, bring_up
 from lab.network import machine_has_ipv6
 from lab.topology import PROJECT, Topology
 from tests.lab.rig import JAR_BOOT3, WORKER, Rig, Seen
@@ -23,10 +22,8 @@ def ipv6_cluster() -> Iterator[Rig]:
     """Yield bare hosts whose addresses in the inventory are IPv6."""
     counts = {"lb": 1, "app": 2, "redis": 1}
     rig = Rig(Topology(f"session-test-six{WORKER}", "bookworm", counts, "ipv6"))
-    bring_down(rig.topology)
-    bring_up(rig.topology)
-    yield rig
-    bring_down(rig.topology)
+    with rig.running():
+        yield rig
 
 
 @pytest.mark.sweep

@@ -7,7 +7,6 @@ import pytest
 
 from lab.inventory import lab_groups
 from lab.ledger.traffic import Traffic
-from lab.lifecycle import bring_down, bring_up
 from lab.topology import Topology
 from tests.lab.redis_hosts import RedisHosts
 from tests.lab.rig import WORKER, Rig, Seen
@@ -21,10 +20,8 @@ STOP = "systemctl disable --now redis-server && systemctl disable --now redis-se
 def rig() -> Iterator[Rig]:
     counts, newer = {"lb": 2, "app": 4, "redis": 6}, frozenset(NEW.split())
     rig = Rig(Topology(f"session-test-move{WORKER}", "bookworm", counts, newer=newer))
-    bring_down(rig.topology)
-    bring_up(rig.topology)
-    yield rig
-    bring_down(rig.topology)
+    with rig.running():
+        yield rig
 
 
 @pytest.mark.sweep

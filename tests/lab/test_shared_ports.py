@@ -8,6 +8,8 @@ import pytest
 from tests.lab.removal import remove_app
 from tests.lab.rig import Rig
 
+pytestmark = pytest.mark.light
+
 FIRST, SECOND = ("studio.example", "second.example")
 SECOND_APP = ("app_name=second", "app_port=9090", "session_namespace=second")
 
@@ -40,3 +42,13 @@ def test_apps_on_shared_ports_respond_only_to_their_own_names(shared_cluster: Ri
     assert unnamed.exit_code == 1
     assert "so is http_port of second on this host" in unnamed.output
     assert "or set server_names for both apps" in unnamed.output
+
+
+def test_app_without_names_keeps_deploying_after_one_with_names_has_joined(shared_cluster):
+    second = (*SECOND_APP, *with_names(SECOND))
+    shared_cluster.deploy_well(*second)
+    assert shared_cluster.deploy_well().changed == {}
+    shared_cluster.deploy_well("release_label=next")
+    shared_cluster.deploy_well(script="rollback.py")
+    assert shared_cluster.deploy_well(*second).changed == {}
+    shared_cluster.serves()

@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 
 from lab.certificates import NAMES, issue
-from lab.lifecycle import bring_down, bring_up
 from lab.topology import Topology
 from tests.lab import releases
 from tests.lab.rig import WORKER, Rig, Seen
@@ -21,10 +20,8 @@ ALONE = "without=app2"
 def rig(lbs: int, family: str) -> Iterator[Rig]:
     counts = {"lb": lbs, "app": 2, "redis": 1}
     rig = Rig(Topology(f"session-test-beside{WORKER}", "bookworm", counts, family))
-    bring_down(rig.topology)
-    bring_up(rig.topology)
-    yield rig
-    bring_down(rig.topology)
+    with rig.running():
+        yield rig
 
 
 @pytest.mark.sweep

@@ -15,10 +15,9 @@ import pytest
 
 from lab import commands
 from lab.ledger.traffic import Traffic
-from lab.lifecycle import bring_down, bring_up
-from lab.topology import PROJECT
+from lab.topology import PROJECT, Topology
 from tests.lab import releases
-from tests.lab.rig import WORKER, Rig, Seen
+from tests.lab.rig import CLOUD, WORKER, Rig, Seen
 from tests.lab.test_unnoticed import assert_nothing_lost
 from verify.target import Target, open_target
 
@@ -26,12 +25,9 @@ RELEASED = ("16bd434", "7b47fce", "fa9026a", "ed41728")
 INVENTORY = """
 _ssh = {{"ssh_user": "admin", "ssh_key": "{state}/id_ed25519", "_sudo": True,
          "ssh_known_hosts_file": "{state}/known_hosts"}}
-lb = [("lb1", {{**_ssh, "ssh_hostname": "{lb1}"}})]
-app = [
-    ("app1", {{**_ssh, "ssh_hostname": "{app1}"}}),
-    ("app2", {{**_ssh, "ssh_hostname": "{app2}"}}),
-]
-redis = [("redis1", {{**_ssh, "ssh_hostname": "{redis1}"}})]
+lb = [("lb1", {{**_ssh, **{lb1}}})]
+app = [("app1", {{**_ssh, **{app1}}}), ("app2", {{**_ssh, **{app2}}})]
+redis = [("redis1", {{**_ssh, **{redis1}}})]
 """
 
 
@@ -58,11 +54,10 @@ def newer(tmp_path: Path) -> Path:
 @pytest.fixture
 def rig() -> Iterator[Rig]:
     """Provide bare hosts, to which no version has deployed yet."""
-    rig = Rig.of(f"session-upgrade{WORKER}", "bookworm")
-    bring_down(rig.topology)
-    bring_up(rig.topology)
-    yield rig
-    bring_down(rig.topology)
+    counts = {"lb": 1, "app": 2, "redis": 1}
+    rig = Rig(Topology(f"session-upgrade{WORKER}", "bookworm", counts, cloud=CLOUD, memory_gb=2))
+    with rig.running():
+        yield rig
 
 
 def installed(rig: Rig) -> set[str]:
@@ -88,7 +83,13 @@ class Site:
 @pytest.fixture
 def site(rig: Rig, tmp_path: Path) -> Site:
     inventory = tmp_path / "site.py"
-    addresses = {host.name: rig.address(host.name) for host in rig.topology.hosts}
+    addresses = {
+        host.name: {
+            "ssh_hostname": rig.visible_address(host.name),
+            "address": rig.address(host.name),
+        }
+        for host in rig.topology.hosts
+    }
     inventory.write_text(INVENTORY.format(state=rig.topology.state, **addresses))
     return Site(rig, inventory)
 

@@ -28,7 +28,7 @@ class HostKeyServers:
 
     @property
     def known_hosts(self) -> Path:
-        return self.folder / "known_hosts"
+        return self.folder / "100% known hosts"
 
     def known_hosts_line(self, name: str, port: int, key: PKey | None = None) -> str:
         key = key or self.keys[name]

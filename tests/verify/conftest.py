@@ -3,13 +3,15 @@
 import shlex
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 import pytest
 
 from roles.cluster import Cluster
 from roles.configuration.control_environment import journey_secrets
+from roles.connection.ssh_login import ssh_folder
+from roles.engine.member import Member
 from roles.errors import RefusedError
+from roles.network.site import connection_error
 from tests.verify.evidence import Evidence
 from verify.report import SAW
 from verify.target import Target, read_target
@@ -37,8 +39,7 @@ def pytest_configure(config: pytest.Config) -> None:
     inventory = config.getoption("--inventory")
     if inventory is None:
         raise pytest.UsageError("tests/verify needs --inventory, such as inventory/lab.py.")
-    # A short path, because the paths of SSH's control sockets have a length limit.
-    folder = TemporaryDirectory(prefix="verify-")
+    folder = ssh_folder()
     config.stash[FOLDER] = folder
     config.stash[EVIDENCE] = Evidence()
     try:
@@ -105,6 +106,20 @@ def target(pytestconfig: pytest.Config) -> Target:
 def cluster(target: Target) -> Cluster:
     """Return the validated settings and members."""
     return target.cluster
+
+
+@pytest.fixture(scope="session")
+def port_error(target: Target, lb: Member) -> OSError | None:
+    """Return why this machine can't connect to a load balancer; None if it can."""
+    address = target.logins[lb.name].route.end.address
+    return connection_error(address, target.cluster.settings.visitor_port)
+
+
+@pytest.fixture(autouse=True)
+def _skip_visits_to_a_closed_port(request: pytest.FixtureRequest) -> None:
+    visits = "lb" in request.fixturenames and request.path.stem not in ("test_hosts", "test_port")
+    if visits and request.getfixturevalue("port_error"):
+        pytest.skip("this machine can't connect to the site, as test_port.py reports")
 
 
 @pytest.fixture(scope="session")

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from roles.engine.member import Member
-from roles.visits.clients import PROXY_PROTOCOL
+from roles.network.site import PROXY_PROTOCOL
 from tests.verify.smoke import SECONDS
 from verify.target import Target
 

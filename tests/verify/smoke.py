@@ -8,7 +8,8 @@ import httpx
 
 from roles.configuration.control_environment import journey_secrets
 from roles.engine.member import Member
-from roles.visits.clients import lb_client, site_url
+from roles.network.site import site_url
+from roles.visits.clients import lb_client
 from roles.visits.sessions import session_keys
 from roles.visits.visitor import Visitor
 from roles.visits.walk import StepFailedError

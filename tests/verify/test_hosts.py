@@ -3,6 +3,7 @@
 import shlex
 import time
 
+from roles.app.java import DEFAULT_PACKAGE
 from roles.app.settings import port_beside
 from roles.cluster import Cluster
 from roles.engine.member import Member
@@ -20,7 +21,8 @@ MAX_CLOCK_DIFFERENCE = 5
 
 
 def test_packages_are_installed(target: Target, cluster: Cluster, member: Member) -> None:
-    needed = packages(cluster, member, set(TIME_PACKAGES))
+    # The deploy may have chosen a newer Java; the app's unit shows that it has one.
+    needed = packages(cluster, member, {*TIME_PACKAGES, DEFAULT_PACKAGE})
     query = (
         f"dpkg-query -W -f '${{Package}} ${{Status}}\\n' {shlex.join([*needed, *TIME_PACKAGES])}"
     )

@@ -6,7 +6,8 @@ import pytest
 from roles.cluster import Cluster
 from roles.engine.member import Member
 from roles.lb.paths import nginx_default_file
-from roles.visits.clients import PROXY_PROTOCOL, LoadBalancer, SiteTransport, trusting
+from roles.network.site import PROXY_PROTOCOL
+from roles.visits.clients import LoadBalancer, SiteTransport, trusting
 from tests.verify.evidence import Evidence, check
 from tests.verify.smoke import SECONDS
 from verify.target import Target

@@ -11,15 +11,8 @@ from roles.certificates.certificate import ABOUT_TO_END, covers, leaf, read_cert
 from roles.cluster import Cluster
 from roles.engine.member import Member
 from roles.lb.paths import nginx_default_file
-from roles.visits.clients import (
-    PROXY_PROTOCOL,
-    LoadBalancer,
-    SiteTransport,
-    lb_client,
-    load_balancer,
-    site_url,
-    trusting,
-)
+from roles.network.site import PROXY_PROTOCOL, site_url
+from roles.visits.clients import LoadBalancer, SiteTransport, lb_client, load_balancer, trusting
 from tests.verify.evidence import Evidence, check
 from tests.verify.handshakes import connected, handshake_command
 from tests.verify.smoke import SECONDS, curl_command

@@ -9,6 +9,11 @@
 renice -n 19 -p $$ >/dev/null
 jar=app.jar
 [ -e "$release_folder/$jar" ] || jar=app.war
+# An older app would not exit after its start, and take the site's memory until the time is up.
+if grep -aqE 'INF/lib/spring-boot-([12]|3\.[01])\.' "$release_folder/$jar"; then
+    echo "# no class archive: it needs Spring Boot 3.2" >"$release_folder/java.options"
+    exit 0
+fi
 scratch=${release_folder%/*}/.archiving
 # A class archive also contains classes of the JDK.
 most=$((2 * $(du -sb "$release_folder" | cut -f1) + 150 * 1024 * 1024))

@@ -26,9 +26,9 @@ unloaded_files() {
     # With socket activation, every connection reads the files.
     systemctl is-active --quiet ssh || return 0
     # systemd gives whole seconds, a file's time is exact.
-    since=$(systemctl show --timestamp=unix -p StateChangeTimestamp --value ssh)
+    since=$(TZ=UTC systemctl show -p StateChangeTimestamp --value ssh)
     find /etc/ssh/sshd_config /etc/ssh/sshd_config.d -type f ! -path "$sshd_baseline" \
-        -newermt "@$((${since#@} + 1))" 2>/dev/null || true
+        -newermt "1 second $since" 2>/dev/null || true
 }
 
 give_up() { # give_up REASON: sshd has not loaded the baseline yet
@@ -50,8 +50,8 @@ sshd -t 2>"$work/said" || {
 }
 unread=$(unloaded_files)
 [ -z "$unread" ] || {
-    say "sshd has not loaded the latest changes of $unread, and was not changed. Run systemctl reload" \
-        "ssh there, check that you can still log in, then deploy again."
+    say "sshd has not loaded the latest changes of $unread, and was not changed. Run systemctl" \
+        "$(reload_command) ssh there, check that you can still log in, then deploy again."
     exit 1
 }
 place "$baseline_trial_file" 0644 "r! $sshd_baseline
@@ -65,7 +65,7 @@ overrides $sshd_baseline, or sshd_config does not include its folder"
 
 [ -e "$kernel_before" ] || kernel_now | place_input "$kernel_before" 0644
 begin_trial "$trial" "$trial_seconds" "$(removal_commands)
-    ! systemctl is-active --quiet ssh || systemctl reload ssh" \
+    ! systemctl is-active --quiet ssh || systemctl $(reload_command) ssh" \
     "set -e
     install -D -m 0644 $trial.over/kernel $kernel_baseline
     touch $baseline_mark

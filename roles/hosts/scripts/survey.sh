@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # Prints facts about the host and the last deploy, one `key value` per line.
 . hosts/scripts/parts/found_files.sh
+. network/scripts/parts/facts.sh
 . lb/scripts/parts/nginx.sh
 . roll/scripts/parts/revisions.sh
 . engine/scripts/parts/basics.sh
@@ -29,7 +30,7 @@ print_room() {
     done
     # File systems that create inodes on demand report 0 or -.
     # shellcheck disable=SC2086
-    df -m --output=avail,itotal,iavail $disks | {
+    df -B1M --output=avail,itotal,iavail $disks | {
         read -r _
         for folder in $folders; do
             read -r free inodes free_inodes
@@ -71,6 +72,7 @@ print_system() {
 earlier=$(ss -Hlunp)
 export earlier
 print_system
+print_addresses
 print_holder
 print_neighbours
 print_app_facts
@@ -81,6 +83,7 @@ print_keepalived
 print_certificate
 print_shown
 print_metrics_facts
+[ ! -e "$needrestart_file" ] || print_sum needrestart "$needrestart_file"
 [ ! -e "$state/backups" ] || cat "$state/backups"
 print_line backup_error "$state/backup-error"
 [ ! -e "$access_log" ] || stat -c 'log_end %i %s' "$access_log"

@@ -7,7 +7,7 @@ trap 'rm -f "$facts"' EXIT
 } >"$facts" 2>/dev/null
 
 print_expiry() { # print_expiry ROLE FACT
-    ends=$(sed -n "s/^$2 //p" "$facts" | base64 -d | openssl x509 -noout -enddate 2>/dev/null) &&
+    ends=$(sed -n "s/^$2 //p" "$facts" | base64 -d | openssl x509 -noout -enddate -dateopt iso_8601 2>/dev/null) &&
         echo "$1_expiry $(date -d "${ends#*=}" +%s)"
 }
 

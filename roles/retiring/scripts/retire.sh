@@ -18,7 +18,11 @@
 . firewall/scripts/parts/firewall.sh
 . monitoring/scripts/parts/metrics.sh
 # Clients before their servers: a load balancer before the app, the app before Redis.
-roles="metrics lb app redis baseline firewall"
+roles="metrics lb app redis baseline firewall needrestart"
+
+has_needrestart() { [ -e "$needrestart_file" ]; }
+print_needrestart() { say "delete the exceptions for needrestart"; }
+remove_needrestart() { rm "$needrestart_file"; }
 
 print_others() {
     for folder in "${state%/*}"/*/; do

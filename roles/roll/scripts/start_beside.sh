@@ -5,6 +5,7 @@
 . engine/scripts/parts/common.sh
 . roll/scripts/parts/gates.sh
 . app/scripts/parts/actuator.sh
+. app/scripts/parts/log.sh
 . app/scripts/parts/readiness.sh
 . app/scripts/parts/instances.sh
 . app/scripts/parts/second_instance.sh
@@ -76,7 +77,6 @@ else
     fi
 fi
 say "gate failed: $failed_gate"
-say "the last lines of its log:"
-say "$(last_lines "$unit" "$started")"
+print_log "$started" "$(main_process)"
 say "outcome: restored"
 exit 1

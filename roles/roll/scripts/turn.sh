@@ -10,6 +10,7 @@
 . engine/scripts/parts/common.sh
 . roll/scripts/parts/gates.sh
 . app/scripts/parts/actuator.sh
+. app/scripts/parts/log.sh
 . app/scripts/parts/readiness.sh
 . roll/scripts/parts/revisions.sh
 . roll/scripts/parts/placing.sh

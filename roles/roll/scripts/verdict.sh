@@ -5,6 +5,7 @@
 . engine/scripts/parts/common.sh
 . roll/scripts/parts/gates.sh
 . app/scripts/parts/actuator.sh
+. app/scripts/parts/log.sh
 . app/scripts/parts/readiness.sh
 . roll/scripts/parts/revisions.sh
 . roll/scripts/parts/history.sh
@@ -19,4 +20,6 @@ if [ -z "$failed_gate" ] && stays_up; then
     remove_old "$keep_releases"
     exit 0
 fi
-go_back "$failed_gate" "$(date -d "$(systemctl show -p ExecMainStartTimestamp --value "$unit")" +%s)"
+# Rust's coreutils read no names of weekdays and time zones.
+since=$(TZ=UTC systemctl show -p ExecMainStartTimestamp --value "$unit" | cut -d' ' -f2,3)
+go_back "$failed_gate" "$(TZ=UTC date -d "$since" +%s)"

@@ -45,7 +45,7 @@ def test_clustered_configures_external_redis() -> None:
 
 def test_app_trusts_ca_of_the_kits_redis() -> None:
     configured = cluster(redis_tls=True, redis_tls_port=7000)
-    found = app_environment(configured, configured.app[0], PASSWORD, (), "-----BEGIN …")
+    found = app_environment(configured, configured.app[0], PASSWORD, None, "-----BEGIN …")
     assert found["SPRING_DATA_REDIS_PORT"] == "7000"
     assert found["SPRING_DATA_REDIS_SSL_ENABLED"] == "true"
     bundle = found["SPRING_DATA_REDIS_SSL_BUNDLE"].upper()

@@ -6,8 +6,8 @@ from zipfile import ZipFile
 import pytest
 
 from roles.app.artifact import Artifact, read_artifact
-from roles.app.environment import app_environment
-from roles.app.jar_checks import packaged_exclusions, refuse_packaged_contradictions
+from roles.app.environment import app_environment, packaged_exclusions
+from roles.app.jar_checks import refuse_packaged_contradictions
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
 from roles.errors import RefusedError
 from tests.unit.doubles.examples import cluster, write_jar
@@ -129,8 +129,7 @@ def test_exclusions_in_jar_are_kept_unless_sessions_need_them(
     assert message and message.startswith(f"app_jar excludes {SESSION} (spring.autoconfigure")
     assert f"in {FOLDER}{file}" in message and refusal(jar, session_profile="sticky") is None
     configured = cluster(session_profile="sticky")
-    exclusions = packaged_exclusions(jar, configured.settings)
-    environment = app_environment(configured, configured.app[0], None, exclusions)
+    environment = app_environment(configured, configured.app[0], None, jar)
     assert environment["SPRING_AUTOCONFIGURE_EXCLUDE"].split(",") == [
         *REDIS_AUTO_CONFIGURATIONS,
         "a.B",
@@ -156,5 +155,5 @@ def test_exclusions_are_read_from_the_file_that_spring_prefers(tmp_path: Path) -
     configured = cluster(
         session_profile="sticky", spring_properties={"spring.autoconfigure.exclude": "a.Own"}
     )
-    environment = app_environment(configured, configured.app[0], None, ["a.Profile"])
+    environment = app_environment(configured, configured.app[0], None, jar)
     assert environment["SPRING_AUTOCONFIGURE_EXCLUDE"].endswith(",a.Own")

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from pyinfra.context import ctx_host
 
-from roles.app.jar_checks import java_error, packaged_java
+from roles.app.java import java_error, packaged_java
 from roles.errors import RefusedError
 from roles.hosts import steps as base
 from roles.hosts.packages import packages

@@ -4,12 +4,8 @@ import re
 
 import pytest
 
-from roles.app.environment import (
-    INTERNAL_NETWORKS,
-    INTERNAL_PATTERNS,
-    app_environment,
-    internal_proxies,
-)
+from roles.app.environment import app_environment
+from roles.app.proxies import INTERNAL_NETWORKS, INTERNAL_PATTERNS, internal_proxies
 from tests.unit.doubles.examples import cluster
 
 NAME = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES"

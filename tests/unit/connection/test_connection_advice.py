@@ -121,6 +121,6 @@ def test_silent_host_is_reported_as_time_out(tmp_path: Path) -> None:
     ],
 )
 def test_advice_fits_error_and_its_commands_omit_default_port(error: str, expected: str) -> None:
-    end = Stop("192.0.2.11", "192.0.2.11", 22, "inventory/known")
+    end = Stop("192.0.2.11", "192.0.2.11", 22, ("inventory/known",))
     message = connection_advice("app1", Route(end, (), None, Path("config")), error, True)
     assert message.startswith("app1 ") and expected in message

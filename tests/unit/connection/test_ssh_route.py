@@ -26,7 +26,7 @@ Host command
     ProxyCommand nc %h %p
     ProxyJump gate
 """
-GATE = Stop("gate", "203.0.113.1", 22, "~/.ssh/known_hosts", "accept-new")
+GATE = Stop("gate", "203.0.113.1", 22, ("~/.ssh/known_hosts",), "accept-new")
 
 
 def route(folder: Path, hostname: str, configuration: str = CONFIGURATION, **data: object) -> Route:
@@ -42,12 +42,12 @@ def error_message(folder: Path, hostname: str, configuration: str) -> str:
 
 
 def test_alias_is_resolved_by_ssh_configuration(tmp_path: Path) -> None:
-    assert route(tmp_path, "front").end == Stop("front", "192.0.2.11", 2222, "/keys/front")
+    assert route(tmp_path, "front").end == Stop("front", "192.0.2.11", 2222, ("/keys/front",))
 
 
 def test_inventory_overrides_ssh_configuration(tmp_path: Path) -> None:
     end = route(tmp_path, "front", ssh_port=22, ssh_known_hosts_file="known").end
-    assert end == Stop("front", "192.0.2.11", 22, "known")
+    assert end == Stop("front", "192.0.2.11", 22, ("known",))
 
 
 def test_host_without_ssh_hostname_is_looked_up_by_name(tmp_path: Path) -> None:
@@ -77,7 +77,7 @@ def test_route_has_defaults_without_any_configuration(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("HOME", str(tmp_path))
-    end = Stop("app1", "app1", 22, "~/.ssh/known_hosts")
+    end = Stop("app1", "app1", 22, ("~/.ssh/known_hosts",))
     assert read_route("app1", {}) == Route(end, (), None, tmp_path / ".ssh/config")
 
 
@@ -140,4 +140,7 @@ def test_server_is_unknown_if_pyinfra_would_ask_or_refuse(
     known_hosts = tmp_path / "known_hosts"
     key = ECDSAKey.generate()
     known_hosts.write_text(f"[192.0.2.1]:2222 {key.get_name()} {key.get_base64()}\n")
-    assert Stop("gate", address, 2222, f"{known_hosts} nowhere", checking).is_unknown == is_unknown
+    assert (
+        Stop("gate", address, 2222, (str(known_hosts), "nowhere"), checking).is_unknown
+        == is_unknown
+    )

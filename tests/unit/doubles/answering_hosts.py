@@ -18,6 +18,7 @@ from roles.engine import run as engine_run
 from roles.engine.scripts import ScriptResult, script_text
 from roles.hosts import steps as base
 from roles.monitoring import steps as monitoring
+from roles.network import steps as network
 from roles.rehearsal import copies
 from roles.retiring import steps as retiring
 from roles.roll import beside
@@ -58,6 +59,7 @@ class AnsweringHosts:
         self.streamed = b""
         self.transport = LoopbackTransport()
         patch.setattr(base, "transport_of", lambda host: self.transport)
+        patch.setattr(network, "connection_error", lambda address, port: None)
         for module in (changes, engine_run, holding, restoring, retiring):
             patch.setattr(module, "run_script", self.run_script)
         for module in (app, beside, copies, monitoring):
@@ -69,6 +71,8 @@ class AnsweringHosts:
         self.given[script] = variables
         surveyed = self.surveys.get(host.name, FRESH_HOST.splitlines())
         lines = surveyed if script == "survey" else self.answers.get(script, [])
+        if script == "connections" and not lines:
+            lines = [f"open {each}" for each in variables["endpoints"].split()]
         return ScriptResult(script not in self.failing, lines)
 
     def script_text(self, script: str, variables: Mapping[str, str]) -> str:

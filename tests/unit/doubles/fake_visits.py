@@ -17,6 +17,7 @@ class FakeVisits:
 
     def of(self, run: Run, member: Member, port: int | None = None) -> Self:
         """Replace the constructor of `Visits`."""
+        self.member = member
         return self
 
     def write_probe(self) -> None:

@@ -40,7 +40,8 @@ class RehearsingSite:
 
     def _login(self, cluster):
         client = ("redis-cli", "--user", self.user, "-p", str(self.redis.port))
-        return RedisAccess(cluster.app[0], client, f"echo {self.redis.password}")
+        password = self.redis.admin_password if self.user == "default" else self.redis.password
+        return RedisAccess(cluster.app[0], client, f"echo {password}")
 
     def _run_script(self, host, script, variables, timeout=None):
         if script == "background":

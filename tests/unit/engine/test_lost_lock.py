@@ -15,7 +15,9 @@ from tests.unit.engine.test_script_variables import NAMES, used
 from tests.unit.hosts.test_package_lists_script import wait_until_exists
 
 READ_ONLY = {
+    "addresses",
     "answers",
+    "connections",
     "asks_nginx",
     "count_requests",
     "files",
@@ -25,7 +27,8 @@ READ_ONLY = {
     "give_sessions",
     "has_rebooted",
     "lock_holder",
-    "reaches",
+    "new_log",
+    "packet_filter",
     "redis_authority",
     "redis_password",
     "redis_refusals",

@@ -17,6 +17,7 @@ from roles.firewall import steps as firewall
 from roles.hosts import steps as package_lists
 from roles.lb import steps as lb
 from roles.lb.steps import Rotation
+from roles.network.connections import opening_advice
 from roles.paths import Paths
 from roles.redis import cache_eviction
 from roles.redis import steps as redis
@@ -24,6 +25,7 @@ from roles.redis.tls import steps as redis_tls
 from roles.retiring import steps as retiring
 from roles.retiring.settings import Retirement
 from roles.roll import differences, remaining, turn, visitor_sessions
+from roles.roll.beside_visits import visited
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import write_jar
 from tests.unit.doubles.fake_visits import FakeVisits
@@ -91,6 +93,11 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         unpack.execute(host.state, host, {})
         (archive,) = app.archive_classes.__dict__["_inner"](run, server)
         archive.execute(host.state, host, {})
+    hosts.script_text("addresses", {})
+    opening_advice(lambda *asked: run.ask(*asked).lines, lb1, [80], None)
+    failing = FakeVisits().of(run, server)
+    failing.finds = "smoke: 500"
+    visited(run, failing)
     bring(hosts)
     rehearse(hosts)
     patch_and_monitor(hosts, monkeypatch)

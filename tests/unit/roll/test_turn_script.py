@@ -57,7 +57,7 @@ def test_previous_release_is_restored_if_the_new_one_fails_a_gate(
     gate = FAILURES[behaviour].format(port=server.port)
     failed = server.turn("r2", failed_gate=gate)
     assert not failed.succeeded and failed.lines[-1] == "outcome: restored"
-    assert f"gate failed: {gate}" in failed.lines and "a line of the log" in failed.lines
+    assert f"gate failed: {gate}" in failed.lines and "log: a line of the log" in failed.lines
     assert server.in_place() == everywhere("r1", previous=None)
     assert server.lines("history") == ["r1"] and server.lines("rolled-back") == []
     assert server.releases() == {"r1", "r2"}

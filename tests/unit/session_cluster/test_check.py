@@ -71,7 +71,7 @@ def test_keys_that_production_would_deny_are_found(tmp_path):
     settings = cluster().settings
     with local_redis(settings, tmp_path) as redis:
         for key in ("prices::tea", "spring:session:sessions:1"):
-            redis.ask("--user", settings.app_name, "get", key)
+            redis.ask("--user", settings.app_name, "--pass", redis.password, "get", key)
         assert [each.fix for each in redis.refusals()] == ['Add "prices::" to redis_key_prefixes.']
 
 

@@ -3,7 +3,6 @@
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
-from zipfile import ZipFile
 
 import pytest
 from click.testing import CliRunner, Result
@@ -13,7 +12,7 @@ from roles.app.environment import COOKIE
 from session_cluster.command import cli
 from session_cluster.init import answers, writing
 from session_cluster.init.app import suggested_name
-from tests.unit.doubles.examples import ARTIFACT, write_jar
+from tests.unit.doubles.examples import ARTIFACT, write_app
 from verify.target import open_target
 
 HOSTS = {"lb": "www1=192.0.2.1", "app": "192.0.2.11 192.0.2.12", "redis": "192.0.2.21"}
@@ -25,7 +24,7 @@ LIBRARIES = ("spring-boot-4.1.0", "spring-boot-actuator-4.1.0", "spring-session-
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Return the folder of an app that was just built; no test connects to its hosts."""
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(writing, "host_errors", lambda inventory, adds_keys: [])
+    monkeypatch.setattr(writing, "check_hosts", lambda *arguments, **options: [])
     (tmp_path / "target").mkdir()
     build(tmp_path, *LIBRARIES)
     return tmp_path
@@ -33,12 +32,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 def build(folder: Path, *libraries: str, **files: str) -> None:
     read_artifact.cache_clear()
-    jar = write_jar(folder / APP["jar"])
-    with ZipFile(jar, "a") as archive:
-        for library in libraries:
-            archive.writestr(f"BOOT-INF/lib/{library}.jar", "")
-        for name, text in files.items():
-            archive.writestr(f"BOOT-INF/classes/{name}.properties", text)
+    write_app(folder / APP["jar"], *libraries, **files)
 
 
 def init(given: Mapping[str, str], typed: str | None = None) -> Result:
@@ -68,7 +62,7 @@ def test_questions_are_repeated_until_the_answer_is_valid(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(answers, "can_ask", lambda: True)
-    hosts = ["", "127.0.0.1", "192.0.2.1", "192.0.2.11", ""]
+    hosts = ["", "", "127.0.0.1", "192.0.2.1", "192.0.2.11", ""]
     typed = ["", "nginx", "shop", "", *hosts, "deploy", "", ""]
     result = init({}, "\n".join([*typed, ""]))
     assert result.exit_code == 0, result.output
@@ -77,6 +71,24 @@ def test_questions_are_repeated_until_the_answer_is_valid(
     assert "The group lb needs at least one host." in result.output
     assert "is 127.0.0.1, a loopback address" in result.output
     assert 'session_profile = "sticky"' in (folder / "group_data/production.py").read_text()
+
+
+def test_app_with_only_a_login_needs_no_change(folder, monkeypatch):
+    monkeypatch.setenv("TEST_PASSWORD", "sesame")
+    build(folder, "spring-boot-2.7.18")
+    result = init(
+        {
+            "host": "ubuntu@192.0.2.1",
+            "login": "smoke",
+            "page": "/account",
+            "inventory": "my shop/live.py",
+        }
+    )
+    assert result.exit_code == 0 and result.output.endswith("deploy 'my shop/live.py'\n")
+    with open_target(str(folder / "my shop/live.py")) as target:
+        settings, (login,) = target.cluster.settings, target.logins.values()
+    assert (settings.session_profile, settings.readiness_path) == ("sticky", "/login")
+    assert login.user == "ubuntu" and settings.journey[-1].path == "/account"
 
 
 def test_settings_of_the_jar_are_copied(folder: Path) -> None:
@@ -126,7 +138,7 @@ def test_missing_libraries_are_shown_as_lines_for_the_build(
         ({"jar": "no.jar"}, "there is no such file"),
         ({"app": ""}, "The group app needs at least one host."),
         ({"app": "nowhere.invalid"}, "nowhere.invalid has no address"),
-        ({"app": "192.0.2.1"}, "have the same address, 192.0.2.1"),
+        ({"app": "a=192.0.2.1"}, "www1 and a have the same address"),
         ({"name": "redis"}, "The name can't be 'redis'"),
         ({"login": "smoke", "password_from": "se cret"}, "belongs into that variable"),
         ({"domain": "http://shop.example"}, "is no host name: write it as in shop.example."),
@@ -149,7 +161,7 @@ def test_wrong_option_is_refused_and_nothing_is_written(
 def test_missing_option_is_named_if_there_is_no_terminal(folder: Path) -> None:
     result = init(APP)
     assert result.exit_code == 1
-    assert "--lb is missing, and there is no terminal to ask" in result.output
+    assert "--host is missing, and there is no terminal to ask" in result.output
 
 
 @pytest.mark.parametrize("file", ["production.py", "group_data/production.py"])

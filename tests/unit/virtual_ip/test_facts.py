@@ -8,8 +8,9 @@ import pytest
 from roles.cluster import Cluster
 from roles.hosts.preflight import preflight_error
 from roles.hosts.status import status_rows
+from roles.network.facts import HostAddress
 from roles.survey import HostSurvey
-from roles.virtual_ip.facts import FoundKeepalived, HostAddress, VirtualAddress
+from roles.virtual_ip.facts import FoundKeepalived, VirtualAddress
 from roles.virtual_ip.plan import Links, address_in_use, find_links, router_id
 from tests.unit.doubles.examples import site_of, survey
 

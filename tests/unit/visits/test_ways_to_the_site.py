@@ -8,7 +8,8 @@ import pytest
 import trustme
 
 from lab.ledger.line import Line
-from roles.visits.clients import PROXY_PROTOCOL, LoadBalancer, SiteTransport, trusting
+from roles.network.site import PROXY_PROTOCOL
+from roles.visits.clients import LoadBalancer, SiteTransport, trusting
 from tests.unit.doubles.named_server import named_server
 
 NAME, SOURCE = "shop.example", "127.0.0.9"

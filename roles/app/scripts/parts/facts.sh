@@ -28,7 +28,7 @@ print_environment() {
 # Reports if the process is running, and if it started with the current files. systemd's times are in
 # whole seconds.
 print_process() {
-    shown=$(systemctl show -p ActiveState -p ExecMainStartTimestamp "$unit")
+    shown=$(TZ=UTC systemctl show -p ActiveState -p ExecMainStartTimestamp "$unit")
     active=${shown#*ActiveState=}
     started=${shown#*ExecMainStartTimestamp=}
     started=${started%%
@@ -117,12 +117,27 @@ print_releases() {
         systemctl is-active --quiet "$archive_unit" || echo "wants_archive yes"
 }
 
+print_javas() { # sets java to the one in the app's unit, or else the configured one
+    java=$(asked_java "$java_command" "$java_package")
+    version=
+    [ -z "$java" ] || { version=$(version_of_java "$java") && printf 'java %s\njava_version %s\n' "$java" "$version"; }
+    running=$(sed -n 's/^ExecStart=\([^ ]*\) .*/\1/p' "$unit_file" 2>/dev/null)
+    if [ -x "$running" ]; then
+        [ "$running" = "$java" ] || version=$(version_of_java "$running")
+        printf 'running_java %s\nrunning_java_version %s\n' "$running" "$version"
+        java=$running
+    fi
+    for path in ${java_package:+/usr/lib/jvm/java-[1-9][0-9]-openjdk-*/bin/java}; do
+        version=${path#*/java-}
+        [ ! -x "$path" ] || echo "openjdk ${version%%-*} $path"
+    done
+}
+
 print_app_facts() {
     user=$(getent passwd "$app_name") && home=${user%:*} && echo "app_user ${home##*:}:${user##*:}"
     stat -c 'folder %n %U:%G %a' "${releases%/*}" "$releases" 2>/dev/null
     sed -n 's/^net.ipv4.tcp_retries2 = /sends_again /p' "$sysctl_of_apps" 2>/dev/null
-    java=$(asked_java "$java_command" "$java_package")
-    [ -z "$java" ] || printf 'java %s\njava_version %s\n' "$java" "$(version_of_java "$java")"
+    print_javas
     [ ! -e "$unit_file" ] || print_app
     print_line healthy "$healthy/fingerprint"
     [ ! -L "$healthy" ] || { revision=$(readlink "$healthy") && echo "revision ${revision##*/}"; }

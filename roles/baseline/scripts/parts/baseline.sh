@@ -6,12 +6,17 @@ set_kernel=/usr/lib/systemd/systemd-sysctl
 
 sshd_sockets() { ss -Hltnep | sed -n '/"sshd"/s/.*\(ino:[0-9]*\).*/\1/p'; }
 
+# Debian's sshd ends at a reload if a socket has started it. A restart keeps the socket and all connections.
+reload_command() {
+    if [ "$(systemctl is-active ssh.socket)" = active ]; then echo restart; else echo reload; fi
+}
+
 # Waits until sshd has closed its port and opened it again: it refuses connections in between, and the kit
 # connects right after this.
 reload_sshd() {
     systemctl is-active --quiet ssh || return 0
     before=$(sshd_sockets)
-    systemctl reload ssh
+    systemctl "$(reload_command)" ssh
     # With socket activation, the socket stays the same.
     for _ in $(seq 50); do
         sockets=$(sshd_sockets)

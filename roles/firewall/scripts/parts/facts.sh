@@ -2,22 +2,6 @@
 # The processes that listen on a host. ss runs only once, because it searches all processes for the sockets'
 # owners.
 
-# Prints the port and the source address of the run's SSH connection. sudo removes SSH_CONNECTION from the
-# environment, so it is read from the parent processes.
-print_ssh() {
-    process=$$
-    while [ "${process:-1}" -gt 1 ]; do
-        environments="${environments:-} /proc/$process/environ"
-        # The parent's ID follows the process's name, which may contain spaces, and its state.
-        read -r process <"/proc/$process/stat"
-        process=${process##*) ? }
-        process=${process%% *}
-    done 2>/dev/null
-    # shellcheck disable=SC2086
-    came=$(sed -z -n '/^SSH_CONNECTION=/{ s///p; q; }' $environments 2>/dev/null)
-    [ -z "$came" ] || printf 'ssh_port %s\nssh_from %s\n' "${came##* }" "${came%% *}"
-}
-
 # Prints the processes on `ports`, sshd's ports and, if COUNTS is set, all other ports that are open to other
 # hosts. DHCP and name resolution are left out. UDP clients briefly use a port that the kernel chooses: one of
 # these counts as a service only if it was open at the start of the survey too (`earlier`).

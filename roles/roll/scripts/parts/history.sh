@@ -61,8 +61,7 @@ keep_as_healthy() { # keep_as_healthy FOLDER: stores the revision that has just 
         rm -rf "$revisions/.old"
     )
     [ "$was" = "$revision" ] || change_lists "$was"
-    ln -sfn "revisions/$revision" "$healthy.new"
-    mv -T "$healthy.new" "$healthy"
+    place_link "$healthy" "revisions/$revision"
 }
 
 keep_installed() { # stores the installed files as the revision that has just passed

@@ -8,11 +8,6 @@ find_port() {
     port=${found:-$port}
 }
 
-point_to() {
-    ln -sfn "$releases/$1" "$current.new"
-    mv -T "$current.new" "$current"
-}
-
 # They may contain passwords, so only root and the app can read them, whatever the copy's mode.
 place_properties() { # place_properties COPY
     install -D -m 0640 -g "$app_name" "$1" "$properties_file.new"
@@ -27,17 +22,14 @@ put_in_place() { # put_in_place FOLDER: installs the revision in that folder
     mv "$unit_file.new" "$unit_file"
     chmod 0755 "$(dirname "$properties_file")"
     rm -f "$instance_file"
-    point_to "$(cat "$1/release")"
+    place_link "$current" "$releases/$(cat "$1/release")"
 }
 
 # Ends the turn of a server that failed a gate, and restores its last healthy revision.
 go_back() { # go_back GATE SINCE: the gate and how it failed; shows the log since then
     say "gate failed: $1"
     # After a rehearsal, the log may quote visitors' sessions.
-    if [ "${1%%:*}" != rehearsal ]; then
-        say "the last lines of its log:"
-        say "$(last_lines "$unit" "$2")"
-    fi
+    [ "${1%%:*}" = rehearsal ] || print_log "$2"
     own=$(systemctl show -p MainPID --value "$unit")
     holder=$(ss -Hltnp "sport = :$port" | grep -v "pid=$own," || true)
     [ -z "$holder" ] || say "port $port is in use by: $holder"

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# A host's addresses, keepalived's virtual addresses, and another host that has the configured one.
+# keepalived's virtual addresses, and another host that has the configured one.
 
 apps_with() { # apps_with ADDRESS
     grep -lF "# Virtual address: $1 at " "${site_link%/*}"/* 2>/dev/null | while read -r site; do
@@ -26,7 +26,6 @@ print_who_answers() {
 }
 
 print_keepalived() {
-    ip -o address show scope global | awk '{ print "address", $2, $4 }'
     [ -z "$virtual_ip" ] || print_who_answers
     [ -s "$keepalived_conf" ] || return 0
     if grep -q '^# Made by the deploy' "$keepalived_conf"; then

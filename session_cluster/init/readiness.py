@@ -1,0 +1,53 @@
+"""Checks that the hosts of a new site can be deployed, without changing them."""
+
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import click
+
+from roles.network.connections import blocked_from, opening_advice
+from roles.network.site import connection_error
+from verify.target import Target, open_target
+
+
+def host_errors(inventory: Path) -> Iterator[str]:
+    """Yield what must be fixed on the hosts and between them."""
+    with open_target(str(inventory)) as target:
+        if errors := target.connect():
+            yield from errors
+            return
+        members = target.cluster.members
+        if unprivileged := [
+            m.name for m in members if target.host(m).run("id -u").stdout.strip() != "0"
+        ]:
+            yield (
+                f"{', '.join(unprivileged)}: the SSH user can't run commands as root. If sudo asks "
+                "for a password, set sudo_password_from in group_data/."
+            )
+            return
+        yield from _network_errors(target)
+
+
+def _network_errors(target: Target) -> Iterator[str]:
+    cluster, table = target.cluster, target.paths.firewall_table
+    # Where another app has the kit's firewall, the deploy opens the ports, and tests them then.
+    members = [each for each in cluster.members if not target.host(each).file(table).exists]
+    for source in cluster.members:
+        yield from (each.advice for each in blocked_from(target.ask, cluster, source, members))
+    port = cluster.settings.visitor_port
+    for lb in filter(members.__contains__, cluster.lb):
+        error = connection_error(target.logins[lb.name].route.end.address, port)
+        # Nothing listens yet, so a refusal is the best answer. A site may be private on purpose.
+        if error and not isinstance(error, ConnectionRefusedError):
+            advice = opening_advice(target.ask, lb, [port], None)
+            click.echo(f"\nNote: this machine can't connect to port {port} of {lb.name}. {advice}")
+
+
+def deploy_error(inventory: Path) -> str | None:
+    """Plan the deploy, which checks each host's system, ports and Java; return its error."""
+    command = [sys.executable, "-P", "-m", "session_cluster", "deploy", "--dry", str(inventory)]
+    ended = subprocess.run(command, capture_output=True, text=True, check=False)
+    error = ended.stderr.strip().rpartition("--> ")[2].removeprefix("pyinfra error: ")
+    return error if ended.returncode else None

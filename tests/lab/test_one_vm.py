@@ -1,0 +1,156 @@
+"""A site's life on small VMs behind NAT that differ from Debian as Ubuntu does; in this order."""
+
+import json
+import re
+from dataclasses import replace
+
+import httpx
+import pytest
+
+from lab.commands import BIN
+from lab.topology import PROJECT, Topology
+from tests.apps.old_boot import JOURNEY, notes
+from tests.lab import releases
+from tests.lab.installed import InstalledKit
+from tests.lab.rig import APP, CLOUD, JAR_BOOT4, JAVA_OPTS, WORKER, Rig
+
+SITE = "production.py"
+NOTES = f"journey={json.dumps(JOURNEY)}"
+STICKY = "session_profile=sticky"
+
+
+@pytest.fixture(scope="module")
+def rig():
+    small = {"cloud": CLOUD, "memory_gb": 1, "like_ubuntu": True}
+    with Rig(Topology(f"session-vm{WORKER}", "trixie", {"app": 2}, **small)).running() as rig:
+        yield rig
+
+
+@pytest.fixture(scope="module")
+def kit(rig, tmp_path_factory):
+    kit = InstalledKit(BIN / "session-cluster", tmp_path_factory.mktemp("site"))
+    init(kit, rig, "app1")
+    kit.run("deploy", "-y", SITE)
+    return kit
+
+
+def init(kit, rig, *names, exit_code=0):
+    hosts = [f"--host=admin@{rig.visible_address(name)}" for name in names]
+    key = f"--ssh-key={rig.topology.state}/id_ed25519.pub"
+    app = [f"--jar={PROJECT / JAR_BOOT4}", f"--name={APP}"]
+    return kit.run("init", *app, *hosts, key, "--add-host-keys", exit_code=exit_code)
+
+
+def run(kit, command, *data, **options):
+    given = [f"--data={each}" for each in (JAVA_OPTS, "allow_downtime=true", *data)]
+    return kit.run(*command.split(), SITE, *given, **options)
+
+
+def test_init_names_the_ports_that_are_closed_between_hosts(rig, tmp_path):
+    with rig.in_cloud(replace(CLOUD, open_ports=(22,), private_ports=(22,))):
+        output = init(
+            InstalledKit(BIN / "session-cluster", tmp_path), rig, "app1", "app2", exit_code=1
+        )
+    first, second = rig.address("app1"), rig.address("app2")
+    assert f"port 8080 and 18080 from {first} to {second}" in output
+    assert f"port 6379 from {second} to {first}" in output
+    assert "can't connect to port 80" in output
+
+
+def test_one_vm_is_verified_without_editing_a_file(kit):
+    assert "contains exactly what the visitor sent" in kit.run("verify", SITE)
+    assert "Nothing was changed" in kit.run("deploy", "-y", SITE)
+
+
+def test_closed_port_is_the_only_failure_of_verify_and_status(kit, rig):
+    with rig.in_cloud(replace(CLOUD, open_ports=(22,))):
+        output = kit.run("verify", SITE, exit_code=1)
+        assert "1 failed" in output and "Allow TCP port 80" in output
+        assert "can't connect to port 80" in kit.run("status", "--check", SITE, exit_code=1)
+
+
+@pytest.mark.parametrize(
+    ("block", "undo"),
+    [
+        ("ufw logging off && ufw allow 22/tcp && ufw --force enable", "ufw --force reset"),
+        (
+            "iptables -A INPUT -i lo -j ACCEPT && iptables -A INPUT -p tcp --dport 22 -j ACCEPT"
+            " && iptables -A INPUT -p tcp -j REJECT --reject-with icmp-host-prohibited",
+            "iptables -F INPUT",
+        ),
+    ],
+    ids=["ufw", "iptables"],
+)
+def test_printed_command_opens_the_hosts_own_firewall(kit, rig, block, undo):
+    try:
+        rig.run("app1", block)
+        (command,) = re.findall("run `(.+)` there", kit.run("deploy", "-y", SITE))
+        assert command.split()[1] == block.split()[0]
+        rig.run("app1", command)
+        rig.serves()
+    finally:
+        rig.run("app1", undo)
+
+
+def test_update_of_a_library_restarts_no_service_of_the_site(kit, rig):
+    rig.wait_for_archive("app1")
+    processes = f"systemctl show -p MainPID {APP} nginx redis-server"
+    before = rig.run("app1", processes)
+    output = rig.run("app1", "apt-get install -qy --reinstall libc6")
+    assert rig.run("app1", processes) == before
+    assert f"{APP}.service" in output.partition("deferred")[2]
+
+
+def test_sudo_rs_gets_its_password_for_every_kind_of_command(kit, rig):
+    rules, password = "/etc/sudoers.d/admin", {"SUDO": "open sesame"}
+    rig.run("app1", f"echo admin:open sesame | chpasswd && sed -i s/NOPASSWD/PASSWD/ {rules}")
+    try:
+        for command in ("deploy -y", "verify", "backup"):
+            run(kit, command, "sudo_password_from=SUDO", "baseline=true", **password)
+    finally:
+        rig.run("app1", f"sed -i s/PASSWD/NOPASSWD/ {rules}")
+
+
+def test_newer_java_is_installed_for_a_jar_that_needs_it(kit, rig, tmp_path):
+    jar = releases.for_java(tmp_path / "new.jar", 25)
+    run(kit, "deploy -y", jar)
+    assert "java-25" in rig.run("app1", f"systemctl show -p ExecStart {APP}")
+    run(kit, "verify")
+    rig.wait_for_archive("app1")
+    assert "Nothing was changed" in run(kit, "deploy -y", jar)
+
+
+@pytest.mark.parametrize("boot", ["2.7", "3.1"])
+def test_older_spring_boot_works_in_both_profiles(kit, tmp_path, boot):
+    app = (f"app_jar={notes(tmp_path, boot, 'redis')}", NOTES)
+    for profile in ("sticky", "clustered"):
+        run(kit, "deploy -y", *app, f"session_profile={profile}")
+        run(kit, "verify", *app, f"session_profile={profile}")
+    run(kit, "rotate -y", *app)
+
+
+def test_failed_health_check_shows_its_root_cause(kit, tmp_path):
+    jar = notes(tmp_path, "3.1", "redis", "factory")
+    output = run(kit, "deploy -y", f"app_jar={jar}", NOTES, exit_code=1)
+    assert re.search("root cause: .*WRONGPASS", output)
+    assert "kit.notes.RedisConfig creates its own" in output
+
+
+def test_sessions_in_a_database_stay_there(kit, rig, tmp_path):
+    run(kit, "deploy -y", f"app_jar={notes(tmp_path, '3.1', 'jdbc')}", NOTES, STICKY)
+    # Tomcat's own sessions have JSESSIONID.
+    assert "SESSION" in httpx.post(rig.url, data={"text": "kept"}, trust_env=False).cookies
+
+
+def test_second_server_is_one_line(kit, rig):
+    inventory, private = kit.folder / SITE, rig.address("app2")
+    text, public = inventory.read_text(), rig.visible_address("app2")
+    inventory.write_text(text.replace("app = [", f"app = [{public!r},"))
+    kit.run("host-keys", SITE, "--add")
+    assert f'set "address": "{private}"' in run(kit, "deploy -y", exit_code=1)
+    rig.run("app2", f"! test -e /opt/{APP} && ! command -v java")
+    inventory.write_text(text.replace("app = [", f"app = [{(public, {'address': private})!r},"))
+    with rig.in_cloud(replace(CLOUD, private_ports=(22,))):
+        assert f"port 6379 from {private} to" in run(kit, "deploy -y", exit_code=1)
+    run(kit, "deploy -y")
+    assert f"served by {rig.visible_address('app1')} and {public}" in run(kit, "verify")

@@ -1,0 +1,31 @@
+"""The root cause in an app's log."""
+
+import json
+
+import pytest
+
+from roles.app.log import root_cause
+from roles.roll.failure import with_root_cause
+
+TRACE = "a.OuterException: failed\n\tat a.B\nCaused by: a.InnerException: sesame\n\t... 3 more"
+
+
+@pytest.mark.parametrize(
+    ("log", "cause"),
+    [
+        (TRACE, "a.InnerException: sesame"),
+        (json.dumps({"stack_trace": TRACE}), "a.InnerException: sesame"),
+        (f"{TRACE}\nDescription:\n\nPort 80 is in use.\n\nAction:", "Port 80 is in use."),
+        ('Exception in thread "main" a.LinkageError: old', "a.LinkageError: old"),
+        ("Unrecognized VM option 'No'\nError: no JVM", "Unrecognized VM option 'No'"),
+        ("INFO BasicErrorController started", ""),
+    ],
+)
+def test_last_cause_is_found(log, cause):
+    assert root_cause(log) == cause
+
+
+def test_cause_is_shown_after_many_other_lines_and_without_secrets():
+    log = [f"log: {line}" for line in [*TRACE.splitlines(), *["closing"] * 50]]
+    lines = list(with_root_cause(["gate failed", *log, "outcome: out"], ["sesame"]))
+    assert len(lines) == 16 and lines[-2:] == ["root cause: a.InnerException: ***", "outcome: out"]
