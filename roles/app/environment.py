@@ -101,10 +101,12 @@ def app_environment(
         )
         classes = [name for name in own if name not in needed] + others
         excluded[EXCLUDE] = ",".join(dict.fromkeys(classes))
-    if artifact and boot_is_before(artifact, 3):
-        defaults |= boot2_variables(environment | defaults)
-    # The environment would override the operator's properties, so it leaves out their defaults.
     names = asked_names([settings.spring_properties, settings.app_environment])
+    if artifact and boot_is_before(artifact, 3):
+        defaults |= boot2_variables(
+            environment | defaults, {*names, *map(canonical, settings.app_secrets)}
+        )
+    # The environment would override the operator's properties, so it leaves out their defaults.
     defaults = {name: value for name, value in defaults.items() if canonical(name) not in names}
     return environment | defaults | settings.app_environment | excluded
 

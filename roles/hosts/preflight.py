@@ -42,7 +42,7 @@ def preflight_error(
     return (
         _wrong_system(survey)
         or not_root(survey)
-        or address_error(member, survey)
+        or (address_error(member, survey) if needs_own_address(cluster, member, survey) else None)
         or _too_few_sessions(survey)
         or _outdated_package(cluster, member, survey)
         or _port_of_other_app(cluster, member, survey)
@@ -57,6 +57,11 @@ def preflight_error(
         or memory_error(cluster, member, survey)
         or _disk_full(cluster, member, survey, artifact)
     )
+
+
+def needs_own_address(cluster: Cluster, member: Member, survey: HostSurvey) -> bool:
+    """nginx doesn't bind to `address`, so a running load balancer may keep a translated one."""
+    return any(role != "lb" or survey.lb_placed is None for role in cluster.roles(member))
 
 
 def untested(survey: HostSurvey) -> bool:

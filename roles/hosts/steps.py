@@ -18,7 +18,8 @@ from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
 from roles.errors import RefusedError
 from roles.firewall.plan import has_firewall, lockout_error
 from roles.hosts.packages import packages
-from roles.hosts.preflight import preflight_error, untested
+from roles.hosts.preflight import needs_own_address, preflight_error, untested
+from roles.network.addresses import address_error
 from roles.redis.preflight import moved_redis
 from roles.redis.sentinel.order import departed_primary, replication_error
 from roles.redis.tls.plan import tls_mismatch
@@ -159,4 +160,8 @@ def check(run: Run, member: Member) -> None:
     """Refuse a host that can't take its role; every host calls this."""
     if untested(survey := run.readings.survey(member)):
         host.log(f"{survey.system} {survey.system_version} is accepted, but untested")
+    if not needs_own_address(run.cluster, member, survey) and (
+        error := address_error(member, survey)
+    ):
+        host.log_styled(error, fg="yellow", log_func=logger.warning)
     check_host(run, member)

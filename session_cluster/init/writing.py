@@ -66,12 +66,13 @@ def write_site(inventory: Path, given: Mapping[str, str | None], adds_keys: bool
     artifact = ask_artifact(answers)
     click.echo(description(artifact))
     site = _ask_site(answers, artifact)
-    to_do = list(_app_errors(site, artifact, _read_like_a_deploy(site, inventory.name)))
+    cluster = _read_like_a_deploy(site, inventory.name)
+    to_do = list(_app_errors(site, artifact, cluster))
     _write(site, inventory)
     (inventory.parent / "known_hosts").touch()
     click.echo(f"Wrote {inventory} and {settings}.")
     if not site.groups["redis"] and not answers.is_given("redis"):
-        _explain_sticky(artifact)
+        _explain_sticky(artifact, cluster)
     for error in to_do:
         click.echo(f"\n{error}")
     # The hosts come last, because they may need an answer or take a while.
@@ -125,15 +126,18 @@ def _read_like_a_deploy(site: Site, inventory: str) -> Cluster:
         return build_cluster(read_inventory(f"{folder}/{inventory}"))
 
 
-def _explain_sticky(artifact: Artifact) -> None:
+def _explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
     if keeps_own_sessions(artifact):
         click.echo(f"The sessions stay where {own_session_store(artifact)} stores them.")
         return
     for lines in missing_libraries(artifact, session_starters(artifact)):
         click.echo(
             "The app has no Spring Session, so its sessions are in memory (sticky), and a restart "
-            f"ends them. For clustered, it would need this. {lines}"
+            f"ends them. To use clustered later:\n{lines}"
         )
+    clustered = cluster.settings.model_copy(update={"session_profile": "clustered"})
+    for warning in redis_warnings(artifact, clustered):
+        click.echo(f"In clustered: {warning}\n")
 
 
 def _app_errors(site: Site, artifact: Artifact, cluster: Cluster) -> Iterator[str]:

@@ -6,6 +6,7 @@ import pytest
 
 from roles.app.classes import RedisCode
 from roles.app.dependencies import session_starters
+from roles.app.environment import app_environment
 from roles.app.java import choose_java
 from roles.app.redis_use import redis_warnings
 from roles.errors import RefusedError
@@ -33,6 +34,13 @@ def test_missing_feature_is_refused_before_any_host_is_read(
         hosts.run(app_jar=old, **data)
     assert not hosts.given
     hosts.run(app_jar=new, **data)
+
+
+@pytest.mark.parametrize("own", [{}, {"spring.redis.host": "cache"}])
+def test_boot_2_gets_the_kits_login_only_for_the_kits_address(own):
+    site, jar = cluster(spring_properties=own), replace(ARTIFACT, libraries={"spring-boot-2.7.jar"})
+    password = app_environment(site, site.app[0], "sesame", jar).get("SPRING_REDIS_PASSWORD")
+    assert password == (None if own else "${SPRING_DATA_REDIS_PASSWORD}")
 
 
 def test_boot_2_gets_its_own_starters():

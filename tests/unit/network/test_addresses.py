@@ -3,9 +3,11 @@
 import pytest
 
 from roles.engine.member import Member
+from roles.hosts.preflight import preflight_error
 from roles.network.addresses import address_error, candidates
 from roles.survey import parse_survey
 from session_cluster.init.addresses import choose_addresses
+from tests.unit.doubles.examples import cluster, survey
 
 # Python takes the addresses for documentation for private ones. Nothing connects to these.
 PUBLIC = "100.64.0.7"
@@ -40,3 +42,13 @@ def test_addresses_that_are_shared_or_blocked_are_avoided():
         for name in "12"
     }
     assert choose_addresses(found, {"10.1.0.2"}) == {"1": "10.1.0.1", "2": "10.2.0.2"}
+
+
+@pytest.mark.parametrize(
+    ("group", "placed", "stops"),
+    [("app", None, True), ("redis", None, True), ("lb", None, True), ("lb", "sum", False)],
+)
+def test_only_a_running_load_balancer_may_keep_a_translated_address(group, placed, stops):
+    site, addresses = cluster(), host("10.0.0.5", "eth0 10.0.0.5/20").addresses
+    found = survey(addresses=addresses, lb_placed=placed)
+    assert bool(preflight_error(site, getattr(site, group)[0], found, None)) is stops
