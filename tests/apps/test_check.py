@@ -114,7 +114,7 @@ def test_app_with_indexed_sessions_and_one_login_per_user_passes(monkeypatch):
 
 @pytest.mark.thorough
 def test_app_that_does_not_start_gets_the_reason():
-    report = check("tests/apps/shop/target/shop.jar")
+    report = check("tests/apps/shop/target/shop.jar", 'redis_key_prefixes=["prices::"]')
     assert not report["passed"] and "placeholder 'SHOP_PASSWORD'" in report["lines"][0]
 
 
