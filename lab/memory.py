@@ -1,4 +1,4 @@
-"""Give a host a memory limit that its programs see, as on a small VM.
+"""Limit a host's memory, as on a small VM.
 
 The kernel enforces the container's limit, a JVM reads it, and meminfo.pl shows it to all others.
 """

@@ -1,4 +1,4 @@
-"""Give a Debian 13 host the known differences of Ubuntu 24.04 and 26.04, from Debian's packages."""
+"""Simulate Ubuntu 24.04 and 26.04 with Debian 13's packages."""
 
 from lab.image import ensure_image_upon, installing
 
