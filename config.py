@@ -6,9 +6,10 @@ from pathlib import Path
 # pyinfra disables Python's bytecode cache: each run would compile the whole kit again.
 sys.dont_write_bytecode = bool(sys.flags.dont_write_bytecode)
 
-# Load the kit's `roles`, whatever the current folder has, and hide none of the user's modules.
+# Load the kit's packages, whatever the current folder has, and hide none of the user's modules.
 sys.path.insert(0, str(Path(__file__).parent))
 import roles  # noqa: F401
+import session_cluster  # noqa: F401
 
 sys.path.pop(0)
 

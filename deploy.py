@@ -1,4 +1,4 @@
-"""Set up every host for its role, then update the app servers in turns.
+"""Set up every host for its role, then roll the release out to the app servers and nginx.
 
 pyinfra -y INVENTORY deploy.py [--data session_profile=sticky]
 """
@@ -16,16 +16,16 @@ from roles.hosts import steps as hosts
 from roles.monitoring import steps as monitoring
 from roles.network import steps as network
 from roles.redis import steps as redis
-from roles.roll import steps as roll
 from roles.run.run import run_of
 from roles.virtual_ip import steps as virtual_ip
+from session_cluster.rollout import steps as rollout
 
 run = run_of(inventory, work="deploy")
 cluster = run.cluster
 member = cluster.member(host.name)
 
 locking.take(run, member)
-roll.print_new_plan(run, member)
+rollout.print_new_plan(run, member)
 hosts.check(run, member)
 needrestart.exclude_services(run, member)
 hosts.install_packages(run, member)
@@ -43,7 +43,7 @@ if member in cluster.app:
     app.apply(run, member)
 
 hooks.run_command_before_roll(run, member)
-roll.apply(run, member)
+rollout.apply(run, member)
 app.archive_classes(run, member)
 
 if cluster.deploys_redis(member):

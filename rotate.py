@@ -1,4 +1,4 @@
-"""Replace the passwords of Redis and Sentinel, and restart the app servers one by one to use them.
+"""Replace the passwords of Redis and Sentinel, and restart the app servers to use them.
 
 pyinfra -y INVENTORY rotate.py
 """
@@ -9,21 +9,21 @@ from roles.engine import locking
 from roles.hooks import steps as hooks
 from roles.hosts import steps as hosts
 from roles.redis import password_rotation
-from roles.roll import steps as roll
 from roles.run.run import run_of
+from session_cluster.rollout import steps as rollout
 
 run = run_of(inventory, work="rotation")
 member = run.cluster.member(host.name)
 
 locking.take(run, member)
-roll.print_new_plan(run, member)
+rollout.print_new_plan(run, member)
 hosts.check(run, member)
 
 if member in run.cluster.redis:
     password_rotation.renew_passwords(run, member)
 
 hooks.run_command_before_roll(run, member)
-roll.apply(run, member)
+rollout.apply(run, member)
 
 if member in run.cluster.redis:
     password_rotation.forget_passwords(run, member)

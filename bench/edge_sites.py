@@ -12,6 +12,7 @@ from bench.measure import measure_together
 from bench.site import Site
 from roles.cluster import Cluster
 from roles.engine.member import Member
+from roles.lb.backends import Backend
 from roles.lb.nginx_features import FIRST_TO_FINISH_ANSWERS, FIRST_TO_SAY_HTTP2, HostNginx
 from roles.lb.site import SiteState, render_site
 from roles.lb.upstream import render_upstream
@@ -118,10 +119,13 @@ def _kit_files(
     """Return the files of the kit's site for another app name, with all or some servers."""
     settings = cluster.settings.model_copy(update=changes)
     other, paths = replace(cluster, settings=settings), settings.paths
-    state = SiteState("round_robin", maintenance=False, actuators=())
-    included = [server.name for server in servers or cluster.app]
+    state = SiteState(maintenance=False, actuators=())
+    backends = [
+        Backend(f"{number:010}", f"{server.url_address}:{settings.app_port}", "clustered")
+        for number, server in enumerate(servers or cluster.app)
+    ]
     return {
-        paths.upstream_file: render_upstream(other, "round_robin", included, {}),
+        paths.upstream_file: render_upstream(settings, backends),
         paths.site_link: render_site(other, lb, nginx, state),
     }
 

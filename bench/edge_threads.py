@@ -23,7 +23,7 @@ def free_threads(site: Site) -> int:
 
 
 def _dump(site: Site, server: Member) -> list[str]:
-    unit = site.target.paths.unit
+    unit = site.target.paths.active_unit
     # SIGQUIT makes a JVM print a thread dump, which ends with a line about JNI references.
     read_log = f'journalctl --unit={unit} --output=cat --no-pager --after-cursor="$cursor"'
     script = (

@@ -52,7 +52,7 @@ def restarts_seconds(site: Site) -> float:
 
 def restart_seconds(site: Site, server: Member) -> float:
     """Restart an app server's unit, and return the seconds until it is ready."""
-    return ready_again_seconds(site, server, f"systemctl restart {site.target.paths.unit}")
+    return ready_again_seconds(site, server, f"systemctl restart {site.target.paths.active_unit}")
 
 
 def ready_again_seconds(site: Site, server: Member, command: str) -> float:

@@ -19,11 +19,14 @@ def plain_start(site: Site, server: Member) -> Iterator[Callable[[], float]]:
     Any other start uses the release.
     """
     paths, login = site.target.paths, site.target.logins[server.name]
-    jar, options = f"{paths.home}/as-built.jar", f"/run/systemd/system/{paths.unit}.d/bench.conf"
+    jar, options = (
+        f"{paths.home}/as-built.jar",
+        f"/run/systemd/system/{paths.app_name}@.service.d/bench.conf",
+    )
     built = str(PROJECT / site.target.cluster.settings.app_jar)
     # The unit's other JVM options stay.
     command = (
-        f"sed -n 's|^ExecStart=||; T; s| @[^ ]*||; s| -jar .*| -jar {jar}|p' {paths.unit_file}"
+        f"sed -n 's|^ExecStart=||; T; s| @[^ ]*||; s| -jar .*| -jar {jar}|p' {paths.healthy}/unit"
     )
 
     def run(script: str) -> None:

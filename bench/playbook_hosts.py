@@ -19,12 +19,17 @@ Variables = dict[str, object]
 def placed_paths(cluster: Cluster, member: Member) -> list[str]:
     """Return the folders, files and links of a host that the kit creates or changes."""
     paths, result = cluster.settings.paths, list[str]()
+    result += [_folder(_folder(paths.needrestart_file)), _folder(paths.needrestart_file)]
+    result += [paths.needrestart_file]
     if member in cluster.lb:
+        wants = "/etc/systemd/system/nginx.service.wants"
+        result += [wants, f"{wants}/{PurePosixPath(paths.hold_unit_file).name}"]
         result += [_folder(paths.error_pages), paths.error_pages, _folder(Paths.nginx_unit_options)]
         result += [*lb_paths(cluster), Paths.nginx_conf, Paths.nginx_shutdown_file, paths.site_link]
     if member in cluster.app:
         result += [paths.home, paths.releases, paths.configuration, Paths.sysctl_of_apps]
         result += [paths.environment_file, paths.properties_file, paths.unit_file, paths.current]
+        result += _slot_paths(paths)
     if member in cluster.redis:
         result += [
             _folder(Paths.redis_unit_options),
@@ -41,6 +46,17 @@ def placed_paths(cluster: Cluster, member: Member) -> list[str]:
     return result
 
 
+def _slot_paths(paths: Paths) -> list[str]:
+    """Return the paths of the one slot that restarts in place use."""
+    unit, systemd = paths.slot_unit_file("blue"), _folder(_folder(paths.slot_options))
+    drop_ins = [paths.slot_options, paths.unit_options, f"{unit}.d/00-release.conf"]
+    return [
+        *(_folder(systemd), systemd, *map(_folder, drop_ins), *drop_ins),
+        *(unit, f"{paths.slot_unit_file('')}.d", paths.supervisor_unit_file, paths.slot_beans),
+        *(f"{paths.configuration}/blue{end}" for end in (".env", ".yml", "-slot.env")),
+    ]
+
+
 def host_variables(
     cluster: Cluster, member: Member, state: EndState, profile: Profile, sources: Path
 ) -> Variables:
@@ -54,6 +70,10 @@ def host_variables(
             wanted[entry.kind].append(asdict(entry) | more | {"path": path})
     if member in cluster.lb:
         wanted["link"].append({"path": Paths.default_site_link, "waits": False})
+    if member in cluster.app:
+        # A slot starts only if this exists.
+        checked = f"{cluster.settings.paths.slots}/blue/checked"
+        wanted["folder"].append({"path": checked, "mode": "700", "owner": "root", "group": "root"})
     return {
         "packages": packages(cluster, member, set()),
         "folders": wanted["folder"],

@@ -3,7 +3,9 @@
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
+from itertools import pairwise
 from pathlib import Path
+from time import monotonic
 
 from bench.measure import Measured, MeasurementError, listen, measure
 from lab.commands import BIN, LAB_INVENTORY, lab_environment, printed_changes
@@ -12,12 +14,7 @@ from lab.inventory import lab_groups
 from lab.lifecycle import bring_down, bring_up
 from lab.topology import SUITES, Topology, read_topology
 from roles.app.settings import Profile
-from roles.roll.plan import BESIDE_STEP, END_STEP, TURN_STEP
 from verify.target import Target, open_target
-
-# A release begins to replace the running one with one of the first steps, and visitors have moved
-# before the last one.
-BEGINS, ENDS = (BESIDE_STEP, TURN_STEP.format(1, "")), (END_STEP,)
 
 
 @dataclass(frozen=True)
@@ -45,22 +42,25 @@ class Kit:
             raise MeasurementError(f"The swap to {profile} changed nothing.")
         return measured
 
+    def step_times(self, *arguments: str) -> dict[str, float]:
+        """Deploy; return the seconds from the command to the first "start" and the "cutover"."""
+        began = monotonic()
+        lines = listen(self._command("deploy.py", *arguments), lab_environment(self.topology))
+        times = dict[str, float]()
+        for (moment, line), (following, _) in pairwise(lines):
+            name = line.strip().partition(":")[0]
+            if name == "- Start":
+                times.setdefault("start", moment - began)
+            elif name == "- Cut over":
+                times["cutover"] = following - began
+        if "start" not in times:
+            raise MeasurementError("The deploy started no slot, so there is nothing to measure.")
+        return times
+
     def roll_seconds(self, *arguments: str) -> float:
         """Deploy; return the seconds from the first start until all visitors have moved."""
-        lines = listen(self._command("-v", "deploy.py", *arguments), lab_environment(self.topology))
-        begins, ends = (
-            next(
-                moment
-                for moment, line in lines
-                if line.partition("Starting operation: ")[2].startswith(names)
-            )
-            for names in (BEGINS, ENDS)
-        )
-        if any("No app server is restarted." in line for _, line in lines):
-            raise MeasurementError(
-                "The deploy restarted no server, so there is nothing to measure."
-            )
-        return ends - begins
+        times = self.step_times(*arguments)
+        return times["cutover"] - times["start"]
 
     def verify(self) -> Measured:
         """Run the verification."""

@@ -14,6 +14,7 @@ from bench.new_release import release_figures
 from bench.profiles import profile_figures
 from bench.repeating import repeat, round_title
 from bench.site import Site, bare_site
+from bench.slots import slot_figures
 from bench.verifying import verification_figures
 from lab.phases import Phases
 
@@ -95,6 +96,7 @@ PARTS: Mapping[str, Callable[[Phases], list[Figure]]] = {
     "site": site_figures,
     "requests": request_figures,
     "release": release_figures,
+    "slots": slot_figures,
     "growth": growth_figures,
     "servers": many_servers_figures,
     "verification": verification_figures,

@@ -74,7 +74,7 @@ class Story:
     def kill_a_server(self, profile: Profile) -> None:
         """Kill the app on the first app server under traffic; systemd starts it again."""
         server = self.site.target.cluster.app[0]
-        kill = f"systemctl kill --signal=KILL {self.site.target.paths.unit}"
+        kill = f"systemctl kill --signal=KILL {self.site.target.paths.active_unit}"
         with self.phases.phase(f"{profile}: kill"), Traffic(self.site.target) as traffic:
             traffic.last(BEFORE_SECONDS)
             killed = traffic.elapsed

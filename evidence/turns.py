@@ -5,8 +5,7 @@ from collections.abc import Iterable
 
 from evidence.visit import Phase
 
-BEGINS = re.compile(r"\[(\S+)\]\s+takes turn \d+ of \d+")
-ENDS = re.compile(r"\[(\S+)\]\s+Turn \d+ of at most \d+: drain")
+STEP = re.compile(r"- (Start|Record as healthy): (.+)")
 
 
 def read_turns(output: Iterable[tuple[float, str]]) -> list[Phase]:
@@ -14,8 +13,10 @@ def read_turns(output: Iterable[tuple[float, str]]) -> list[Phase]:
     began: dict[str, float] = {}
     turns = []
     for when, line in output:
-        if begins := BEGINS.search(line):
-            began[begins[1]] = when
-        elif ends := ENDS.search(line):
-            turns.append(Phase(ends[1], began.pop(ends[1]), when))
+        step = STEP.search(line)
+        for server in re.findall(r"(\S+) \(", step[2]) if step else ():
+            if step and step[1] == "Start":
+                began[server] = when
+            else:
+                turns.append(Phase(server, began.pop(server, when), when))
     return turns

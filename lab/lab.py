@@ -14,8 +14,7 @@ from roles.paths import Paths
 
 def print_app_port(paths: Paths) -> str:
     """Return a shell command that prints the port of an app server's current release."""
-    files = f"{paths.instance_file} {paths.environment_file}"
-    return f"sed -n 's/^SERVER_PORT=.\\([0-9]*\\).$/\\1/p' {files} 2>/dev/null | head -n 1"
+    return f"sed -n 's/^slot_port=//p' {paths.slots}/active/checked/record"
 
 
 @dataclass(frozen=True)

@@ -7,7 +7,7 @@ from typing import Annotated
 
 from pydantic import Field, StringConstraints
 
-from roles.app.settings import AppSettings
+from roles.app.rollout_settings import RolloutSettings
 from roles.backups.settings import BackupSettings
 from roles.configuration.setting_types import Seconds
 from roles.firewall.settings import FirewallSettings
@@ -16,15 +16,13 @@ from roles.patching.settings import PatchSettings
 from roles.paths import Paths
 from roles.redis.settings import RedisSettings
 from roles.rehearsal.settings import RehearsalSettings
-from roles.roll.settings import RollSettings
 
 
 class Settings(
-    AppSettings,
+    RolloutSettings,
     LbSettings,
     RedisSettings,
     FirewallSettings,
-    RollSettings,
     RehearsalSettings,
     BackupSettings,
     PatchSettings,

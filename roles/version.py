@@ -5,6 +5,8 @@ import re
 from roles.errors import RefusedError
 
 VERSION = "0.2.0"
+# Of the state on the hosts. 1 had folders of releases, 2 two instances in one unit, 3 has slots.
+HOST_FORMAT = 3
 
 
 def _numbers(version: str) -> list[int]:

@@ -21,6 +21,7 @@ SCRIPTS = {
     "deploy": "Deploy the app and everything it needs.",
     "status": "Show what every host runs, and its health.",
     "rollback": "Return to the previous release and settings.",
+    "drain": "End draining now, without waiting for linger.",
     "backup": "Back up the sessions and certificates.",
     "restore": "Restore a backup.",
     "patch": "Update packages and reboot, one host at a time.",

@@ -85,7 +85,14 @@ def show_logs(inventory: str, data: Sequence[str], options: Sequence[str]) -> No
         from roles.configuration.inventory_file import read_inventory
 
         app_name = read_inventory(inventory, data)[0].data["app_name"]
-    journal = shlex.join(["journalctl", "--no-pager", "--unit", app_name, *options])
+    # Each line names its slot and release. Before format 3, the JVM ran in the app's own unit.
+    slots = [f"{app_name}@{slot}.service" for slot in ("blue", "green")]
+    matches = [
+        *(f"_SYSTEMD_UNIT={unit}" for unit in slots),
+        *("+", *(f"UNIT={unit}" for unit in slots)),
+        *("+", f"_SYSTEMD_UNIT={app_name}.service", "_COMM=java"),
+    ]
+    journal = shlex.join(["journalctl", "--no-pager", *options, *matches])
     given = [part for item in data for part in ("--data", item)]
     _show_output([inventory, "--limit", "app", *given, "exec", "--", journal])
 

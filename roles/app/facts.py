@@ -3,8 +3,9 @@
 from dataclasses import dataclass
 from typing import cast
 
+from roles.app.paths import SLOTS
 from roles.app.settings import Profile
-from roles.engine.facts import all_of, by_name, fact, flag, number, text
+from roles.engine.facts import Found, all_of, by_name, fact, facts, flag, number, read_facts, text
 
 
 @dataclass(frozen=True)
@@ -24,6 +25,46 @@ class Revision:
 def _revision(value: str) -> Revision:
     name, release, fingerprint, profile, *actuator = value.split()
     return Revision(name, release, fingerprint, cast(Profile, profile), "".join(actuator))
+
+
+@dataclass(frozen=True)
+class SlotFacts:
+    """A slot's record, and what runs there."""
+
+    name: str = text("")
+    # "empty", "active" or "draining".
+    state: str = text("empty")
+    revision: str = text("")
+    release: str = text("")
+    store: str = text("")
+    id: str = text("")
+    port: int = number(0)
+    # The Unix time at which draining ends, and whether the host has acted on it.
+    until: int = number(0)
+    is_past: bool = flag()
+    # It is stopped for a restart, or runs the unchecked release `candidate`.
+    is_suspended: bool = flag()
+    candidate: str | None = text()
+    process: int = number(0)
+    listens: bool = flag()
+    fingerprint: str = text("")
+    is_fresh: bool = flag()
+    # The memory that it uses now, and right after a start.
+    mb: int = number(0)
+    start_mb: int = number(0)
+    # The sessions in its memory, and those that a restart would end; None if that is unknown.
+    sessions: int | None = number()
+    unsaveable: int | None = number()
+    # Sessions that have ended since the last release, in a restart or stop by the host itself.
+    lost: str | None = text()
+
+
+def _slots(found: Found) -> tuple[SlotFacts, ...]:
+    def read(name: str) -> SlotFacts:
+        own = {key.partition("_")[2]: found[key] for key in found if key.startswith(f"{name}_")}
+        return read_facts(SlotFacts, {**own, "name": [name]})
+
+    return tuple(map(read, SLOTS))
 
 
 @dataclass(frozen=True)
@@ -60,26 +101,18 @@ class AppFacts:
     history: tuple[str, ...] = all_of()
     rolled_back: tuple[str, ...] = all_of("rolled-back")
 
+    slots: tuple[SlotFacts, ...] = facts(_slots)
+    # The checksum of the files that both slots use.
+    shared_by_slots: str | None = text()
+
+    # The following facts are the active slot's.
     active: bool = flag(word="active")
-    # The process is newer than its files.
+    # The process has started from its current files.
     fresh: bool = flag()
     # Other users can read the environment or the properties.
     exposed: bool = flag()
-    # The port of the main process, and the one in its environment.
     port: int | None = number()
-    own_port: int | None = number()
-    # The port of another release that still runs, its fingerprint and its sessions in memory. If it
-    # does so for its visitors: its profile, and the Unix time at which the host ends it.
-    old_port: int | None = number()
-    old_fingerprint: str | None = text()
-    # It came after the current release.
-    old_is_newer: bool = flag()
-    old_profile: str | None = text()
-    old_until: int | None = number()
-    old_sessions: int | None = number()
-    # Its memory, and whether the host ends it by itself.
-    old_mb: int = number(0)
-    old_ends: bool = flag()
+    writes_log_file: bool = flag()
     # The app has files in its state folder.
     keeps_files: bool = flag()
     # The HTTP status of the readiness check; 0 for no answer.
@@ -91,6 +124,15 @@ class AppFacts:
     session_tls: bool = flag()
     session_namespace: str | None = text()
     sets_up_redis: bool = flag()
+
+    def slot(self, state: str) -> SlotFacts:
+        """Return the active or the draining slot; an empty one if there is none."""
+        return next((each for each in self.slots if each.state == state), SlotFacts())
+
+    def is_intact(self, slot: SlotFacts) -> bool:
+        """Return whether a slot runs from the files that passed its health checks."""
+        is_unchanged = self.fingerprint == self.healthy and self.release in self.whole
+        return slot.is_fresh and (slot.state != "active" or (is_unchanged and not self.exposed))
 
     @property
     def ready(self) -> bool:

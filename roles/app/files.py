@@ -95,12 +95,12 @@ def render_properties(cluster: Cluster) -> str:
 
 
 def render_unit(cluster: Cluster, java: str, release: str, jar: str) -> str:
-    """Render the app's systemd unit; `java` is a path, `jar` a file of the release."""
+    """Render a slot's systemd unit; `java` is a path, `jar` a file of the release."""
     settings = cluster.settings
     paths = settings.paths
     properties = (settings.spring_properties, settings.app_environment)
     return render(
-        "app/systemd/system/app.service.j2",
+        "app/systemd/system/app@slot.service.j2",
         **paths.variables,
         java=java,
         release_folder=paths.release(release),

@@ -2,21 +2,22 @@
 
 from roles.engine.paths import AppPath, EnginePaths
 
+SLOTS = ("blue", "green")
+
 
 class AppPaths(EnginePaths):
     """The app's unit, configuration, releases and data folders."""
 
     unit = AppPath("{app}.service")
-    # The service that ends a release which only keeps its visitors.
-    previous_unit = AppPath("session-cluster-{app}-previous")
+    # A pattern for both slots.
+    slot_units = AppPath("{app}@*.service")
+    supervisor_unit = AppPath("session-cluster-{app}-slots.service")
     # The service that makes a release's class archive.
     archive_unit = AppPath("session-cluster-{app}-archive")
     unit_file = AppPath("/etc/systemd/system/{app}.service")
     configuration = AppPath("/etc/{app}")
-    # Contains the Redis password.
+    # The active slot's; it contains the Redis password.
     environment_file = AppPath("/etc/{app}/{app}.env")
-    # Overrides the port in the environment, for an instance that was started next to another one.
-    instance_file = AppPath("/etc/{app}/instance.env")
     properties_file = AppPath("/etc/{app}/application.yml")
     home = AppPath("/opt/{app}")
     releases = AppPath("/opt/{app}/releases")
@@ -28,11 +29,38 @@ class AppPaths(EnginePaths):
     app_state = AppPath("/var/lib/{app}")
     app_logs = AppPath("/var/log/{app}")
     app_cache = AppPath("/var/cache/{app}")
-    # The app's /tmp, in a folder owned by root so that the app can't redirect it.
+    # These three end with @blue or @green. A slot's /tmp is in a folder owned by root, so that the
+    # app can't redirect it.
     app_temporary = AppPath("/var/cache/session-cluster/{app}")
+    saved_sessions = AppPath("/var/lib/session-cluster-sessions/{app}")
+    slot_runtime = AppPath("/run/session-cluster-{app}")
+    # scripts/parts/slots.sh describes its files.
+    slots = AppPath("/var/lib/session-cluster/{app}/slots")
+    slot_beans = AppPath("/etc/{app}/slot.xml")
+    # Not in /etc, where the app's own drop-ins are.
+    slot_options = AppPath("/usr/local/lib/systemd/system/{app}@.service.d/00-slot.conf")
+    unit_options = AppPath("/usr/local/lib/systemd/system/{app}.service.d/zz-log.conf")
+    supervisor_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-slots.service")
+    supervisor_script = AppPath("/var/lib/session-cluster/{app}/supervisor.sh")
     # The revision that last passed every health check.
     healthy = AppPath("/var/lib/session-cluster/{app}/healthy")
     sysctl_of_apps = "/etc/sysctl.d/60-session-cluster-app.conf"
+
+    def slot_unit(self, slot: str) -> str:
+        return self.slot_units.replace("*", slot)
+
+    def slot_unit_file(self, slot: str) -> str:
+        return f"/etc/systemd/system/{self.slot_unit(slot)}"
+
+    @property
+    def active_unit(self) -> str:
+        """A shell word for the unit of the active slot; before format 3, for the app's only one."""
+        return f"{self.app_name}$(readlink {self.slots}/active | sed s/^/@/).service"
+
+    @property
+    def app_units(self) -> tuple[str, ...]:
+        """The units in which the app may run; before format 3 it had no slots."""
+        return self.unit, *map(self.slot_unit, SLOTS)
 
     def release(self, release: str) -> str:
         return f"{self.releases}/{release}"

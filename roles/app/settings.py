@@ -64,7 +64,7 @@ class SessionSettings(SubjectSettings):
 
 
 def port_beside(port: int) -> int:
-    """Return the port that a second instance uses instead; instances.sh calculates the same."""
+    """Return the port that a second instance uses instead; actuator.sh calculates the same."""
     return port + 10_000 if port < 22_768 else port - 10_000
 
 

@@ -1,6 +1,7 @@
 """Steps on app servers: the user, folders, kernel settings and releases."""
 
 from functools import partial
+from hashlib import sha256
 from pathlib import Path
 from shlex import quote
 
@@ -11,13 +12,15 @@ from pyinfra.operations import files, server
 from roles.app.delta import delta
 from roles.app.environment import plain_names
 from roles.app.files import unpacking_sandbox
-from roles.app.paths import AppPaths
+from roles.app.paths import SLOTS, AppPaths
+from roles.app.slots import shared_files
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical
 from roles.engine.changes import Commands, run_step, step, step_variables, steps, under_lock
 from roles.engine.member import Member
 from roles.engine.placed_files import PlacedFile, environment, plain, properties
 from roles.engine.scripts import script_text
 from roles.redis.sentinel.steps import follow_redis
+from roles.redis.tls.files import encoded
 from roles.run.run import Run
 
 # TCP retries before the kernel closes a connection: 6 s instead of Linux's 15 minutes. Until then,
@@ -40,6 +43,18 @@ def shorten_tcp_timeout(run: Run, member: Member) -> Commands:
         line = quote(f"{SYSCTL_NAME} = {SENDS_AGAIN}")
         command = f"echo {line} >{AppPaths.sysctl_of_apps} && {{ {load}; }}"
         yield FunctionCommand(run_step, (run, "command", {"command": command}), {})
+
+
+@step("Set up the two slots")
+def install_slots(run: Run, member: Member) -> Commands:
+    """Install the files that the slots share; a JVM of an earlier kit moves into one."""
+    if member not in run.cluster.app:
+        return
+    texts = shared_files(run.cluster.settings, member.url_address)
+    checksum = sha256("".join(texts.values()).encode()).hexdigest()
+    if run.readings.survey(member).shared_by_slots != checksum:
+        variables = {"texts": encoded(texts), "url_address": member.url_address}
+        yield FunctionCommand(run_step, (run, "install_slots", variables), {})
 
 
 def incoming_file(run: Run, kind: str) -> str:
@@ -118,12 +133,13 @@ def archive_classes(run: Run, member: Member) -> Commands:
 def placed_files(run: Run, member: Member) -> list[PlacedFile]:
     """Return the files that an update writes to an app server, except the release."""
     files, paths = run.decision.app_files(member), run.paths
+    active = run.readings.survey(member).slot("active").name or SLOTS[0]
     names = plain_names(run.cluster)
     masked = environment(lambda name: canonical(name) in names)
     return [
         PlacedFile(paths.environment_file, files["environment"], masked),
         PlacedFile(paths.properties_file, files["properties"], properties),
-        PlacedFile(paths.unit_file, files["unit_text"], plain),
+        PlacedFile(paths.slot_unit_file(active), files["unit_text"], plain),
     ]
 
 

@@ -22,11 +22,11 @@ from roles.engine.holding import under_own_lock
 from roles.engine.lock import Lock
 from roles.engine.member import Member
 from roles.engine.once import Once
+from roles.engine.run import SESSIONS_LOST
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult, run_script, script_file
 from roles.errors import RefusedError
 from roles.hosts.preflight import not_root
 from roles.paths import Paths
-from roles.roll.announcement import SESSIONS_LOST
 from roles.settings import Settings
 
 # receive_sessions.sh prints them before and after it receives the snapshot.

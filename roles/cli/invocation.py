@@ -11,7 +11,7 @@ import click
 from roles.errors import RefusedError
 
 # Scripts that change the cluster in a fixed order.
-DEPLOYS = {"deploy.py", "rollback.py", "rotate.py", "patch.py", "drill.py"}
+DEPLOYS = {"deploy.py", "rollback.py", "drain.py", "rotate.py", "patch.py", "drill.py"}
 # Removes an app from hosts that have left its inventory.
 RETIRES = "retire.py"
 # Scripts that change hosts.

@@ -7,7 +7,7 @@ import pyinfra
 from pyinfra import logger
 from pyinfra.api.host import Host
 
-from roles.roll.announcement import SESSIONS_LOST
+from roles.engine.run import SESSIONS_LOST
 
 # Without its operations, which log the differences for --diff.
 PACKAGES = Path(pyinfra.__path__[0]).parent

@@ -144,8 +144,13 @@ def _health(row: StatusRow) -> str:
     if row.certificate_days is not None:
         days = "1 day" if row.certificate_days == 1 else f"{row.certificate_days} days"
         lines.append(f"certificate: {days}")
-    if row.previous_until:
-        lines.append(f"previous release until {row.previous_until[11:16]} UTC")
-        if row.previous_sessions is not None:
-            lines.append(f"its sessions: {row.previous_sessions}")
+    for slot in row.slots:
+        if slot.release:
+            lines.append(f"{slot.name}: {slot.state}, {slot.release}")
+        if slot.state == "draining" and slot.sessions is not None:
+            lines.append(f"  sessions: {slot.sessions}")
+        if slot.state == "draining" and row.previous_until:
+            lines.append(f"  linger until {row.previous_until[11:16]} UTC")
+        if slot.sessions_lost:
+            lines.append(f"{slot.name}: sessions lost: {slot.sessions_lost}")
     return "\n".join(lines)

@@ -8,7 +8,6 @@ from roles.backups.restoring import COPY_TIMEOUT, read_backup, upload_sessions
 from roles.engine.changes import command, required
 from roles.errors import RefusedError
 from roles.hosts.health import lasting_problems
-from roles.lb.upstream import upstream_servers
 from roles.run.run import Run
 from roles.virtual_ip.plan import holders
 from roles.visits.visitor import Visitor
@@ -49,10 +48,9 @@ def _recover(run: Run) -> None:
 def _kill_server(run: Run, visitors: Sequence[Visitor]) -> str:
     """Kill the server that most visitors have an affinity cookie for, or else the first."""
     cluster, cookies = run.cluster, [value for each in visitors for value in each.cookies.values()]
-    ports = {each.name: run.readings.survey(each).port or 0 for each in cluster.app}
-    servers = dict(zip(cluster.every_app, upstream_servers(cluster, (), ports), strict=True))
-    server = max(cluster.app, key=lambda each: cookies.count(servers[each].id))
-    command(run, server, f"systemctl kill --signal=KILL {run.paths.unit}")
+    slots = {each: run.readings.survey(each).slot("active") for each in cluster.app}
+    server = max(cluster.app, key=lambda each: cookies.count(slots[each].id))
+    command(run, server, f"kill -KILL {slots[server].process or ''}")
     _recover(run)
     return f"{server.name} was killed, and has restarted"
 

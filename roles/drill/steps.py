@@ -14,9 +14,9 @@ from roles.drill.exercises import Exercise, exercises
 from roles.drill.visitors import Noticed, visitors_with_sessions, watching
 from roles.engine.changes import Commands, refuse
 from roles.engine.member import Member
+from roles.engine.run import SESSIONS_LOST
 from roles.errors import RefusedError
 from roles.hosts.health import refuse_unsettled
-from roles.roll.announcement import SESSIONS_LOST
 from roles.run.run import Run
 
 

@@ -13,10 +13,10 @@ from roles.configuration.control_environment import journey_secrets
 from roles.connection.ssh_route import read_route
 from roles.engine.member import url_address
 from roles.errors import RefusedError
-from roles.roll.visitor_sessions import forget
 from roles.run.run import Run
 from roles.settings import Settings
 from roles.visits.clients import lb_client
+from roles.visits.in_redis import forget
 from roles.visits.journey import StartPage
 from roles.visits.sessions import session_cookies, session_keys
 from roles.visits.visitor import Visitor

@@ -21,6 +21,8 @@ LOST = "lost the deploy lock"
 # Seconds until a lock that isn't renewed is free, and between a run's renewals.
 LEASE_SECONDS = 90
 RENEW_SECONDS = 15
+# After two missed renewals, the hosts end a restart by themselves, because visitors are waiting.
+SILENCE_SECONDS = 40
 
 
 class LockAction(StrEnum):

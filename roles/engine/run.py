@@ -2,7 +2,7 @@
 
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
-from typing import Protocol
+from dataclasses import dataclass
 
 from pyinfra.api.host import Host
 from pyinfra.api.inventory import Inventory
@@ -12,6 +12,10 @@ from roles.engine.lock import FoundLock, Lease, Lock
 from roles.engine.member import Member
 from roles.engine.paths import EnginePaths
 from roles.engine.scripts import ScriptResult, run_script
+
+# The attribute of the plan's log records with the number of lost sessions, "0" or the counts. The
+# quiet output finds the plan by it, and repeats the number at the end.
+SESSIONS_LOST = "sessions_lost"
 
 
 class Hosts:
@@ -41,15 +45,13 @@ class Hosts:
         return run_script(self.host(member), script, given, timeout)
 
 
-class Failure(Protocol):
+@dataclass(frozen=True)
+class Failure:
     """Why a run stopped: the host, what failed, and a short reason."""
 
-    @property
-    def host(self) -> str: ...
-    @property
-    def what(self) -> str: ...
-    @property
-    def reason(self) -> str: ...
+    host: str
+    what: str
+    reason: str
 
 
 class EngineRun(Hosts, ABC):

@@ -6,7 +6,7 @@ from enum import StrEnum
 
 from pyinfra.api.command import FunctionCommand, PyinfraCommand
 from pyinfra.api.host import Host
-from pyinfra.api.state import State
+from pyinfra.api.state import State, StateStage
 
 from roles.engine.changes import (
     TRIAL_SECONDS,
@@ -142,10 +142,17 @@ def let_in(run: Run, member: Member) -> Commands:
 
 def _previous_release_needs_redis(run: Run) -> bool:
     """Return whether only a previous release, which keeps its visitors, needs Redis."""
-    if run.cluster.settings.uses_redis or not run.decision.roll_plan().lingering:
+
+    def has_such_slot(server: Member) -> bool:
+        return any(slot.store == "clustered" for slot in run.readings.survey(server).slots)
+
+    if run.cluster.settings.uses_redis:
         return False
-    surveys = [run.readings.survey(server) for server in run.cluster.app]
-    return any("clustered" in (survey.sessions, survey.old_profile) for survey in surveys)
+    if run.stage == StateStage.Execute:
+        # The rollout may have ended them.
+        for server in filter(has_such_slot, run.cluster.app):
+            run.readings.refresh(server)
+    return any(map(has_such_slot, run.cluster.app))
 
 
 @step("Close the firewall to all other hosts")

@@ -78,7 +78,7 @@ def after_deploy(run: Run, failure: str | None) -> None:
 
 
 def _is_due(run: Run) -> bool:
-    return bool(command_of(run, "before_roll") and run.decision.roll_plan().order)
+    return bool(command_of(run, "before_roll")) and any(map(run.needs_update, run.cluster.app))
 
 
 def announced_command(run: Run) -> list[str]:

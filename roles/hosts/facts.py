@@ -66,6 +66,8 @@ class SystemFacts:
     lock_age: int = number(0)
     # The version of the kit that last changed the host, if the audit log has it.
     kit_version: str | None = text()
+    # Stored since format 3.
+    host_format: int = number(0)
     # The checksum of the hardening files for sshd and the kernel.
     baseline: str | None = text()
     # The checksum of the timer that writes metrics, or "stopped".

@@ -4,10 +4,10 @@ from collections.abc import Collection
 
 from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 
+from roles.app.revisions import revision_to_stay_with
 from roles.engine.member import Member
 from roles.errors import RefusedError
 from roles.monitoring.states import role_problem
-from roles.roll.revisions import revision_to_stay_with
 from roles.run.run import Run
 
 

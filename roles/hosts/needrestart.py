@@ -14,8 +14,12 @@ from roles.templates import render
 def placed_file(run: Run, member: Member) -> PlacedFile:
     cluster, paths = run.cluster, run.paths
     services = [
-        *(["nginx", "keepalived"] if member in cluster.lb else []),
-        *([paths.app_name] if member in cluster.app else []),
+        *(
+            ["nginx", "keepalived", f"session-cluster-{paths.app_name}-hold"]
+            if member in cluster.lb
+            else []
+        ),
+        *([paths.app_name, rf"{paths.app_name}\@\w+"] if member in cluster.app else []),
         *([paths.redis_server, paths.sentinel_service] if member in cluster.redis else []),
     ]
     text = render("needrestart/conf.d/session-cluster.conf.j2", services=services)

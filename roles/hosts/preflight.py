@@ -154,7 +154,8 @@ def _port_in_use(cluster: Cluster, member: Member, survey: HostSurvey) -> str | 
     owners = _needed_ports(cluster, member)
     for listener in survey.listeners:
         setting = owners.get(listener.port)
-        if setting and listener.unit != units[setting]:
+        unit = paths.unit if listener.unit in paths.app_units else listener.unit
+        if setting and unit != units[setting]:
             return (
                 f"port {listener.port} is in use by {listener.command} ({listener.unit}): stop "
                 f"it, or choose another {setting}."

@@ -5,14 +5,36 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from functools import partial
 
+from roles.app.facts import SlotFacts
 from roles.certificates.plan import certificate_drift, shown_or_found
 from roles.cluster import Cluster
 from roles.engine.member import Member
 from roles.errors import RefusedError, UnreachableError
+from roles.lb.facts import FoundServer
 from roles.redis.paths import RedisPaths
 from roles.redis.tls.plan import found_redis_certificate, redis_certificate_drift
 from roles.survey import HostSurvey
 from roles.virtual_ip.plan import has_virtual_ip, holders
+
+
+@dataclass(frozen=True)
+class SlotRow:
+    """A slot of an app server; `sessions_lost` have ended while no run could report it."""
+
+    name: str
+    state: str
+    release: str | None
+    profile: str | None
+    port: int | None
+    sessions: int | None
+    sessions_lost: str | None
+
+
+def _slot_row(slot: SlotFacts) -> SlotRow:
+    state = "candidate" if slot.candidate else slot.state
+    release = slot.candidate or slot.release or None
+    store, port = slot.store or None, slot.port or None
+    return SlotRow(slot.name, state, release, store, port, slot.sessions, slot.lost)
 
 
 @dataclass(frozen=True)
@@ -38,6 +60,7 @@ class StatusRow:
     kit_version: str | None = None
     previous_until: str | None = None
     previous_sessions: int | None = None
+    slots: Sequence[SlotRow] = ()
     # This machine can't connect to the site's port.
     is_blocked: bool = False
     # For monitoring (roles/monitoring/states.py): "ok", "warning" or "critical", and why.
@@ -54,8 +77,7 @@ def status_rows(
     """
     surveys = [found[lb.name] for lb in cluster.lb]
     lbs = [survey for survey in surveys if isinstance(survey, HostSurvey)]
-    down = {mark.rpartition(":")[0] for lb in lbs for mark in lb.down}
-    app_row = partial(_app_row, down=down if lbs else None)
+    app_row = partial(_app_row, lbs=lbs)
     now = datetime.now(UTC)
     lb_row = partial(_lb_row, cluster=cluster, ip_drift=_virtual_ip_drift(cluster, found), now=now)
     redis_row = partial(_redis_row, now=now)
@@ -111,6 +133,8 @@ def _lb_row(
         drift.append(ip_drift)
     if survey.lb_placed is not None and survey.lb_placed != survey.lb_loaded:
         drift.append("nginx' files are not what the last deploy loaded")
+    if survey.lacks_hold:
+        drift.append("the service that holds requests does not run")
     health = "in maintenance" if survey.maintenance else "well"
     if survey.lb_placed is not None and not survey.site_enabled:
         drift.append("the site is not enabled")
@@ -133,7 +157,7 @@ def _lb_row(
     )
 
 
-def _app_row(member: Member, survey: HostSurvey, down: set[str] | None) -> StatusRow:
+def _app_row(member: Member, survey: HostSurvey, lbs: Sequence[HostSurvey]) -> StatusRow:
     drift = []
     if survey.healthy is not None and survey.fingerprint != survey.healthy:
         drift.append("its files are not what the last deploy left")
@@ -148,7 +172,9 @@ def _app_row(member: Member, survey: HostSurvey, down: set[str] | None) -> Statu
         health = f"not ready ({survey.answered})"
     if not survey.active:
         health = "does not run"
-    until = survey.old_until
+    own = FoundServer(f"{member.url_address}:{survey.port}", down=False)
+    draining = survey.slot("draining")
+    until = draining.until
     return StatusRow(
         member.name,
         "app",
@@ -156,11 +182,12 @@ def _app_row(member: Member, survey: HostSurvey, down: set[str] | None) -> Statu
         survey.installed,
         survey.sessions,
         health,
-        None if down is None or survey.release is None else member.url_address not in down,
+        all(own in lb.upstream for lb in lbs if lb.upstream) if lbs and survey.release else None,
         None if survey.sessions == "clustered" else survey.sessions_in_memory,
         drift,
         previous_until=datetime.fromtimestamp(until, UTC).isoformat() if until else None,
-        previous_sessions=survey.old_sessions if survey.old_profile != "clustered" else None,
+        previous_sessions=draining.sessions,
+        slots=[_slot_row(each) for each in survey.slots],
     )
 
 

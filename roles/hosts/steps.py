@@ -12,7 +12,7 @@ from pyinfra.operations import apt
 
 from roles.app.java import choose_java, java_error
 from roles.connection.transport import send_files_by_scp, transport_of
-from roles.engine.changes import Commands, change, refuse, step, steps
+from roles.engine.changes import Commands, change, refuse, run_step, step, steps
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
 from roles.errors import RefusedError
@@ -24,6 +24,7 @@ from roles.redis.preflight import moved_redis
 from roles.redis.sentinel.order import departed_primary, replication_error
 from roles.redis.tls.plan import tls_mismatch
 from roles.run.run import Run
+from roles.version import HOST_FORMAT
 from roles.virtual_ip.plan import address_in_use
 
 HELD = "held "
@@ -77,7 +78,7 @@ def check_host(run: Run, member: Member) -> Commands:
         send_files_by_scp(run.host(member))
     upload = None if run.decision.release in survey.whole else run.decision.artifact
     reason = preflight_error(run.cluster, member, survey, upload) or _java_error(run, member)
-    if member.name in run.decision.roll_plan().order:
+    if run.needs_update(member):
         # Imported here because the HTTP client loads slowly, and most runs restart no server.
         from roles.visits.forwarding import forwarding_refusal
 
@@ -154,6 +155,12 @@ def install_packages(run: Run, member: Member) -> Commands:
         )
         # Later steps depend on installed versions, such as nginx's, and Java may only be known now.
         yield FunctionCommand(_survey_again, (run, member), {})
+
+
+@step("Store the format of the hosts' state")
+def mark_format(run: Run, member: Member) -> Commands:
+    if run.readings.survey(member).host_format != HOST_FORMAT:
+        yield FunctionCommand(run_step, (run, "mark_format", {"host_format": str(HOST_FORMAT)}), {})
 
 
 def check(run: Run, member: Member) -> None:

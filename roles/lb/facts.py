@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from roles.engine.facts import all_of, fact, flag, number, text
+from roles.lb.backends import Backend
 from roles.lb.existing_sites import NginxSite, NginxUpstream, read_nginx
 
 
@@ -47,13 +48,11 @@ class LbFacts:
     lb_placed: str | None = text()
     lb_loaded: str | None = text()
     balancing: str | None = text()
-    # Visitors have a cookie for their server.
-    gives_cookie: bool = flag()
     upstream: tuple[FoundServer, ...] = all_of(read=_server)
-    # The addresses, with ports, of releases that only keep their visitors.
-    other_releases: tuple[str, ...] = fact(
-        lambda values: tuple(values[0].split()) if values else ()
-    )
+    # Files before format 3 list none.
+    backends: tuple[Backend, ...] = all_of("backend", Backend.parse)
+    # The service that holds requests has stopped.
+    lacks_hold: bool = flag()
     site_enabled: bool = flag()
     maintenance: bool = flag()
     # Sites of the kit's first version have no connection limits and trust every X-Forwarded-For.
@@ -61,13 +60,9 @@ class LbFacts:
     believes_anybody: bool = flag()
 
     @property
-    def down(self) -> frozenset[str]:
-        """Return the addresses, with ports, that this load balancer has marked down."""
-        return frozenset(server.address for server in self.upstream if server.down)
-
-    @property
     def sends_to(self) -> frozenset[str]:
-        """Return the addresses, with ports, to which this load balancer sends requests."""
+        """Return the addresses, with ports, to which this load balancer sends or will send."""
         if not (self.nginx_active and self.site_enabled):
             return frozenset()
-        return frozenset(server.address for server in self.upstream if not server.down)
+        held = {each.address for each in self.backends if each.held_by}
+        return frozenset(held | {server.address for server in self.upstream if not server.down})

@@ -10,6 +10,10 @@ class LbPaths(EnginePaths):
     site_link = AppPath("/etc/nginx/sites-enabled/{app}")
     upstream_file = AppPath("/etc/nginx/conf.d/{app}-upstream.conf")
     error_pages = AppPath("/usr/share/{app}/errors")
+    # The service that holds requests while their slot restarts.
+    hold_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-hold.service")
+    hold_script = AppPath("/usr/share/{app}/hold.pl")
+    hold_socket = AppPath("/run/session-cluster-{app}-hold/socket")
     access_log = AppPath("/var/log/nginx/{app}.access.json.log")
     error_log = AppPath("/var/log/nginx/{app}.error.log")
     # The host name for health checks of nginx. It is short because nginx has only 64 bytes for a

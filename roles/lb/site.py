@@ -13,7 +13,6 @@ from roles.certificates.paths import CertificatePaths
 from roles.cluster import Cluster
 from roles.configuration.text_files import decoded
 from roles.engine.member import Member
-from roles.lb.balancing import Balancing
 from roles.lb.nginx_features import HEADER_BUFFER_KB, HEADER_BUFFERS, HostNginx
 from roles.lb.settings import PageStatus
 from roles.lb.upstream import variable_name
@@ -85,7 +84,6 @@ class SiteState:
     certificate and the session ticket key, so that new content in the same file changes the site.
     """
 
-    balancing: Balancing
     maintenance: bool
     actuators: Collection[str]
     certificate_sum: str = ""
@@ -108,7 +106,7 @@ def render_site(cluster: Cluster, lb: Member, nginx: HostNginx, state: SiteState
         settings=settings,
         nginx=nginx,
         site=state,
-        variable=variable_name(cluster),
+        variable=variable_name(settings),
         old_workers_seconds=OLD_WORKERS_DRAINS * settings.drain_timeout,
         tls=settings.uses_tls,
         acme=settings.tls == "acme",

@@ -1,79 +1,51 @@
 """Renders nginx's files for each stage of a run, and loads them."""
 
 from base64 import b64encode
-from collections.abc import Collection, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Sequence
+from dataclasses import dataclass
 from hashlib import sha256
-
-from pyinfra.api.host import Host
-from pyinfra.api.state import State
 
 from roles.app.actuator import path_beside_the_site
 from roles.certificates.given import given_certificate
 from roles.certificates.paths import CertificatePaths
 from roles.certificates.plan import shows_another
 from roles.certificates.tickets import given_ticket_key, ticket_sum
-from roles.engine.changes import change, show
+from roles.engine.changes import change
 from roles.engine.member import Member
 from roles.engine.placed_files import PlacedFile, plain
-from roles.engine.scripts import BUSY_TIMEOUT
-from roles.lb.balancing import Balancing
+from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
+from roles.lb.backends import Backend
 from roles.lb.conflicts import ports_without_default, unused_defaults
-from roles.lb.files import Moment, lb_files, lb_fingerprint
+from roles.lb.files import lb_files, lb_fingerprint
 from roles.lb.nginx_features import HostNginx, host_nginx
 from roles.lb.site import SiteState
+from roles.lb.upstream import render_upstream
 from roles.run.run import Run
+from roles.survey import HostSurvey
 
 # How long nginx may take to replace its workers, in seconds.
 RELOAD_TIMEOUT = 20
-# lb.sh prints this if the drain ended with requests in flight.
-GAVE_UP = "gave up waiting for requests under way"
 # For writing, checking, loading and restoring files, in addition to the drain, in seconds.
 LOAD_TIMEOUT = 60
 
 
 @dataclass(frozen=True)
-class Rotation:
-    """The servers in rotation (`within`), and how nginx balances among them.
+class Routing:
+    """The backends that a load balancer should have.
 
-    `ports` has the servers that don't listen on the configured port yet. `drains` means that a
-    reload waits until open requests have ended; `settled` that every server has had its turn.
-    `lingering` has the ports of releases that only keep the visitors who have a session there, and
-    `returned` means that the current release is older than those.
+    With `drains`, a reload waits until open requests have ended. `is_final` means that all servers
+    have their desired revision.
     """
 
-    balancing: Balancing
-    within: Collection[str]
-    ports: Mapping[str, int] = field(default_factory=dict)
-    maintenance: bool = False
+    backends: Sequence[Backend]
     drains: bool = False
-    settled: bool = False
-    lingering: Mapping[str, int] = field(default_factory=dict)
-    returned: bool = False
+    is_final: bool = False
 
 
-def maintenance_during(run: Run) -> bool:
-    """Return whether the site is in maintenance during the restarts."""
+def _in_maintenance(run: Run, routing: Routing) -> bool:
+    """Maintenance starts before the restarts, and ends after them."""
     found = any(run.readings.survey(member).maintenance for member in run.cluster.lb)
-    return run.cluster.settings.maintenance or found
-
-
-def settled_rotation(run: Run) -> Rotation:
-    """Return the rotation after all restarts."""
-    plan = run.decision.roll_plan()
-    maintenance = run.cluster.settings.maintenance
-    ports = plan.ports(plan.order)
-    return Rotation(
-        plan.after,
-        plan.names,
-        ports,
-        maintenance,
-        # The previous releases stop next.
-        drains=not plan.beside.keys() <= plan.lingering.keys(),
-        settled=True,
-        lingering=plan.lingering,
-        returned=plan.returned,
-    )
+    return run.cluster.settings.maintenance or (found and not routing.is_final)
 
 
 def lb_secrets(run: Run) -> dict[str, bytes]:
@@ -106,40 +78,35 @@ def _nginx(run: Run, member: Member) -> HostNginx:
     return host_nginx(run.readings.survey(member))
 
 
-def _actuators(run: Run, rotation: Rotation) -> set[str]:
+def _actuators(run: Run, routing: Routing) -> set[str]:
     """Return Actuator's paths that visitors could reach on the app servers.
 
     During the restarts, these are the new path and the servers' current ones.
     """
     urls = {run.decision.actuator}
-    if not rotation.settled:
+    if not routing.is_final:
         urls |= {run.readings.survey(server).actuator or "" for server in run.cluster.app}
     return {path for url in urls if (path := path_beside_the_site(url))}
 
 
-def _texts(run: Run, member: Member, rotation: Rotation) -> dict[str, str | None]:
+def _texts(run: Run, member: Member, routing: Routing) -> dict[str, str | None]:
+    cluster, survey = run.cluster, run.readings.survey
     site = SiteState(
-        rotation.balancing,
-        rotation.maintenance,
-        _actuators(run, rotation),
+        _in_maintenance(run, routing),
+        _actuators(run, routing),
         certificate_sum(run, member),
         ticket_sum(run),
     )
-    moment = Moment(
-        rotation.balancing,
-        rotation.within,
-        site,
-        ports_without_default(run.cluster, run.readings.survey(member)),
-        rotation.ports,
-        rotation.lingering,
-        rotation.returned,
-    )
-    return lb_files(run.cluster, member, _nginx(run, member), moment)
+    stores = {each.profile for server in cluster.app for each in survey(server).revisions}
+    has_swapped = len({*stores, run.decision.profile}) > 1
+    upstream = render_upstream(cluster.settings, routing.backends, has_swapped)
+    defaults = ports_without_default(cluster, survey(member))
+    return lb_files(cluster, member, _nginx(run, member), upstream, site, defaults)
 
 
-def placed_files(run: Run, member: Member, rotation: Rotation) -> list[PlacedFile]:
-    """Return a load balancer's files for a rotation, except its worker limits."""
-    texts = _texts(run, member, rotation)
+def placed_files(run: Run, member: Member, routing: Routing) -> list[PlacedFile]:
+    """Return a load balancer's files for a routing, except its worker limits."""
+    texts = _texts(run, member, routing)
     return [PlacedFile(path, text, plain) for path, text in texts.items() if text is not None]
 
 
@@ -149,18 +116,16 @@ def worker_sizes(run: Run, member: Member) -> dict[str, str]:
     return {"connections": str(nginx.connections), "open_files": str(nginx.open_files)}
 
 
-def fingerprint(run: Run, member: Member, rotation: Rotation) -> str:
+def fingerprint(run: Run, member: Member, routing: Routing) -> str:
     """Return the checksum of the files that a load balancer should have loaded."""
-    return lb_fingerprint(_texts(run, member, rotation).values(), _nginx(run, member))
+    return lb_fingerprint(_texts(run, member, routing).values(), _nginx(run, member))
 
 
-def is_loaded(run: Run, member: Member, wanted: str) -> bool:
-    """Return whether nginx has loaded the files with that checksum."""
-    if member.name in run.loaded:
-        return run.loaded[member.name] == wanted
-    survey = run.readings.survey(member)
-    running = survey.nginx_active and survey.site_enabled and not shows_another(survey)
-    return running and survey.lb_placed == survey.lb_loaded == wanted
+def loaded_fingerprint(survey: HostSurvey) -> str | None:
+    """Return the checksum of the files that nginx serves with; None if that is uncertain."""
+    running = survey.nginx_active and survey.site_enabled and not survey.lacks_hold
+    is_known = running and not shows_another(survey) and survey.lb_placed == survey.lb_loaded
+    return survey.lb_loaded if is_known else None
 
 
 def _placed(mode: str, path: str, content: bytes) -> str:
@@ -168,12 +133,12 @@ def _placed(mode: str, path: str, content: bytes) -> str:
     return f"{mode} {path} {b64encode(content).decode()}\n"
 
 
-def load(state: State, host: Host, run: Run, member: Member, rotation: Rotation) -> bool:
+def load(run: Run, member: Member, routing: Routing) -> ScriptResult:
     """Install nginx's files and load them; if that fails, the host restores the previous files."""
-    texts = _texts(run, member, rotation)
+    texts = _texts(run, member, routing)
     wanted = lb_fingerprint(texts.values(), _nginx(run, member))
     texts |= dict.fromkeys(unused_defaults(run.cluster, run.readings.survey(member)))
-    drain_timeout = run.cluster.settings.drain_timeout if rotation.drains else 0
+    drain_timeout = run.cluster.settings.drain_timeout if routing.drains else 0
     placed = [
         *(_placed("0600", path, secret) for path, secret in lb_secrets(run).items()),
         *(_placed("0644", path, (text or "").encode()) for path, text in texts.items()),
@@ -187,9 +152,4 @@ def load(state: State, host: Host, run: Run, member: Member, rotation: Rotation)
     }
     # It may wait for a step of its own app, and for one of another app.
     timeout = 2 * BUSY_TIMEOUT + LOAD_TIMEOUT + drain_timeout
-    result = change(run, host, "lb", variables, timeout)
-    run.loaded[member.name] = wanted if result.succeeded else None
-    if rotation.drains and any(line.startswith(GAVE_UP) for line in result.lines):
-        servers = {server.name for server in run.cluster.app}
-        run.waited_for |= servers.difference(rotation.within)
-    return show(host, result)
+    return change(run, run.host(member), "lb", variables, timeout)

@@ -69,10 +69,12 @@ def _cost(cluster: Cluster, survey: HostSurvey, role: str) -> str | None:
         return f"{who} until nginx is back (no second load balancer shares a virtual_ip)"
     if role == "redis" and not cluster.replicates:
         return "requests with a session fail until Redis is back; no session is lost"
-    if role == "app" and len(cluster.app) == 1:
-        return "the site is down until the app is back, and sessions in memory end"
-    if role == "app" and survey.old_profile:
-        return "the sessions of its previous release end"
+    in_memory = [slot for slot in survey.slots if slot.store == "sticky"]
+    if role == "app" and (in_memory or len(cluster.app) == 1):
+        wait = f"its requests wait, and get 503 after {cluster.settings.readiness_timeout} s"
+        lost = [slot.sessions if slot.unsaveable is None else slot.unsaveable for slot in in_memory]
+        count = "an unknown number" if None in lost else sum(filter(None, lost))
+        return f"{wait}; sessions that can't be saved: {count}"
     return None
 
 
@@ -80,7 +82,7 @@ def sentences(
     cluster: Cluster, member: Member, survey: HostSurvey, updates: Updates
 ) -> Iterator[str]:
     """Yield the plan for one host."""
-    roles, settings = cluster.roles(member), cluster.settings
+    roles = cluster.roles(member)
     restarts = [role for role in roles if updates.interrupts(role)]
     names = shorten(", ".join(updates.packages), 80, placeholder=" …")
     work = {
@@ -97,8 +99,5 @@ def sentences(
     for role in roles:
         if cost := _cost(cluster, survey, role):
             yield f"{when}, {cost}."
-    if "app" in roles and survey.sessions == "sticky" and len(cluster.app) > 1:
-        most = settings.linger or settings.session_timeout
-        yield f"Before a restart, {member.name} keeps its visitors for up to {most} (linger)."
     if others := sorted({each.app for each in survey.neighbours}):
         yield f"{when}, visitors of {' and '.join(others)} may notice it."

@@ -9,10 +9,10 @@ from roles.rehearsal.comparison import Comparison
 from roles.rehearsal.copies import COPY_SECONDS, Copy, RehearsalError, delete_copies, make_copies
 from roles.rehearsal.pages import Instance, Pages
 from roles.rehearsal.plan import Reading, Verdict, verdict, without_veto
-from roles.roll.visitor_sessions import forget
-from roles.roll.visits import Visits
 from roles.run.run import Run
 from roles.settings import Settings
+from roles.visits.health_checks import Visits
+from roles.visits.in_redis import forget
 from roles.visits.sessions import session_cookies, session_keys
 
 UUID = re.compile("[0-9a-f-]{36}")

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from roles.engine.facts import all_of, text
+from roles.engine.facts import text
 
 
 @dataclass(frozen=True)
@@ -17,9 +17,7 @@ class Check:
 
 @dataclass(frozen=True)
 class ReportFacts:
-    """The end of a load balancer's access log, and the health checks that a server has timed."""
+    """The end of a load balancer's access log."""
 
     # Its inode and its size.
     log_end: str = text("0 0")
-    # Each has the ID of the run, the check, its centiseconds and its exit code.
-    timed_checks: tuple[list[str], ...] = all_of("timed_check", str.split)

@@ -13,7 +13,6 @@ from pyinfra import logger
 
 from roles.engine.lock import Lock
 from roles.engine.member import Member
-from roles.reports.facts import Check
 from roles.run.run import Run
 from roles.survey import HostSurvey
 from roles.templates import render
@@ -47,8 +46,7 @@ def _surveys_now(run: Run) -> dict[Member, HostSurvey]:
 
 def _in_memory(survey: HostSurvey) -> int | None:
     """Return the sessions of a server's current and previous release; None if unknown."""
-    held = ((survey.sessions, survey.sessions_in_memory), (survey.old_profile, survey.old_sessions))
-    counts = [count for profile, count in held if profile not in (None, "clustered")]
+    counts = [slot.sessions for slot in survey.slots if slot.store not in ("", "clustered")]
     return None if None in counts or survey == HostSurvey() else sum(filter(None, counts))
 
 
@@ -57,12 +55,6 @@ def _tables(run: Run, has_worked: bool) -> dict[str, list[Row]]:
     first = run.readings.first
     last = _surveys_now(run) if has_worked else first
     before, after = ({m: each.get(m, HostSurvey()) for m in run.members} for each in (first, last))
-    on_hosts = [
-        Check(server.name, name, int(centiseconds) / 100, passed=exit_code == "0")
-        for server in run.cluster.app
-        for lock, name, centiseconds, exit_code in after[server].timed_checks
-        if lock == run.lease.id
-    ]
     in_redis = [
         max((n for s in surveys.values() if (n := s.sessions_in_redis) is not None), default=None)
         for surveys in (before, after)
@@ -77,9 +69,7 @@ def _tables(run: Run, has_worked: bool) -> dict[str, list[Row]]:
             {"host": m.name, "before": before[m].revision, "after": after[m].revision}
             for m in run.cluster.app
         ],
-        "health_checks": [
-            asdict(each) for each in sorted([*on_hosts, *run.checks], key=lambda each: each.host)
-        ],
+        "health_checks": [asdict(each) for each in sorted(run.checks, key=lambda each: each.host)],
         "requests": [job.get() for job in counting],
         "sessions": [
             {"store": store, "before": old, "after": new} for store, (old, new) in sessions.items()

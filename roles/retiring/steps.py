@@ -16,11 +16,11 @@ from pyinfra.context import host
 from roles.engine.changes import Commands, refuse, show, trial_place
 from roles.engine.holding import under_own_lock
 from roles.engine.lock import new_id
+from roles.engine.run import SESSIONS_LOST
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult, run_script
 from roles.errors import RefusedError
 from roles.paths import Paths
 from roles.retiring.settings import Retirement, build_retirement
-from roles.roll.announcement import SESSIONS_LOST
 from roles.run.inventory import inventory_hosts
 
 # Words that retire.sh prints: what is still in use, what it would remove, that the app was ever

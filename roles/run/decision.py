@@ -1,12 +1,12 @@
 """The target state of a run, decided once per stage from the hosts' surveys."""
 
-from collections.abc import Collection, Mapping
+from collections.abc import Mapping
 from typing import cast
 
 from pyinfra.api.state import StateStage
 
 from roles.app.artifact import Artifact
-from roles.app.facts import Revision
+from roles.app.facts import Revision, SlotFacts
 from roles.app.files import (
     app_fingerprint,
     render_environment,
@@ -15,14 +15,10 @@ from roles.app.files import (
     revision_name,
 )
 from roles.app.java import choose_java
+from roles.app.revisions import revision_to_go_back_to, revision_to_stay_with
 from roles.app.settings import Profile
 from roles.engine.member import Member
-from roles.lb.balancing import Affinity
 from roles.redis.tls.plan import trusted_authority
-from roles.roll.plan import RollPlan, batch_and_kept, plan_roll
-from roles.roll.revisions import revision_to_go_back_to, revision_to_stay_with
-from roles.roll.server_state import ServerState, server_state
-from roles.roll.side_by_side import ports_beside
 from roles.run.inventory import ClusterHosts
 from roles.run.readings import Readings
 
@@ -33,7 +29,7 @@ ANY_JAVA = "/usr/bin/java"
 
 
 class Decision:
-    """The release, the session profile, the app servers' files and the roll.
+    """The release, the session profile and the app servers' files.
 
     Only a deploy has an `artifact` and the app's `secrets`. With `stays`, each server keeps its
     revision.
@@ -50,9 +46,6 @@ class Decision:
         self.hosts, self.readings = hosts, readings
         self.artifact, self.secrets, self.stays = artifact, secrets, stays
         self._targets: dict[StateStage, Revision] = {}
-        self._plans: dict[StateStage, RollPlan] = {}
-        # Servers on which the release could not start next to the running one.
-        self._in_place = frozenset[str]()
 
     @property
     def _kept_revision(self) -> Revision:
@@ -145,63 +138,16 @@ class Decision:
             return settings.java_package
         return choose_java(settings, self.readings.survey(member), self.artifact).path or ANY_JAVA
 
-    def app_fingerprint(self, member: Member) -> str:
-        """Return the checksum of the files that an app server should run from.
-
-        "" matches no server, so that it gets a turn.
-        """
-        if self.stays:
-            # Every server gets a new password, which doesn't exist yet.
-            return ""
+    def is_desired(self, member: Member, slot: SlotFacts) -> bool:
+        """Return whether a slot has started from the files that its server should run."""
         survey = self.readings.survey(member)
-        is_at_second_port = survey.own_port not in (None, survey.port)
-        if self.hosts.cluster.settings.restarts == "in_place" and is_at_second_port:
-            # The server returns from the second port to its own.
-            return ""
+        if not survey.is_intact(slot) or slot.store != self.profile:
+            return False
         if self.artifact is None:
-            kept = {revision.name: revision.fingerprint for revision in survey.revisions}
-            # Servers without the revision get a copy.
-            return kept.get(self.revision, "")
-        files = self.app_files(member)
-        return app_fingerprint(
-            files["environment"], files["properties"], files["unit_text"], self.release
+            return slot.revision == self.revision_of(member)
+        environment, properties, unit = self.app_files(member).values()
+        # For a unit of format 2, the facts cover only its command.
+        command = "".join(line for line in unit.splitlines(True) if line.startswith("ExecStart="))
+        return slot.fingerprint in (
+            app_fingerprint(environment, properties, text, self.release) for text in (unit, command)
         )
-
-    def roll_plan(self) -> RollPlan:
-        """Return the plan of the rolling restart; it is decided once per stage."""
-        stage, cluster, survey = self.hosts.stage, self.hosts.cluster, self.readings.survey
-        if stage not in self._plans:
-            for member in cluster.members:
-                self.readings.survey_or_error(member)
-            self.redis_password()
-        # All hosts call this at the same time: another one may have decided it meanwhile.
-        if stage not in self._plans:
-            affinity: Affinity = "cookie" if cluster.settings.sticky_by == "cookie" else "ip_hash"
-            found = [survey(lb).balancing for lb in cluster.lb]
-            batch, keep = batch_and_kept(cluster.settings, len(cluster.app))
-            servers = self._server_states()
-            surveys = {
-                server.name: survey(server)
-                for server in cluster.app
-                if server.name not in self._in_place
-            }
-            resuming = {server.name for server in servers if server.resumes}
-            beside = ports_beside(cluster.settings, surveys, resuming)
-            self._plans[stage] = plan_roll(
-                self.profile, servers, affinity, found, batch, keep, beside
-            )
-        return self._plans[stage]
-
-    def restart_in_place(self, names: Collection[str]) -> None:
-        """Plan a turn for servers on which the release can't run next to the current one."""
-        if not self._in_place.issuperset(names):
-            self._in_place = self._in_place.union(names)
-            del self._plans[self.hosts.stage]
-
-    def _server_states(self) -> list[ServerState]:
-        survey, cluster = self.readings.survey, self.hosts.cluster
-        sent_to = frozenset[str]().union(*(survey(lb).sends_to for lb in cluster.lb))
-        return [
-            server_state(server, survey(server), self.app_fingerprint(server), sent_to)
-            for server in cluster.app
-        ]

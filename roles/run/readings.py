@@ -63,6 +63,12 @@ class Readings:
         """Discard a host's survey, because the host has changed."""
         self._surveys.get(self.hosts.stage, {}).pop(member.name, None)
 
+    def refresh(self, member: Member) -> None:
+        """Survey a host again, but keep its last survey if that fails."""
+        job = spawn(self._try_to_survey, member)
+        if isinstance(job.get(), HostSurvey):
+            self._surveys.setdefault(self.hosts.stage, {})[member.name] = job
+
     def _try_to_survey(self, member: Member) -> HostSurvey | RefusedError:
         try:
             survey = survey_host(self.hosts, member, self.asked_release)

@@ -6,7 +6,7 @@ from functools import cache
 from time import monotonic
 from typing import Literal
 
-from gevent import Greenlet, Timeout
+from gevent import Timeout
 from pyinfra.api.inventory import Inventory
 
 from roles.app.artifact import read_artifact
@@ -23,16 +23,15 @@ from roles.hosts.preflight import not_root
 from roles.redis.preflight import renewal_error
 from roles.redis.settings import given_password
 from roles.redis.tls.plan import check_redis_certificate
-from roles.rehearsal.plan import Verdict
 from roles.reports.facts import Check
-from roles.roll.failure import RollFailure, TurnReport
 from roles.run.decision import Decision
 from roles.run.inventory import ClusterHosts
 from roles.run.readings import Readings
+from roles.version import HOST_FORMAT
 
 # How long the audit log may wait for hosts that haven't been surveyed yet.
 AUDIT_SECONDS = 20
-Work = Literal["deploy", "rollback", "rotation", "patch", "drill", "status"]
+Work = Literal["deploy", "rollback", "rotation", "drain", "patch", "drill", "status"]
 
 
 class Run(ClusterHosts, EngineRun):
@@ -41,25 +40,15 @@ class Run(ClusterHosts, EngineRun):
     Nothing here outlives the run: all state is on the hosts.
     """
 
-    failure: RollFailure | None = None
-
     def __init__(self, inventory: Inventory, work: Work) -> None:
         """Read the cluster, and a deploy's artifact; raises RefusedError."""
         super().__init__(inventory)
         self.work: Work = work
         settings = self.cluster.settings
         self.lock_wait = settings.lock_wait
-        # The result of each server's turn.
-        self.reports: dict[str, TurnReport] = {}
         # For the report: the health checks from this machine, and the exercises of a drill.
         self.checks: list[Check] = []
         self.exercises: list[dict[str, object]] = []
-        # The one rehearsal of this run, once it has begun.
-        self.rehearsal: Greenlet[..., Verdict] | None = None
-        # The servers whose open requests a load balancer has already waited for.
-        self.waited_for = set[str]()
-        # The fingerprint that each load balancer loaded in this run; None after a failure.
-        self.loaded: dict[str, str | None] = {}
         if work == "rotation" and (error := renewal_error(self.cluster)):
             raise RefusedError(error)
         if work != "status":
@@ -83,7 +72,7 @@ class Run(ClusterHosts, EngineRun):
         if work != "status" and settings.uses_redis:
             given_password(settings.redis_password_from, os.environ)
         self.readings = Readings(self, asked_release)
-        stays = work in ("rotation", "patch", "drill")
+        stays = work in ("rotation", "drain", "patch", "drill")
         self.decision = Decision(self, self.readings, artifact, secrets, stays)
 
     @property
@@ -94,15 +83,26 @@ class Run(ClusterHosts, EngineRun):
             return f"deploy of {settings.app_name} {self.decision.release}, {self.decision.profile}"
         if self.work == "rotation":
             return f"rotation of the passwords of {settings.app_name} for Redis"
-        if self.work in ("patch", "drill"):
+        if self.work in ("drain", "patch", "drill"):
             return f"{self.work} of {settings.app_name}"
         return f"{self.work} of {settings.app_name} to {settings.release or 'what ran before'}"
+
+    def needs_update(self, server: Member) -> bool:
+        """Return whether a host is an app server that has yet to start the desired revision."""
+        survey = self.readings.survey(server)
+        is_done = survey.active and self.decision.is_desired(server, survey.slot("active"))
+        return server in self.cluster.app and (self.work == "rotation" or not is_done)
 
     def found_lock(self, member: Member) -> FoundLock:
         """Return a host's lock; raises RefusedError if commands don't run as root there."""
         survey = self.readings.survey(member)
         if reason := not_root(survey):
             raise RefusedError(f"{member.name}: {reason}")
+        if survey.host_format > HOST_FORMAT:
+            raise RefusedError(
+                f"{member.name} has the state of a newer kit (format {survey.host_format}; this "
+                f"one knows {HOST_FORMAT}): install version {survey.kit_version} or later."
+            )
         return FoundLock(survey.lock, survey.lock_age)
 
     def was_interrupted(self, member: Member) -> bool:
@@ -119,8 +119,9 @@ class Run(ClusterHosts, EngineRun):
         try:
             with Timeout(AUDIT_SECONDS, RefusedError):
                 before = {
-                    server.name: {"release": server.release, "profile": server.sessions}
-                    for server in self.decision.roll_plan().servers
+                    server.name: {"release": first.release, "profile": first.sessions}
+                    for server in self.cluster.app
+                    for first in [self.readings.first.get(server) or self.readings.survey(server)]
                 }
         except RefusedError:
             # The run may have failed because a host can't be read.

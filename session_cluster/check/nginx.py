@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from roles.cluster import Cluster
-from roles.lb.balancing import balancing_after
+from roles.lb.backends import Backend
 from roles.lb.nginx_features import HostNginx
 from roles.lb.site import ERROR_PAGES, SiteState, error_page, render_site
 from roles.lb.upstream import render_upstream
@@ -62,12 +62,14 @@ def running_nginx(configuration: Path, port: int) -> AbstractContextManager[None
 def load_balancer(cluster: Cluster, folder: Path) -> AbstractContextManager[None]:
     """Run the load balancer of a local cluster."""
     settings, paths = cluster.settings, cluster.settings.paths
+    backends = [
+        Backend(f"{port:010}", f"{server.url_address}:{port}", settings.session_profile)
+        for server, port in zip(cluster.app, (settings.app_port, settings.second_port), strict=True)
+    ]
     # With ip_hash, all visitors from this machine would get the same server.
-    balancing = balancing_after(settings.session_profile, "cookie")
-    names = [server.name for server in cluster.app]
-    upstream = render_upstream(cluster, balancing, names, {names[1]: settings.second_port})
+    upstream = render_upstream(settings.model_copy(update={"sticky_by": "cookie"}), backends)
     site = (
-        render_site(cluster, cluster.lb[0], ANY_NGINX, SiteState(balancing, False, ()))
+        render_site(cluster, cluster.lb[0], ANY_NGINX, SiteState(False, ()))
         .replace("listen ", f"listen {LOOPBACK}:")
         .replace(f"{paths.nginx_secrets}/", "")
         .replace(paths.error_pages, "errors")

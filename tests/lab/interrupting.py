@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from lab.commands import BIN, LAB_INVENTORY, lab_environment
 from lab.topology import PROJECT
+from session_cluster.rollout.announcement import STEP
 from tests.lab.rig import Rig
 
 STARTING = "--> Starting operation: "
@@ -28,10 +29,12 @@ class Interrupted:
             yield line
 
     def operations(self) -> Iterator[str]:
-        """Yield the name of each operation as soon as it starts."""
+        """Yield the name of each operation and each step of the rollout as soon as it starts."""
         for line in self.lines():
             if line.startswith(STARTING):
                 yield line.removeprefix(STARTING).strip()
+            elif line.lstrip().startswith(STEP):
+                yield line.strip().removeprefix(STEP)
 
     def send(self, number: int) -> None:
         """Send a signal and wait until the deploy has ended."""
@@ -82,7 +85,7 @@ def killed_at(cluster: Rig, step: int | str, *data: str) -> str | None:
     """Kill a deploy at the start of a step; return the step's name, or None if it ended before."""
     with deploying(cluster, *data) as deploy:
         for number, name in enumerate(deploy.operations(), start=1):
-            if number == step or name == step:
+            if number == step or name.startswith(str(step)):
                 deploy.send(signal.SIGKILL)
                 return name
         assert deploy.finish() == 0

@@ -9,6 +9,13 @@ from typing import Any
 
 import httpx
 import pytest
+from tenacity import (
+    Retrying,
+    retry_if_exception_type,
+    retry_if_not_result,
+    stop_after_delay,
+    wait_fixed,
+)
 
 from lab import commands
 from lab.cloud import apply_cloud
@@ -18,8 +25,8 @@ from lab.ledger.traffic import Traffic
 from lab.lifecycle import bring_down, bring_up
 from lab.topology import Cloud, Topology
 from roles.paths import Paths
-from roles.roll.plan import SETTLE_STEP
 from roles.visits.clients import trusting
+from session_cluster.rollout.steps import ROLLOUT_STEP
 
 # Adds the results of visitors to the report at the end, under a title.
 Seen = Callable[[str, Traffic], None]
@@ -33,7 +40,8 @@ BOTH = pytest.mark.parametrize(
 )
 # A provider's usual rules.
 CLOUD = Cloud(nat=True, open_ports=(22, 80))
-SETTLE = SETTLE_STEP
+ROLLOUT = ROLLOUT_STEP
+ACTIVE_UNIT = Paths(APP).active_unit
 # Enables HTTPS, with a self-signed certificate on each load balancer.
 SELF_SIGNED = ("tls=self_signed", 'server_names=["studio.example"]')
 # The lab's own JVM options, for tests that add others.
@@ -42,6 +50,12 @@ JAR_BOOT4 = "sample-app/target/sample-app.jar"
 # Deploys Spring to hosts that are configured for light app servers.
 SPRING = ("java_command=", f"app_jar={JAR_BOOT4}", "journey=[]")
 JAR_BOOT3 = "sample-app/target-boot3/sample-app.jar"
+
+
+def wait_until(condition: Callable[[], object], seconds: int = 240) -> None:
+    """Wait for a condition, also on a host that is down for a while."""
+    failures = retry_if_not_result(bool) | retry_if_exception_type()
+    Retrying(retry=failures, stop=stop_after_delay(seconds), wait=wait_fixed(0.5))(condition)
 
 
 @dataclass(frozen=True)
@@ -88,7 +102,8 @@ class Rig(Lab):
     def deploy_well(self, *data: str, **options: Any) -> Outcome:
         """Run a deploy, which must succeed."""
         outcome = self.deploy(*data, **options)
-        assert outcome.exit_code == 0, outcome.output
+        # The cause is at the end, and CI systems cut long messages.
+        assert outcome.exit_code == 0, "\n".join(outcome.output.splitlines()[-60:])
         return outcome
 
     def verify_well(self, *data: str, inventory: Path = LAB_INVENTORY) -> Outcome:
@@ -104,7 +119,7 @@ class Rig(Lab):
     def started(self) -> dict[str, str]:
         """Return the main process of each app server, which changes with a restart."""
         return {
-            name: self.run(name, f"systemctl show -p MainPID --value {APP}").strip()
+            name: self.run(name, f"systemctl show -p MainPID --value {ACTIVE_UNIT}").strip()
             for name in self.members("app")
         }
 
@@ -113,6 +128,25 @@ class Rig(Lab):
         outcome = commands.status(self.topology, *flags, inventory=inventory)
         assert outcome.exit_code == 0, outcome.output
         return outcome
+
+    def slots(self, name: str = "app1", app: str = APP) -> dict[str, dict[str, str]]:
+        """Return the records of a server's slots by their state, with `unit` and `process`."""
+        folder, found = Paths(app).slots, {}
+        script = (
+            f"cd {folder}; for s in blue green; do"
+            " record=$(cat $s/checked/record 2>/dev/null) || continue;"
+            f" echo $record unit={app}@$s process=$(systemctl show -p MainPID --value {app}@$s)"
+            " state=$([ active -ef $s ] && echo active || echo draining); done"
+        )
+        for line in self.run(name, script).splitlines():
+            record = dict(pair.removeprefix("slot_").split("=") for pair in line.split())
+            found[record["state"]] = record
+        return found
+
+    def stop_draining(self, *data: str) -> None:
+        """Empty the draining slots that earlier tests have left."""
+        if any("draining" in self.slots(name) for name in self.members("app")):
+            self.deploy_well(*data, "allow_session_loss=true", script="drain.py")
 
     def app_url(self, name: str) -> str:
         """Return the URL of an app server, at the port that it uses now."""

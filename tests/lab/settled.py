@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.lab.rig import APP, Rig
 
-UNITS = f"ssh nginx redis-server {APP}"
+UNITS = f"ssh nginx redis-server {APP} {APP}@blue {APP}@green"
 # Prints everything that a deploy checks: the running processes, and when each file that it installs
 # or reads was last changed. Locks and the JVM's temporary files change all the time.
 STATE = (
@@ -28,6 +28,7 @@ class Settled:
         wanted = (*data, os.environ.get("RESTARTS", ""))
         if self.data != wanted or self._read_state() != self.left:
             self.rig.deploy_well(*data)
+            self.rig.stop_draining(*data)
             self.data, self.left = wanted, self._read_state()
         return self.rig
 

@@ -143,9 +143,9 @@ def test_deploy_rolls_back_server_that_does_not_start(cluster: Rig) -> None:
     app2 = cluster.started()["app2"]
     outcome = cluster.deploy("app_java_opts=-XX:NoSuchOption")
     assert outcome.exit_code == 1
-    assert "The update of app1 failed." in outcome.output
+    assert "The release failed on app1." in outcome.output
     assert "Unrecognized VM option 'NoSuchOption'" in outcome.output
-    assert "It was rolled back and is in rotation" in outcome.output
+    assert "Active releases: " in outcome.output
     assert cluster.started()["app2"] == app2
     assert "NoSuchOption" not in cluster.run("app1", f"cat /etc/{APP}/{APP}.env")
     cluster.verify_well()

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from lab.certificates import NAMES, Issued, issue
-from tests.lab.rig import SETTLE, Rig
+from tests.lab.rig import ROLLOUT, Rig
 from tests.lab.settled import Settled
 
 CERTIFICATE, KEY = "/etc/ssl/site.pem", "/etc/ssl/private/site.key"
@@ -36,7 +36,7 @@ def test_deploy_loads_renewed_host_certificate_and_refuses_wrong_one(either: Set
     rig.verify_well(*DATA)
     assert rig.deploy_well(*DATA).changed == {}
     place_certificate(rig, issue(rig.topology, "second"))
-    assert rig.deploy_well(*DATA).changed == {SETTLE: rig.members("lb")}
+    assert rig.deploy_well(*DATA).changed == {ROLLOUT: rig.members("lb")}
     # The verification compares the file on each load balancer with the served certificate.
     rig.verify_well(*DATA)
     place_certificate(rig, issue(rig.topology, "elsewhere", names=("elsewhere.example",)))

@@ -3,11 +3,11 @@
 import pytest
 
 from roles.app.spring import SHUTDOWN_SECONDS, SPARE_SECONDS
-from tests.lab.rig import APP, Rig
+from tests.lab.rig import ACTIVE_UNIT, APP, Rig
 
 pytestmark = pytest.mark.light
 
-DROP_IN = f"/run/systemd/system/{APP}.service.d/slow.conf"
+DROP_IN = f"/etc/systemd/system/{APP}.service.d/slow.conf"
 ONE_PHASE_SECONDS = SHUTDOWN_SECONDS + SPARE_SECONDS
 
 
@@ -16,7 +16,7 @@ def test_app_may_take_longer_than_one_shutdown_phase(cluster: Rig) -> None:
     write = f"mkdir -p $(dirname {DROP_IN}) && printf '{slow}' >{DROP_IN}"
     try:
         cluster.run("app1", f"{write} && systemctl daemon-reload && systemctl stop {APP}")
-        assert cluster.run("app1", f"systemctl show -p Result --value {APP}") == "success\n"
+        assert cluster.run("app1", f"systemctl show -p Result --value {ACTIVE_UNIT}") == "success\n"
     finally:
         cluster.run("app1", f"rm {DROP_IN}; systemctl daemon-reload; systemctl start {APP}")
 

@@ -15,7 +15,7 @@ from lab.ledger.totals import Totals
 from lab.ledger.traffic import VISITORS, Traffic
 from roles.visits.clients import trusting
 from tests.lab import releases
-from tests.lab.rig import APP, Rig, Seen
+from tests.lab.rig import ACTIVE_UNIT, APP, Rig, Seen
 from verify.access_log import parse_log
 from verify.target import Target
 
@@ -83,7 +83,7 @@ def test_only_requests_in_progress_fail_after_app_server_is_killed(
     cluster: Rig, target: Target, traffic: Traffic
 ) -> None:
     with traffic:
-        cluster.run("app1", f"systemctl kill --signal=KILL {APP}")
+        cluster.run("app1", f"systemctl kill --signal=KILL {ACTIVE_UNIT}")
         wait_until_ready(cluster, "app1")
         wait_until_in_rotation(cluster, target, "app1")
     assert_only_requests_in_progress_failed(traffic.totals, "app1")

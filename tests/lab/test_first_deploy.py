@@ -10,7 +10,7 @@ import pytest
 from roles.version import VERSION
 from tests.lab.installed import install, write_site
 from tests.lab.polling import polling
-from tests.lab.rig import APP, CLOUD, Rig
+from tests.lab.rig import ACTIVE_UNIT, APP, CLOUD, Rig
 
 # Blocks connections out of the hosts' network, except for DNS (TCP and UDP on port 53) and for apt,
 # which downloads packages as its own user.
@@ -73,7 +73,7 @@ def test_installed_kit_deploys_to_bare_hosts_and_second_deploy_changes_nothing(
     log = bookworm.run("redis1", "cat /var/log/redis/redis-server.log")
     assert log.count("Redis is starting") == 1
     # systemd's exposure level of the app must not exceed 2.0 of 10.
-    bookworm.run("app1", f"systemd-analyze security --no-pager --threshold=20 {APP}")
+    bookworm.run("app1", f"systemd-analyze security --no-pager --threshold=20 {ACTIVE_UNIT}")
     assert bookworm.deploy_well().changed == {}
     assert f'"kit_version": "{VERSION}"' in bookworm.status("--json").output
     with bookworm.in_cloud(replace(CLOUD, open_ports=(22,))):

@@ -12,7 +12,7 @@ from lab.certificates import NAMES, issue
 from lab.commands import LAB_INVENTORY
 from tests.lab import releases
 from tests.lab.browsing import assert_http2_downloads_are_whole
-from tests.lab.rig import SETTLE, SPRING, Rig, Seen
+from tests.lab.rig import ROLLOUT, SPRING, Rig, Seen
 from tests.lab.settled import Settled
 from tests.lab.watched import Watched
 from verify.target import open_target
@@ -54,7 +54,7 @@ def test_visitors_notice_no_deploy_or_new_certificate_over_https(
     lbs = rig.members("lb")
     release = releases.light(tmp_path / "next.jar")
     with site.unnoticed("another certificate"):
-        assert rig.deploy_well(*renewed, release).changed == {SETTLE: lbs}
+        assert rig.deploy_well(*renewed, release).changed == {ROLLOUT: lbs}
     assert rig.deploy_well(*renewed, release).changed == {}
     assert_http2_downloads_are_whole(rig, site.target, tmp_path, lbs)
 
@@ -66,7 +66,7 @@ def test_rollbacks_and_profile_changes_work_over_https(site: HttpsSite, tmp_path
     rig.deploy_well(*data)
     with site.unnoticed("a release that can't read the sessions"):
         failed = rig.deploy(*data, releases.that_cannot_read_sessions(tmp_path / "bad.jar"))
-    assert failed.exit_code == 1 and "gate failed: sessions: " in failed.output
+    assert failed.exit_code == 1 and "health check failed: sessions: " in failed.output
     rig.deploy_well(*data, releases.release(tmp_path / "next.jar"))
     with site.unnoticed("a rollback"):
         rig.deploy_well(*data, script="rollback.py")

@@ -9,10 +9,10 @@ import pytest
 from tenacity import retry, stop_after_delay, wait_fixed
 
 from tests.lab import releases
-from tests.lab.rig import APP, Rig
+from tests.lab.rig import ACTIVE_UNIT, APP, Rig
 
 STATE, LOGS, CACHE = (f"/var/{kind}/{APP}" for kind in ("lib", "log", "cache"))
-SCRATCH = f"/var/cache/session-cluster/{APP}"
+SCRATCH = f"/var/cache/session-cluster/{APP}@*"
 JDK = "/opt/vendors-jdk"
 # As on a small, hardened VM.
 SMALL_TMP = "mount -o remount,size=8m,noexec /tmp"
@@ -20,12 +20,12 @@ USUAL_TMP = "mount -o remount,size=50%,exec /tmp"
 RUN_FROM_TMP = "printf '#!/bin/sh\\necho ran\\n' >/tmp/it && chmod 0700 /tmp/it && /tmp/it || true"
 LOG_PROPERTY = "\nlogging.file.name: logs/app.log\n"
 # The start fails before Java runs, and systemd tries again at once to keep the test fast.
-DROP_IN = f"/run/systemd/system/{APP}.service.d/need.conf"
+DROP_IN = f"/etc/systemd/system/{APP}.service.d/need.conf"
 NEEDED_FILE = "/run/what-the-app-needs"
 REQUIRE_FILE = (
     f"mkdir -p $(dirname {DROP_IN}) && printf "
     f"'[Service]\\nRestartSec=50ms\\nExecStartPre=/usr/bin/test -e {NEEDED_FILE}\\n' >{DROP_IN} && "
-    f"systemctl daemon-reload && systemctl kill --signal=KILL {APP}"
+    f"systemctl daemon-reload && systemctl kill --signal=KILL {ACTIVE_UNIT}"
 )
 FAILURES = 12
 
@@ -124,7 +124,7 @@ def test_release_is_confined_while_it_is_unpacked(cluster: Rig, tmp_path: Path) 
 def test_app_starts_by_itself_as_soon_as_its_dependency_is_available(cluster: Rig) -> None:
     try:
         cluster.run("app1", REQUIRE_FILE)
-        failed = f"test $(systemctl show -p NRestarts --value {APP}) -ge {FAILURES}"
+        failed = f"test $(systemctl show -p NRestarts --value {ACTIVE_UNIT}) -ge {FAILURES}"
         wait_until_command_succeeds(cluster, failed)
         cluster.run("app1", f"touch {NEEDED_FILE}")
         wait_until_command_succeeds(cluster, check_readiness(cluster))

@@ -16,21 +16,13 @@ pytestmark = [pytest.mark.light, pytest.mark.in_place]
 
 DROP_IN = f"/etc/systemd/system/{APP}.service.d/refusing.conf"
 STATE = f"/var/lib/session-cluster/{APP}"
-# Root finds this script before the real mv; it removes itself after its use.
-FAKE_MV = "/usr/local/bin/mv"
-KILL_APP_AFTER_TURN = f"""#!/bin/sh
-/bin/mv "$@" || exit
-case "$*" in
-*"{STATE}/healthy") rm "$0"; systemctl kill --signal=KILL {APP}; systemctl stop {APP} ;;
-esac
-"""
-SECOND_TURN = "Turn 2 of at most 2: drain"
+SECOND_TURN = "Start: app2"
 
 
 @contextmanager
 def starts_only_from(cluster: Rig, host: str, release: str) -> Iterator[None]:
     """Let the app on a host start from this release only."""
-    test = f"/usr/bin/test /opt/{APP}/current -ef /opt/{APP}/releases/{release}"
+    test = f"/bin/grep -q /{release}/ /etc/systemd/system/%%n"
     unit = f"[Service]\\nExecStartPre={test}\\n"
     cluster.run(host, f"mkdir -p $(dirname {DROP_IN}) && printf '{unit}' >{DROP_IN}")
     try:
@@ -48,16 +40,12 @@ def test_deploy_rolls_back_if_updated_server_dies(
     cluster: Rig, traffic: Traffic, tmp_path: Path
 ) -> None:
     before, started = cluster.releases(), cluster.started()
-    # A turn ends by moving the link `healthy`, and the app dies right after that.
-    cluster.run("app1", f"cat >{FAKE_MV} <<'END'\n{KILL_APP_AFTER_TURN}END\nchmod 755 {FAKE_MV}")
-    try:
-        with traffic:
-            outcome = cluster.deploy(releases.release(tmp_path / "next.jar"))
-    finally:
-        cluster.run("app1", f"rm -f {FAKE_MV}")
-    assert outcome.exit_code == 1
-    assert "app1 passed its health checks, but no longer responds." in outcome.output
-    assert "Also rolled back: app1." in outcome.output
+    jar = releases.light(tmp_path / "next.jar")
+    with traffic, started_deploy(cluster, jar, until="Record as healthy: app1") as deploy:
+        deploy.process.send_signal(signal.SIGSTOP)
+        cluster.run("app1", f"flock {STATE}/step systemctl stop '{APP}@*'")
+        deploy.process.send_signal(signal.SIGCONT)
+        assert deploy.finish() == 1
     assert cluster.releases() == before and cluster.started()["app2"] == started["app2"]
     assert traffic.totals.clean, str(traffic.totals)
     assert cluster.deploy_well().changed == {}
@@ -73,8 +61,8 @@ def test_deploy_rolls_back_first_server_if_second_one_fails(
         # If pyinfra retried the rollback, it would take app1 back by one more release.
         outcome = cluster.deploy(bad, flags=("-y", "--retry=1", "--retry-delay=1"))
     assert outcome.exit_code == 1
-    assert "The update of app2 failed." in outcome.output
-    assert "Also rolled back: app1." in outcome.output
+    assert "The release failed on app2." in outcome.output
+    assert "Rolled back: app1." in outcome.output
     assert traffic.totals.clean, str(traffic.totals)
     assert traffic.totals.requests > 100
     assert cluster.releases() == before
@@ -87,13 +75,14 @@ def test_rollback_restores_previous_release_and_settings(cluster: Rig) -> None:
     assert all("-Dsome=thing" in text for text in environment_files(cluster).values())
     # If one server can't go back, the others stay rolled back, and the next try completes it.
     cluster.run("app2", f"mkdir -p $(dirname {DROP_IN})")
-    refusing = f"[Service]\\nExecStartPre=/bin/grep -q some=thing /etc/{APP}/{APP}.env\\n"
+    refusing = "[Service]\\nExecStartPre=/bin/grep -q some=thing /proc/self/environ\\n"
     cluster.run("app2", f"printf '{refusing}' >{DROP_IN}")
     try:
         failed = cluster.deploy(script="rollback.py")
     finally:
         cluster.run("app2", f"rm {DROP_IN} && systemctl daemon-reload")
-    assert "The update of app2 failed." in failed.output and "kept there: app1" in failed.output
+    assert "The release failed on app2." in failed.output
+    assert environment_files(cluster)["app1"] == before["app1"]
     # As if app2 had been reinstalled since: it gets the revision from app1.
     remove_others = 'for each in *; do [ "$each" = "$kept" ] || rm -r "$each"; done'
     kept = f"cd {STATE}/revisions && kept=$(basename $(readlink ../healthy))"
@@ -118,11 +107,11 @@ def test_deploy_rolls_back_servers_that_interrupted_run_has_updated(
         # As if the interrupted run had ended normally: app1 then keeps its release.
         cluster.run("app1", f"rm {STATE}/moved")
         failed = cluster.deploy(jar)
-        assert "The update of app2 failed." in failed.output
-        assert "Also rolled back" not in failed.output and cluster.releases() == updated
+        assert "The release failed on app2." in failed.output
+        assert "Rolled back" not in failed.output and cluster.releases() == updated
         cluster.run("app1", f"touch {STATE}/moved")
         failed = cluster.deploy(jar)
-        assert "Also rolled back: app1." in failed.output and cluster.releases() == before
+        assert "Rolled back: app1." in failed.output and cluster.releases() == before
 
 
 @pytest.mark.sweep

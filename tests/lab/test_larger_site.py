@@ -38,7 +38,7 @@ def larger() -> Iterator[Rig]:
 def test_app_servers_are_updated_in_batches(larger: Rig, seen: Seen, tmp_path: Path) -> None:
     with unnoticed(larger, seen, "three servers in batches of two"):
         output = larger.deploy_well(IN_PAIRS, releases.release(tmp_path / "next.jar")).output
-    assert "takes turn 2 of 2" in output and "in 2 turns, 2 at once" in output, output
+    assert output.count("- Start: ") == 2, output
     assert len(set(larger.releases().values())) == 1
     another = releases.release(tmp_path / "another.jar")
     refused = larger.deploy(IN_PAIRS, "rolling_keep=100%", another)
@@ -54,7 +54,7 @@ def test_deploy_rolls_back_batch_of_two_failed_servers(
     with unnoticed(larger, seen, "two of three fail at once"):
         failed = larger.deploy(IN_PAIRS, bad)
     assert failed.exit_code == 1
-    assert "The update of app1 and app2 failed." in failed.output, failed.output
+    assert "The release failed on app1 and app2." in failed.output, failed.output
     assert len(set(larger.releases().values())) == 1
 
 

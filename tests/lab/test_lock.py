@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.light, pytest.mark.in_place]
 STATE = f"/var/lib/session-cluster/{APP}"
 HOSTS = ("lb1", "app1", "app2", "redis1")
 STICKY = "session_profile=sticky"
-FIRST_TURN = "Turn 1 of at most 2: drain"
+FIRST_TURN = "Start: app1"
 NUMBERS = count()
 
 

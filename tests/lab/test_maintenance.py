@@ -4,7 +4,7 @@ import httpx
 import pytest
 
 from roles.visits.clients import trusting
-from tests.lab.rig import SETTLE, Rig
+from tests.lab.rig import ROLLOUT, Rig
 from verify.target import Target
 
 pytestmark = pytest.mark.light
@@ -16,7 +16,7 @@ def test_visitors_get_maintenance_page_and_operators_the_site(cluster: Rig, targ
     visitor, operator = target.visitor_addresses(target.cluster.lb[0])[:2]
     bypass = f'maintenance_bypass=["{operator}/32"]'
     outcome = cluster.deploy_well("maintenance=true", bypass)
-    assert outcome.changed == {SETTLE: ["lb1"]}
+    assert outcome.changed == {ROLLOUT: ["lb1"]}
     answers = {source: get_page(cluster, source) for source in (visitor, operator)}
     assert answers[operator].status_code == 200
     assert answers[visitor].status_code == 503

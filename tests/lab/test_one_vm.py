@@ -12,7 +12,8 @@ from lab.topology import PROJECT, Topology
 from tests.apps.old_boot import JOURNEY, notes
 from tests.lab import releases
 from tests.lab.installed import InstalledKit
-from tests.lab.rig import APP, CLOUD, JAR_BOOT4, JAVA_OPTS, WORKER, Rig
+from tests.lab.regulars import regulars
+from tests.lab.rig import ACTIVE_UNIT, APP, CLOUD, JAR_BOOT4, JAVA_OPTS, WORKER, Rig
 
 SITE = "production.py"
 NOTES = f"journey={json.dumps(JOURNEY)}"
@@ -42,7 +43,7 @@ def init(kit, rig, *names, exit_code=0):
 
 
 def run(kit, command, *data, **options):
-    given = [f"--data={each}" for each in (JAVA_OPTS, "allow_downtime=true", *data)]
+    given = [f"--data={each}" for each in (JAVA_OPTS, *data)]
     return kit.run(*command.split(), SITE, *given, **options)
 
 
@@ -60,6 +61,18 @@ def test_init_names_the_ports_that_are_closed_between_hosts(rig, tmp_path):
 def test_one_vm_is_verified_without_editing_a_file(kit):
     assert "contains exactly what the visitor sent" in kit.run("verify", SITE)
     assert "Nothing was changed" in kit.run("deploy", "-y", SITE)
+
+
+def test_releases_on_one_vm_of_1_gb_keep_requests_and_sessions(kit, rig):
+    for profile in ("sticky", "clustered"):
+        data = f"session_profile={profile}"
+        run(kit, "deploy -y", data)
+        run(kit, "drain -y", data, "allow_session_loss=true")
+        with regulars(rig):
+            output = run(kit, "deploy -y", data, "release_label=small")
+            run(kit, "rollback -y", data)
+        assert profile == "clustered" or "MB of memory are needed" in output
+    kit.run("deploy", "-y", SITE)
 
 
 def test_closed_port_is_the_only_failure_of_verify_and_status(kit, rig):
@@ -94,11 +107,11 @@ def test_printed_command_opens_the_hosts_own_firewall(kit, rig, block, undo):
 
 def test_update_of_a_library_restarts_no_service_of_the_site(kit, rig):
     rig.wait_for_archive("app1")
-    processes = f"systemctl show -p MainPID {APP} nginx redis-server"
+    processes = f"systemctl show -p MainPID {ACTIVE_UNIT} nginx redis-server"
     before = rig.run("app1", processes)
     output = rig.run("app1", "apt-get install -qy --reinstall libc6")
     assert rig.run("app1", processes) == before
-    assert f"{APP}.service" in output.partition("deferred")[2]
+    assert f"{APP}@" in output.partition("deferred")[2]
 
 
 def test_sudo_rs_gets_its_password_for_every_kind_of_command(kit, rig):
@@ -114,7 +127,7 @@ def test_sudo_rs_gets_its_password_for_every_kind_of_command(kit, rig):
 def test_newer_java_is_installed_for_a_jar_that_needs_it(kit, rig, tmp_path):
     jar = releases.for_java(tmp_path / "new.jar", 25)
     run(kit, "deploy -y", jar)
-    assert "java-25" in rig.run("app1", f"systemctl show -p ExecStart {APP}")
+    assert "java-25" in rig.run("app1", f"systemctl show -p ExecStart {ACTIVE_UNIT}")
     run(kit, "verify")
     rig.wait_for_archive("app1")
     assert "Nothing was changed" in run(kit, "deploy -y", jar)

@@ -2,12 +2,10 @@
 
 import shlex
 from collections.abc import Iterator
-from contextlib import ExitStack
 
 import pytest
 
 from roles.paths import Paths
-from tests.lab.interrupting import deploying
 from tests.lab.redis_hosts import RedisHosts
 from tests.lab.redundant_site import redundant_site
 from tests.lab.rig import APP, Rig, Seen
@@ -44,15 +42,16 @@ def boots(rig: Rig) -> dict[str, int]:
 def test_patch_stops_at_an_unhealthy_host_and_continues_later(rig: Rig, seen: Seen) -> None:
     data, holder = settings(rig), wait_for_owner(rig)
     offer_kernel(rig, "app1", "app2", holder)
+    folder, failing = f"/etc/systemd/system/{APP}.service.d", "[Service]\nExecStartPre=/bin/false"
     before = boots(rig)
-    rig.run("app1", f"systemctl disable {APP}")
+    rig.run("app1", f"mkdir -p {folder} && echo '{failing}' >{folder}/fails.conf")
     with unnoticed_at("patch", rig, seen, "stopped and continued", *data):
         stopped = rig.deploy(*data, "readiness_timeout=20", **PATCH)
         assert stopped.exit_code == 1, stopped.output
         assert "app1 is not healthy again (app1: the app is not ready)" in stopped.output
         assert "Left to patch: app1, app2" in stopped.output
         assert boots(rig) == before | {"app1": before["app1"] + 1}
-        rig.run("app1", f"systemctl enable {APP}")
+        rig.run("app1", f"rm -r {folder} && systemctl daemon-reload")
         rig.deploy_well(*data, **PATCH)
     assert boots(rig) == before | {host: before[host] + 1 for host in ("app1", "app2", holder)}
     assert wait_for_owner(rig) != holder
@@ -68,22 +67,6 @@ def test_primary_rejects_no_write_while_it_hands_over(rig: Rig) -> None:
     redis.well()
     assert redis.leading() != old
     assert redis.ask(old, "config get min-replicas-to-write").split()[1] == "1"
-
-
-@pytest.mark.sweep
-def test_server_with_sessions_in_memory_keeps_its_visitors_until_they_leave(rig: Rig) -> None:
-    data = (*settings(rig), "session_profile=sticky", "sticky_by=cookie", "session_timeout=60s")
-    rig.deploy_well(*data)
-    offer_kernel(rig, "app1")
-    with ExitStack() as stack:
-        visitors = [stack.enter_context(rig.client()) for _ in range(3)]
-        for visitor in visitors:
-            visitor.post(rig.page, content="a note")
-        patch = stack.enter_context(deploying(rig, *data, "linger=5m", **PATCH))
-        assert any("gets no new visitors" in line for line in patch.lines())
-        assert [visitor.get(rig.page).text for visitor in visitors] == ["a note"] * 3
-        assert any("sessions that end now: 0" in line for line in patch.lines())
-        assert patch.finish() == 0
 
 
 @pytest.mark.sweep

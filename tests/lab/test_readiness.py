@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from tests.lab.rig import SETTLE, Rig
+from tests.lab.rig import ROLLOUT, Rig
 from tests.lab.test_status import read_rows
 
 CONTEXT_PATH = '"server.servlet.context-path": "/shop"'
@@ -36,4 +36,4 @@ def test_readiness_check_uses_context_path_and_management_port(cluster: Rig) -> 
     assert "readiness_path" in wrong.output and "readiness_port" in wrong.output
     assert "No visitor has reached it" in wrong.output
     # nginx has blocked both Actuator paths until now; the app's port no longer has one.
-    assert cluster.deploy_well(*SHOP).changed == {SETTLE: ["lb1"]}
+    assert cluster.deploy_well(*SHOP).changed == {ROLLOUT: ["lb1"]}

@@ -66,7 +66,7 @@ def test_deploy_reports_a_namespace_that_the_app_sets_itself(cluster: Rig) -> No
     names = ("spring.session.redis.namespace", "spring.session.data.redis.namespace")
     options = " ".join(f"-D{name}=elsewhere" for name in names)
     failed = cluster.deploy(f"app_java_opts={options}")
-    assert failed.exit_code == 1 and "gate failed: smoke" in failed.output
+    assert failed.exit_code == 1 and "health check failed: smoke" in failed.output
     assert "Redis denied the app access to sessions under elsewhere:sessions:" in failed.output
     cluster.serves()
 

@@ -59,7 +59,7 @@ def test_renamed_class_stops_the_release_unless_it_is_tolerated(
 
     stopped = guestbook.deploy(*new, *NO_SESSION)
     assert stopped.exit_code == 1, stopped.output
-    assert f"gate failed: rehearsal: {NUMBERS}" in stopped.output, stopped.output
+    assert f"health check failed: rehearsal: {NUMBERS}" in stopped.output, stopped.output
     assert len(before) > 10 and content(guestbook) == before
     assert logged_events(guestbook) == events
 

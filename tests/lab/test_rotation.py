@@ -14,7 +14,7 @@ from tests.lab.rig import Rig
 
 pytestmark = pytest.mark.light
 
-HALF_WAY = "Turn 2 of at most 2: move its visitors to the other servers"
+HALF_WAY = "Check that the others respond: app1"
 INTERRUPTED = "An interrupted run has started to change Redis's passwords"
 
 
@@ -40,7 +40,7 @@ def test_deploy_completes_an_interrupted_password_rotation(cluster: Rig, traffic
     old = passwords(cluster)
     with traffic:
         with deploying(cluster, script="rotate.py") as rotation:
-            assert HALF_WAY in rotation.operations()
+            assert any(step.startswith(HALF_WAY) for step in rotation.operations())
             rotation.send(signal.SIGKILL)
         # One app server has the new password, the other one the old password.
         assert not refused(cluster, old) and passwords(cluster) != old

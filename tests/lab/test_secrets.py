@@ -70,7 +70,7 @@ def test_properties_stay_protected_after_deploys_and_rollbacks(
     # Earlier versions of the kit left this copy readable for all users.
     cluster.run("app1", f"chmod 0644 /var/lib/session-cluster/{APP}/healthy/properties")
     failed = cluster.deploy(properties, "app_java_opts=-XX:NoSuchOption")
-    assert "It was rolled back" in failed.output
+    assert "Active releases: " in failed.output
     assert_protected()
     cluster.deploy_well(properties, script="rollback.py")
     assert_protected()

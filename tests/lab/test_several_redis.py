@@ -100,8 +100,8 @@ def test_no_session_is_lost_when_the_primary_fails(
     [
         pytest.param("Take the deploy lock", id="before the first change"),
         pytest.param("Configure Redis", id="while Redis is configured"),
-        pytest.param("Turn 1 of at most 2: drain", id="in the first turn"),
-        pytest.param("Turn 2 of at most 2: move", id="between two turns"),
+        pytest.param("Start: app1", id="in the first turn"),
+        pytest.param("Check that the others respond: app1", id="between two turns"),
     ],
 )
 @pytest.mark.in_place
@@ -153,4 +153,4 @@ def test_shrinking_to_a_former_replica_goes_unnoticed(rig: Rig, seen: Seen, tmp_
     rig.verify_well(inventory=inventory)
     assert rig.deploy_well(inventory=inventory).changed == {}
     assert rig.run(remaining, "systemctl is-enabled redis-sentinel || true").strip() == "disabled"
-    assert rig.run("app1", f"ls /etc/systemd/system | grep -c {APP}").strip() == "1"
+    assert rig.run("app1", f"ls /etc/systemd/system | grep -c {APP}-redis || true").strip() == "0"

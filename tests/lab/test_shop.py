@@ -90,7 +90,7 @@ def test_release_that_cannot_read_carts_fails_unnoticed(
     with shop.unnoticed("a release that can't read its carts"):
         bad = shop.deploy(with_renamed_class(tmp_path / "bad.jar", JAR, "shop/Cart", "Sack"))
     assert bad.exit_code == 1
-    assert "gate failed: rehearsal: " in bad.output
+    assert "health check failed: rehearsal: " in bad.output
     assert "contain kit.shop.Cart of another version" in bad.output
     assert_secret_is_protected(shop, password, [bad.output])
 

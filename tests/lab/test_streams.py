@@ -25,7 +25,7 @@ QUIET_SECONDS = 2 * READ_TIMEOUT
 LATE_SECONDS = 4
 RELOADS = 3
 EVENTS = 4
-MOVING = "move its visitors to the other servers"
+MOVING = "Route requests"
 COUNT_OLD_WORKERS = "pgrep -fc '^nginx: worker process is shutting down' || true"
 
 

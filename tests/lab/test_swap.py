@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.lab.rig import APP, JAR_BOOT3, JAR_BOOT4, SETTLE, Rig
+from tests.lab.rig import APP, JAR_BOOT3, JAR_BOOT4, ROLLOUT, Rig
 
 STICKY = "session_profile=sticky"
 PICTURE = (
@@ -45,7 +45,7 @@ def test_spring_properties_reach_the_app(cluster: Rig) -> None:
     cluster.deploy_well(STICKY, properties)
     with cluster.client() as client:
         client.post("/image", files={"image": ("story.gif", PICTURE, "image/gif")})
-        assert list(client.cookies) == ["STUDIO"]
+        assert "STUDIO" in client.cookies
 
 
 @pytest.mark.in_place
@@ -56,7 +56,7 @@ def test_deploy_reverts_manual_edit_and_restarts_only_that_server(cluster: Rig) 
     now = cluster.started()
     assert now["app1"] == started["app1"]
     assert now["app2"] != started["app2"]
-    assert [hosts for name, hosts in outcome.changed.items() if "drain" in name] == [["app2"]]
+    assert sorted(outcome.changed[ROLLOUT]) == ["app2", "lb1"]
     assert "SERVER_PORT=1\n" not in cluster.run("app2", f"cat /etc/{APP}/{APP}.env")
     cluster.verify_well()
     assert cluster.deploy_well().changed == {}
@@ -66,5 +66,5 @@ def test_deploy_reverts_manual_edit_of_nginx_without_restart(cluster: Rig) -> No
     started = cluster.started()
     cluster.run("lb1", f"echo '# by hand' >>/etc/nginx/sites-available/{APP}")
     outcome = cluster.deploy_well()
-    assert outcome.changed == {SETTLE: ["lb1"]}
+    assert outcome.changed == {ROLLOUT: ["lb1"]}
     assert cluster.started() == started

@@ -4,25 +4,21 @@
 deploy and of both switches of the session profile, with the verification after one of them.
 """
 
-import signal
 from itertools import count
 from pathlib import Path
 
-import httpx
 import pytest
-from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 
 from lab.ledger.traffic import Traffic
-from roles.visits.clients import trusting
 from tests.lab import releases
-from tests.lab.interrupting import converge, killed_at, started_deploy
+from tests.lab.interrupting import converge, killed_at
 from tests.lab.rig import Rig, Seen
-from tests.lab.test_side_by_side import ports
+from tests.lab.test_slots import ports
 from verify.target import Target
 
 pytestmark = pytest.mark.light
 CLUSTERED, STICKY = "session_profile=clustered", "session_profile=sticky"
-SECOND_TURN = "Turn 2 of at most 2: move its visitors to the other servers"
+SECOND_TURN = "Check that the others respond: app1"
 
 
 @pytest.mark.sweep
@@ -30,24 +26,12 @@ SECOND_TURN = "Turn 2 of at most 2: move its visitors to the other servers"
 def test_profile_switch_continues_after_kill(cluster: Rig, target: Target, seen: Seen) -> None:
     for profile in (STICKY, CLUSTERED):
         with Traffic(target) as traffic:
-            assert killed_at(cluster, SECOND_TURN, profile) == SECOND_TURN
+            assert killed_at(cluster, SECOND_TURN, profile)
             converge(cluster, profile)
         seen(f"{profile} killed at {SECOND_TURN}", traffic)
         totals = traffic.totals
         assert (totals.failed, totals.wrong) == (0, 0), f"{profile}: {totals}"
         cluster.verify_well(profile)
-
-
-@retry(
-    stop=stop_after_delay(90), wait=wait_fixed(0.2), retry=retry_if_result(lambda ready: not ready)
-)
-def wait_until_ready_with_new_release(cluster: Rig, before: str) -> bool:
-    url = f"http://{cluster.address('app1')}:8080/actuator/health/readiness"
-    try:
-        ready = httpx.get(url, timeout=2, verify=trusting(None)).status_code == 200
-    except httpx.TransportError:
-        return False
-    return ready and cluster.releases()["app1"] != before
 
 
 @pytest.mark.in_place
@@ -58,10 +42,7 @@ def test_deploy_killed_during_health_check_goes_unnoticed(
     # The page answers 500, so the health check of the server repeats until smoke_timeout.
     data = (releases.light_that_answers_500(tmp_path / "on-trial.jar"), "smoke_timeout=120")
     with Traffic(target) as traffic:
-        with started_deploy(cluster, *data, until="Turn 1 of at most 2: drain") as deploy:
-            wait_until_ready_with_new_release(cluster, before)
-            deploy.send(signal.SIGKILL)
-        assert cluster.releases()["app1"] != before
+        assert killed_at(cluster, "Run the health checks", *data)
         traffic.last(2)
         converge(cluster)
     seen("killed while visitors try app1", traffic)

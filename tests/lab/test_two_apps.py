@@ -8,7 +8,7 @@ import pytest
 from lab.ledger.traffic import Traffic
 from roles.paths import Paths
 from tests.lab.removal import remove_app
-from tests.lab.rig import APP, JAVA_OPTS, Rig, Seen
+from tests.lab.rig import ACTIVE_UNIT, APP, JAVA_OPTS, Rig, Seen
 from verify.target import Target
 
 pytestmark = pytest.mark.light
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.light
 SECOND = ("app_name=second", "app_port=9090", "http_port=8090", "session_namespace=second")
 OPTIONS = f"{JAVA_OPTS} -Danother=option"
 SHARED = ("lb1", "redis1")
-UNITS = {"lb1": "nginx", "app1": APP, "app2": APP, "redis1": "redis-server"}
+UNITS = {"lb1": "nginx", "app1": ACTIVE_UNIT, "app2": ACTIVE_UNIT, "redis1": "redis-server"}
 FILES = {
     "lb1": f"/etc/nginx/sites-available/{APP} /etc/nginx/conf.d/{APP}-upstream.conf",
     "app1": f"/etc/{APP}/* /etc/systemd/system/{APP}.service /opt/{APP}/current/SHA256SUMS",
@@ -63,7 +63,7 @@ def test_second_app_does_not_affect_visitors_of_the_first(
     )
     for outcome in at_once:
         assert outcome.exit_code == 0, outcome.output
-    assert failed.exit_code == 1 and "gate failed: start" in failed.output
+    assert failed.exit_code == 1 and "health check failed: start" in failed.output
     assert traffic.totals.clean, str(traffic.totals)
     assert after == before
     assert {host: before[host] for host in SHARED} == {host: alone[host] for host in SHARED}

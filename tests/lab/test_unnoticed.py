@@ -1,4 +1,4 @@
-"""Visitors notice nothing of deploys and rollbacks; restarts in place end only sessions in memory.
+"""Visitors notice nothing of deploys and rollbacks.
 
 `make test-all` runs the cases that no other test covers. The others are in the sweep: test_https.py
 covers them over HTTPS, and the tests of third-party apps over HTTP.
@@ -32,7 +32,7 @@ def assert_nothing_lost(totals: Totals) -> None:
 
 def announced_sessions(outcome: Outcome) -> int:
     """Return how many sessions in memory the deploy announced as lost."""
-    return sum(map(int, re.findall(r"app\d+: (\d+) sessions", outcome.output)))
+    return sum(map(int, re.findall(r"(\d+) on app\d", outcome.output)))
 
 
 def assert_interrupted_at_most_twice(totals: Totals) -> None:
@@ -48,7 +48,7 @@ def test_restarts_in_place_go_unnoticed_in_clustered(
     with traffic:
         outcome = cluster.deploy_well(releases.release(tmp_path / "next.jar"))
     assert_nothing_lost(traffic.totals)
-    assert "one after the other." in outcome.output
+    assert "in place." in outcome.output
     assert "0 sessions lost." in outcome.output
 
 
@@ -73,13 +73,13 @@ def test_rollback_goes_unnoticed_in_clustered(
 
 
 @pytest.mark.in_place
-def test_restarts_in_place_interrupt_visitors_at_most_twice_in_sticky(
+def test_restarts_in_place_go_unnoticed_in_sticky(
     sticky: Rig, sticky_traffic: Traffic, tmp_path: Path
 ) -> None:
     with sticky_traffic:
         outcome = sticky.deploy_well(STICKY, releases.release(tmp_path / "next.jar"))
-    assert_interrupted_at_most_twice(sticky_traffic.totals)
-    assert announced_sessions(outcome) >= VISITORS, outcome.output
+    assert_nothing_lost(sticky_traffic.totals)
+    assert "0 sessions lost." in outcome.output
 
 
 BAD = [
@@ -103,8 +103,8 @@ def test_visitors_never_meet_a_bad_release(
     with traffic:
         outcome = cluster.deploy(bad(tmp_path / "bad.jar"), *waiting)
     assert outcome.exit_code == 1
-    assert "The new release failed on app1 and app2." in outcome.output
-    assert f"gate failed: {gate}" in outcome.output
+    assert "The release failed on app1 and app2." in outcome.output
+    assert f"health check failed: {gate}" in outcome.output
     assert_nothing_lost(traffic.totals)
     assert (cluster.releases(), cluster.started()) == (before, started)
     assert cluster.deploy_well().changed == {}
@@ -122,24 +122,13 @@ def test_bad_release_is_rolled_back_unnoticed(
     with traffic:
         outcome = cluster.deploy(bad(tmp_path / "bad.jar"), *waiting)
     assert outcome.exit_code == 1
-    assert "The update of app1 failed." in outcome.output
-    assert f"gate failed: {gate}" in outcome.output
-    assert "It was rolled back and is in rotation" in outcome.output
+    assert "The release failed on app1." in outcome.output
+    assert f"health check failed: {gate}" in outcome.output
+    assert "Active releases: " in outcome.output
     assert_nothing_lost(traffic.totals)
     assert cluster.releases() == before
     assert cluster.started()["app2"] == started["app2"]
     assert cluster.deploy_well().changed == {}
-
-
-@pytest.mark.core
-def test_switches_of_the_profile_end_no_session(cluster: Rig, target: Target, seen: Seen) -> None:
-    for data in ([STICKY], []):
-        with Traffic(target) as traffic:
-            cluster.deploy_well(*data)
-            traffic.last(NEXT_REQUEST_SECONDS + 2)
-        seen(f"profile changed to {data or 'clustered'}", traffic)
-        assert_nothing_lost(traffic.totals)
-        cluster.verify_well(*data)
 
 
 @pytest.mark.in_place
@@ -155,7 +144,7 @@ def test_switches_of_the_profile_interrupt_visitors_at_most_twice_if_servers_res
     assert_interrupted_at_most_twice(traffic.totals)
     last = traffic.totals.interrupted_at or 0
     assert last <= ended + NEXT_REQUEST_SECONDS, str(traffic.totals)
-    assert "The app will no longer use the sessions in Redis" in to_sticky.output
+    assert re.search(r"Sessions that end: \d+ in Redis", to_sticky.output)
     with Traffic(target) as traffic:
         to_clustered = cluster.deploy_well()
     seen("profile changed to clustered, in place", traffic)

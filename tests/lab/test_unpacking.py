@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.lab import releases
-from tests.lab.rig import APP, Rig
+from tests.lab.rig import ACTIVE_UNIT, APP, Rig
 
 HOME = f"/opt/{APP}"
 CURRENT = f"{HOME}/current"
@@ -30,8 +30,8 @@ def assert_unpacked(rig: Rig, host: str) -> None:
     options = rig.run(host, f"cat {CURRENT}/java.options").split()
     assert options == [f"-XX:SharedArchiveFile={release}/app.jsa"]
     # The release is older than its archive.
-    rig.run(host, f"systemctl restart {APP}")
-    maps = rig.run(host, f"cat /proc/$(systemctl show -p MainPID --value {APP})/maps")
+    rig.run(host, f"systemctl restart {ACTIVE_UNIT}")
+    maps = rig.run(host, f"cat /proc/$(systemctl show -p MainPID --value {ACTIVE_UNIT})/maps")
     assert "/app.jsa" in maps
     # No temporary files are left.
     assert ".unpacking" not in rig.run(host, f"ls -A {HOME}/releases")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.lab.rig import SETTLE, Rig
+from tests.lab.rig import ROLLOUT, Rig
 
 pytestmark = pytest.mark.light
 
@@ -42,7 +42,7 @@ def test_deploy_restores_lower_worker_size_and_keeps_higher_one(cluster: Rig) ->
         assert read() == lowered
     finally:
         cluster.run("lb1", f"rm {BROKEN}")
-    assert cluster.deploy_well().changed == {SETTLE: ["lb1"]}
+    assert cluster.deploy_well().changed == {ROLLOUT: ["lb1"]}
     assert read() == deployed
     higher = int(deployed.split("worker_connections ")[1].split(";")[0]) + 1
     resize(higher)

@@ -50,7 +50,7 @@ def server(tmp_path: Path) -> Iterator[FakeAppServer]:
     turning_server = FakeAppServer(tmp_path)
     for release in ("r1", "r2"):
         turning_server.install(release)
-        turning_server.turn(release)
+        turning_server.update(release)
     yield turning_server
     turning_server.close()
 

@@ -9,9 +9,9 @@ from lab.topology import PROJECT
 
 def test_deploy_does_not_import_httpx_at_start() -> None:
     deploy = (PROJECT / "deploy.py").read_text(encoding="utf-8")
-    imports = "\n".join(re.findall(r"^from roles.*$", deploy, re.MULTILINE))
+    imports = "\n".join(re.findall(r"^from (?:roles|session_cluster).*$", deploy, re.MULTILINE))
     script = (
-        f"{imports}\nimport sys\nprint('roles.roll.turn' in sys.modules, 'httpx' in sys.modules)"
+        f"{imports}\nimport sys\nprint('roles.lb.steps' in sys.modules, 'httpx' in sys.modules)"
     )
     result = subprocess.run(
         [sys.executable, "-c", script], cwd=PROJECT, capture_output=True, text=True, check=True

@@ -81,7 +81,7 @@ def files(cluster: Cluster, member: Member) -> list[FileRule]:
         found += [FileRule(paths.unit_file, "root", 0o644)]
         found += [FileRule(f"{paths.current}/SHA256SUMS", "root", 0o644)]
         app = f"{cluster.settings.app_name}:{cluster.settings.app_name}"
-        own = (paths.app_state, paths.app_logs, paths.app_cache, paths.app_temporary)
+        own = (paths.app_state, paths.app_logs, paths.app_cache)
         found += [FileRule(folder, app, 0o750) for folder in own]
     if cluster.deploys_redis(member):
         found += [FileRule(paths.redis_password_file, "root", 0o600)]

@@ -44,7 +44,7 @@ class RunningRelease:
 def read_running(target: Target, server: Member) -> RunningRelease:
     """Read which release runs on a server."""
     paths = target.paths
-    script = SCRIPT.format(unit=paths.unit, current=paths.current, releases=paths.releases)
+    script = SCRIPT.format(unit=paths.active_unit, current=paths.current, releases=paths.releases)
     return parse_running(target.host(server).run(script).stdout, paths.releases)
 
 

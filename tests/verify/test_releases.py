@@ -1,7 +1,5 @@
 """Every app server runs the installed release, and all run the same one."""
 
-from datetime import UTC, datetime
-
 import pytest
 
 from roles.app.artifact import JAR, WAR
@@ -22,7 +20,7 @@ def test_running_release_is_the_installed_one(
     target: Target, server: Member, running: dict[str, RunningRelease], evidence: Evidence
 ) -> None:
     release = running[server.name]
-    unit = target.paths.unit
+    unit = target.paths.active_unit
     command = f"sudo ls -l /proc/$(systemctl show -p MainPID --value {unit})/fd"
     check(
         server.name,
@@ -70,23 +68,18 @@ def test_other_releases_run_only_for_their_visitors(
     target: Target, server: Member, evidence: Evidence
 ) -> None:
     host, paths = target.host(server), target.paths
-    kept = host.run(f"cat {paths.state}/old-instance 2>/dev/null").stdout.splitlines()
-    other = dict(line.split("=", 1) for line in kept)
-    current = host.check_output(f"systemctl show -p MainPID --value {paths.unit}")
-    find = f"pgrep -u {target.cluster.settings.app_name} -f -- -Dsession-cluster.port="
-    running = set(host.run(find).stdout.split())
-    keeps_visitors = "old_until" in other and other["old_process"] in running
-    allowed = {current, other["old_process"]} if keeps_visitors else {current}
+    units = " ".join(paths.app_units)
+    supervised = host.check_output(f"systemctl show -p MainPID --value {units}").split()
+    # Format 2 has a second JVM in the app's own unit.
+    supervised += host.run(f"sed -n s/^old_process=//p {paths.state}/old-instance").stdout.split()
+    running = host.run(f"pgrep -u {paths.app_name} -f -- -Dsession-cluster.port=").stdout.split()
+    unfinished = host.run(f"ls -d {paths.slots}/*/candidate").stdout.split()
     check(
         server.name,
         "no other release runs, except for its visitors",
         expected=[],
-        found=sorted(running - allowed),
-        command=f"systemctl status {paths.unit}",
+        found=sorted({*running} - {*supervised}) + unfinished,
+        command=f"systemctl status {units}",
     )
-    if keeps_visitors:
-        until = datetime.fromtimestamp(int(other["old_until"]), UTC).isoformat(" ")
-        evidence.saw(
-            server.name,
-            f"another release keeps its visitors at port {other['old_port']}, until {until}",
-        )
+    if len(running) > 1:
+        evidence.saw(server.name, "its other slot is draining")

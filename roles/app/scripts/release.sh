@@ -4,8 +4,6 @@
 . engine/scripts/parts/common.sh
 . app/scripts/parts/confinement.sh
 
-# The host is serving visitors, who have priority.
-renice -n 19 -p $$ >/dev/null
 wait_for_other_runs "$state" "$busy_timeout"
 unpacked=$(dirname "$release_folder")/.unpacking
 scratch=$unpacked.scratch

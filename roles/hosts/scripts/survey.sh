@@ -3,11 +3,11 @@
 . hosts/scripts/parts/found_files.sh
 . network/scripts/parts/facts.sh
 . lb/scripts/parts/nginx.sh
-. roll/scripts/parts/revisions.sh
+. app/scripts/parts/revisions.sh
 . engine/scripts/parts/basics.sh
 . app/scripts/parts/actuator.sh
-. app/scripts/parts/readiness.sh
-. app/scripts/parts/instances.sh
+. app/scripts/parts/slots.sh
+. app/scripts/parts/earlier_formats.sh
 . app/scripts/parts/java.sh
 . app/scripts/parts/facts.sh
 . lb/scripts/parts/facts.sh
@@ -87,7 +87,7 @@ print_metrics_facts
 [ ! -e "$state/backups" ] || cat "$state/backups"
 print_line backup_error "$state/backup-error"
 [ ! -e "$access_log" ] || stat -c 'log_end %i %s' "$access_log"
-[ ! -e "$state/checks" ] || sed 's/^/timed_check /' "$state/checks"
+print_line host_format "$state/format"
 print_sockets
 print_firewall
 true

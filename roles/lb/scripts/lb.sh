@@ -60,6 +60,7 @@ printf '%s' "$placed" >"$work/placed"
 while read -r _ path _; do keep "$path"; done <"$work/placed"
 keep "$(readlink -f "$nginx_conf")" "$site_link" "$default_site_link" "$nginx_shutdown_file" "$nginx_names_file"
 trap 'go_back; rm -rf "$work"' EXIT
+hold_before=$(cat "$hold_unit_file" "$hold_script" 2>/dev/null || true)
 size_workers "$nginx_conf" "$connections" "$open_files"
 while read -r mode path text; do
     if [ -n "$text" ]; then
@@ -93,6 +94,11 @@ esac
 if [ "$(systemctl show -p NeedDaemonReload --value nginx)" = yes ]; then
     units_read=yes
     systemctl daemon-reload
+fi
+hold_unit=${hold_unit_file##*/}
+if [ "$hold_before" != "$(cat "$hold_unit_file" "$hold_script")" ] || ! systemctl is-active --quiet "$hold_unit"; then
+    systemctl enable --quiet "$hold_unit"
+    systemctl restart "$hold_unit"
 fi
 # Until the reload has succeeded, it is uncertain which files nginx has loaded.
 rm -f "$state/lb"

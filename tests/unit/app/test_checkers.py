@@ -9,11 +9,9 @@ import pytest
 from roles.app.artifact import JAR
 from roles.app.files import render_unit
 from roles.app.settings import Profile
-from roles.lb.balancing import Balancing, balancing_after
-from roles.lb.upstream import render_upstream
 from roles.templates import environment_value
 from session_cluster.check.nginx import write_configuration
-from tests.unit.doubles.examples import cluster, nginx, site_text
+from tests.unit.doubles.examples import cluster, nginx, site_text, upstream_text
 
 # Parses NAME=VALUE like an EnvironmentFile, but also expands $.
 ENVIRONMENT_READER = (
@@ -40,25 +38,16 @@ def test_nginx_accepts_rendered_files(
     tmp_path: Path, profile: Profile, in_rotation: tuple[str, ...]
 ) -> None:
     configured = cluster(session_profile=profile, allow_session_loss=True, http_port=18080)
-    upstream = render_upstream(configured, balancing_after(profile), in_rotation, {"app2": 8081})
+    upstream = upstream_text(
+        configured,
+        "ip_hash" if profile == "sticky" else "round_robin",
+        {"app1", "app2"} - {*in_rotation},
+    )
     result = run_nginx_test(
         tmp_path,
         upstream,
         site_text(configured, nginx(), maintenance=False, actuators=["/shop/actuator"]),
     )
-    assert result.returncode == 0, result.stderr
-    assert "[warn]" not in result.stderr and "test is successful" in result.stderr
-
-
-@pytest.mark.parametrize("balancing", ["round_robin", "ip_hash", "cookie"])
-def test_nginx_accepts_previous_release_that_keeps_its_visitors(
-    tmp_path: Path, balancing: Balancing
-) -> None:
-    configured = cluster(http_port=18080)
-    ports = {"app1": 18080, "app2": 18080}
-    previous = dict.fromkeys(ports, 8080)
-    upstream = render_upstream(configured, balancing, ["app1", "app2"], ports, previous)
-    result = run_nginx_test(tmp_path, upstream, site_text(configured, balancing="cookie"))
     assert result.returncode == 0, result.stderr
     assert "[warn]" not in result.stderr and "test is successful" in result.stderr
 
@@ -69,7 +58,7 @@ def test_nginx_accepts_site_for_hosts_without_some_features(
 ) -> None:
     configured = cluster(http_port=18080, virtual_ip="192.0.2.9")
     site = site_text(configured, nginx(**features), maintenance=False, actuators=["/shop/actuator"])
-    result = run_nginx_test(tmp_path, render_upstream(configured, "round_robin", (), {}), site)
+    result = run_nginx_test(tmp_path, upstream_text(configured, "round_robin"), site)
     assert result.returncode == 0, result.stderr
     assert "[warn]" not in result.stderr and "test is successful" in result.stderr
 
@@ -77,14 +66,14 @@ def test_nginx_accepts_site_for_hosts_without_some_features(
 def test_nginx_accepts_longest_app_name(tmp_path: Path) -> None:
     configured = cluster(app_name="a" * 31, http_port=18080, trusted_proxies=["192.0.2.0/24"])
     site = site_text(configured, nginx(), maintenance=False, actuators=[])
-    result = run_nginx_test(tmp_path, render_upstream(configured, "round_robin", (), {}), site)
+    result = run_nginx_test(tmp_path, upstream_text(configured, "round_robin"), site)
     assert result.returncode == 0, result.stderr
 
 
 @pytest.mark.parametrize("bypass", [[], ["192.0.2.0/24", "192.0.2.7", "2001:db8::/32", "::1"]])
 def test_nginx_accepts_site_in_maintenance(tmp_path: Path, bypass: list[str]) -> None:
     configured = cluster(http_port=18080, maintenance_bypass=bypass)
-    upstream = render_upstream(configured, "round_robin", (), {})
+    upstream = upstream_text(configured, "round_robin")
     result = run_nginx_test(
         tmp_path, upstream, site_text(configured, nginx(), maintenance=True, actuators=[])
     )
@@ -97,7 +86,7 @@ def test_nginx_rejects_invalid_network_in_maintenance_bypass(tmp_path: Path) -> 
     site = site_text(configured, nginx(), maintenance=True, actuators=[]).replace(
         "/24 0;", "/240 0;"
     )
-    result = run_nginx_test(tmp_path, render_upstream(configured, "round_robin", (), {}), site)
+    result = run_nginx_test(tmp_path, upstream_text(configured, "round_robin"), site)
     assert result.returncode == 1 and "[emerg]" in result.stderr
 
 
@@ -106,7 +95,7 @@ def test_nginx_rejects_invalid_network_in_maintenance_bypass(tmp_path: Path) -> 
 )
 def test_nginx_rejects_broken_upstreams(tmp_path: Path, valid: str, broken: str) -> None:
     configured = cluster(http_port=18080)
-    upstream = render_upstream(configured, "ip_hash", (), {}).replace(valid, broken)
+    upstream = upstream_text(configured, "ip_hash").replace(valid, broken)
     result = run_nginx_test(
         tmp_path,
         upstream,

@@ -17,14 +17,9 @@ RUNNING = {
     "User",
     "WorkingDirectory",
     "Environment",
-    "EnvironmentFile",
     *(f"{kind}Directory{mode}" for kind in ("State", "Logs", "Cache") for mode in ("", "Mode")),
-    "BindPaths",
     "ExecStartPre",
     "ExecStart",
-    "ExecReload",
-    "NotifyAccess",
-    "OOMPolicy",
     "SuccessExitStatus",
     "Restart",
     "RestartSec",
@@ -59,26 +54,19 @@ def redis(**data: object) -> dict[str, str]:
 def test_unit_runs_as_app_user() -> None:
     text = render_unit(cluster(app_name="site"), "/usr/bin/java", "0123456789ab", JAR)
     assert parse(text)["Service"]["User"] == "site"
-    # The second one overrides the port.
-    paths = Paths("site")
-    files = [line for line in text.splitlines() if line.startswith("EnvironmentFile=")]
-    wanted = [paths.environment_file, f"-{paths.instance_file}"]
-    assert files == [f"EnvironmentFile={file}" for file in wanted]
 
 
 def test_app_has_own_folders_and_runs_in_its_state_folder() -> None:
     service = unit(app_name="site")["Service"]
     assert service["WorkingDirectory"] == "/var/lib/site"
     assert service["StateDirectory"] == service["LogsDirectory"] == "site"
-    assert service["CacheDirectory"].split() == ["site", "session-cluster/site"]
+    assert service["CacheDirectory"].split() == ["site"]
     assert "CACHE_DIRECTORY=/var/cache/site" in service["Environment"].split()
     assert {service[f"{kind}DirectoryMode"] for kind in ("State", "Logs", "Cache")} == {"0750"}
 
 
-def test_tmp_is_in_cache_folder_and_is_emptied_before_start() -> None:
+def test_tmp_is_emptied_before_start() -> None:
     service = unit(app_name="site")["Service"]
-    folder = "/var/cache/session-cluster/site"
-    assert service["BindPaths"].split() == [f"{folder}:/tmp", f"{folder}:/var/tmp"]
     assert service["ExecStartPre"] == "-/usr/bin/find /tmp -mindepth 1 -delete"
     # PrivateTmp would mount another /tmp, and one of the two would hide the other.
     assert "PrivateTmp" not in service
@@ -130,10 +118,6 @@ def test_app_restarts_after_any_number_of_crashes() -> None:
     assert found["Unit"]["StartLimitIntervalSec"] == "0"
     # Each start takes CPU time from the host's other roles.
     assert int(found["Service"]["RestartSec"]) >= 5
-
-
-def test_unit_starts_at_boot() -> None:
-    assert unit()["Install"]["WantedBy"] == "multi-user.target"
 
 
 @pytest.mark.parametrize("profile", ["clustered", "sticky", "local"])

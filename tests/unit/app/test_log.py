@@ -4,8 +4,7 @@ import json
 
 import pytest
 
-from roles.app.log import root_cause
-from roles.roll.failure import with_root_cause
+from roles.app.log import log_summary, root_cause
 
 TRACE = "a.OuterException: failed\n\tat a.B\nCaused by: a.InnerException: sesame\n\t... 3 more"
 
@@ -27,5 +26,5 @@ def test_last_cause_is_found(log, cause):
 
 def test_cause_is_shown_after_many_other_lines_and_without_secrets():
     log = [f"log: {line}" for line in [*TRACE.splitlines(), *["closing"] * 50]]
-    lines = list(with_root_cause(["gate failed", *log, "outcome: out"], ["sesame"]))
-    assert len(lines) == 16 and lines[-2:] == ["root cause: a.InnerException: ***", "outcome: out"]
+    lines = log_summary([line.removeprefix("log: ") for line in log], ["sesame"])
+    assert len(lines) == 14 and lines[-1] == "root cause: a.InnerException: ***"

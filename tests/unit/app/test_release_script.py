@@ -56,7 +56,7 @@ def test_code_of_jar_runs_in_sandbox_with_time_limit(
     server.unpack()
     assert len(server.asked()) == 2
     for properties in server.asked():
-        assert {*unpacking_sandbox(Paths("site")), "RuntimeMaxSec=120", "Nice=19"} <= properties
+        assert {*unpacking_sandbox(Paths("site")), "RuntimeMaxSec=120"} <= properties
         assert f"WorkingDirectory={server.folder}/state" in properties
 
 

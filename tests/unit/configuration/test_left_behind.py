@@ -6,8 +6,7 @@ from roles.app.environment import app_environment
 from roles.cluster import Cluster
 from roles.engine.member import Member
 from roles.errors import RefusedError
-from roles.lb.upstream import upstream_servers
-from roles.roll.announcement import announced_left_behind
+from session_cluster.rollout.announcement import announced_left_behind
 from tests.unit.doubles.examples import site_of
 
 PUBLIC_LB = "203.0.113.7"
@@ -28,16 +27,6 @@ def test_excluded_hosts_are_not_members_of_the_run() -> None:
     assert names(cluster.app) == ["192.0.2.11", "192.0.2.13"]
     assert names(cluster.members) == ["192.0.2.1", "192.0.2.11", "192.0.2.13", "192.0.2.21"]
     assert names(cluster.every_app) == SERVERS
-
-
-def test_excluded_server_stays_in_the_upstream_marked_down() -> None:
-    cluster = site("192.0.2.12")
-    servers = upstream_servers(cluster, names(cluster.app), {})
-    assert [(server.address, server.down) for server in servers] == [
-        ("192.0.2.11:8080", False),
-        ("192.0.2.12:8080", True),
-        ("192.0.2.13:8080", False),
-    ]
 
 
 def test_excluding_a_load_balancer_keeps_the_app_environment() -> None:

@@ -11,6 +11,7 @@ from tempfile import TemporaryDirectory
 import pytest
 from pyinfra.api.host import Host
 
+from roles.app import slots
 from roles.app import steps as app
 from roles.backups import restoring
 from roles.engine import changes, holding
@@ -21,7 +22,6 @@ from roles.monitoring import steps as monitoring
 from roles.network import steps as network
 from roles.rehearsal import copies
 from roles.retiring import steps as retiring
-from roles.roll import beside
 from roles.run.run import Run, Work
 from tests.unit.doubles.examples import FRESH_HOST, inventory, write_jar
 from tests.unit.doubles.loopback_transport import LoopbackTransport
@@ -62,7 +62,7 @@ class AnsweringHosts:
         patch.setattr(network, "connection_error", lambda address, port: None)
         for module in (changes, engine_run, holding, restoring, retiring):
             patch.setattr(module, "run_script", self.run_script)
-        for module in (app, beside, copies, monitoring):
+        for module in (app, slots, copies, monitoring):
             patch.setattr(module, "script_text", self.script_text)
 
     def run_script(

@@ -18,6 +18,8 @@ PART = b"word" * 16_384
 class EdgeApp(ThreadingHTTPServer):
     """An app that counts requests when they begin; paths that start with `lacks` get a 404.
 
+    It sets the cookie that a request names in X-Set-Cookie.
+
     A test sets `let_go` to complete the delayed responses. The app sets `held_up` if a client reads
     a large response too slowly.
     """
@@ -80,6 +82,8 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _respond(self, status: int, body: bytes, headers: dict[str, str] | None = None) -> None:
         self.send_response(status)
+        if cookie := self.headers["X-Set-Cookie"]:
+            self.send_header("Set-Cookie", cookie)
         for name, value in ({"Content-Length": str(len(body))} | (headers or {})).items():
             self.send_header(name, value)
         self.end_headers()

@@ -18,9 +18,10 @@ from roles.cluster import GROUPS, Cluster, build_cluster
 from roles.configuration.journeys import SMOKE_DEFAULTS, smoke_journey
 from roles.configuration.validation import is_cluster_setting
 from roles.engine.member import InventoryHost
-from roles.lb.balancing import Balancing
+from roles.lb.backends import Backend, Balancing
 from roles.lb.nginx_features import HostNginx, host_nginx
 from roles.lb.site import SiteState, render_site
+from roles.lb.upstream import render_upstream
 from roles.run import inventory as run_inventory
 from roles.run.inventory import cluster_of
 from roles.survey import HostSurvey, parse_survey
@@ -49,6 +50,9 @@ UPLOAD = smoke_journey(SMOKE_DEFAULTS)
 RUNNING = [
     *("release 0ld", "sessions sticky", "active active", "answered 200", "port 8080"),
     *("sessions_in_memory 3", "healthy sum1"),
+    *("blue_state active", "blue_revision 0ld.1", "blue_release 0ld", "blue_store sticky"),
+    *("blue_id 0123456789", "blue_port 8080", "blue_process 7", "blue_listens yes"),
+    *("blue_sessions 3", "blue_unsaveable 0"),
 ]
 SENDING = ["nginx active", "site_enabled yes", "upstream 192.0.2.11:8080 up"]
 # Of an app server that was updated from release 0ld to 2ew.
@@ -121,16 +125,32 @@ def nginx(**changes: Any) -> HostNginx:
     return replace(host_nginx(survey()), **changes)
 
 
+def backends(asked=None, store="clustered", down=()):
+    """Return the active slot of each server."""
+    asked = asked or cluster()
+    return [
+        Backend(f"{number:010}", address, store, "out" if server.name in down else "active")
+        for number, server in enumerate(asked.app, start=1)
+        for address in [f"{server.url_address}:{asked.settings.app_port}"]
+    ]
+
+
+def upstream_text(asked=None, balancing: Balancing = "round_robin", down=()):
+    asked = asked or cluster()
+    sticky_by = {"sticky_by": "cookie" if balancing == "cookie" else "address"}
+    found = backends(asked, "clustered" if balancing == "round_robin" else "sticky", down)
+    return render_upstream(asked.settings.model_copy(update=sticky_by), found)
+
+
 def site_text(
     asked: Cluster | None = None,
     on: HostNginx | None = None,
     maintenance: bool = False,
     actuators: Collection[str] = (),
-    balancing: Balancing = "round_robin",
 ) -> str:
     """Return the nginx site of the first load balancer."""
     asked = asked or cluster()
-    state = SiteState(balancing, maintenance, actuators)
+    state = SiteState(maintenance, actuators)
     return render_site(asked, asked.lb[0], on or nginx(), state)
 
 

@@ -1,4 +1,4 @@
-"""A fake app server for turn.sh and verdict.sh: a folder, with fake systemd commands."""
+"""A fake app server for slot.sh: a folder, with fake systemd commands."""
 
 import os
 import subprocess
@@ -8,6 +8,7 @@ from hashlib import sha256
 from pathlib import Path
 
 from roles.engine.scripts import ScriptResult, script_text
+from roles.paths import Paths
 from tests.unit.doubles.fake_app import READINESS, FakeApp
 from tests.unit.doubles.held_lock import hold_lock
 
@@ -17,20 +18,15 @@ GROUP = getgrgid(os.getgid() or 1).gr_name
 CONFIGURED_READINESS = ":1/asked-for-now"
 SYSTEMCTL = r"""#!/bin/sh
 cd "$PLAY" && echo "$*" >>commands
-running() { [ -e running ] && [ ! -e current/crashes ]; }
 case "$*" in
-stop*) rm -f running ;;
-start*)
-    [ ! -e running ] || exit 1
-    [ ! -e current/does-not-start ] || exit 1
-    port=$(sed -n 's/^SERVER_PORT="\(.*\)"$/\1/p' site.env)
-    echo "$(basename "$(readlink current)") $port" >running
+"stop "*@blue*) rm -f running ;;
+"start "*@blue*)
+    release=$(sed -n 's/^Description=//p' ./*@blue.service)
+    [ ! -e "releases/$release/does-not-start" ] || exit 1
+    echo "$release $(sed -n 's/^SERVER_PORT=//p' etc/blue-slot.env)" >running
     ;;
-is-active*) running ;;
-disable*) rm -f running ;;
-*StartTimestamp*) echo now ;;
-*MainPID*) cat main-pid 2>/dev/null || echo 0 ;;
-show*) { running && printf 'active\n0\n'; } || printf 'activating\n1\n' ;;
+is-active*@*) [ -e running ] && [ ! -e "releases/$(cut -d' ' -f1 running)/crashes" ] ;;
+show*) echo 0 ;;
 esac
 """
 JOURNALCTL = """#!/bin/sh
@@ -38,8 +34,12 @@ echo "a line of the log"
 """
 
 
+def everywhere(release, previous=None):
+    return {"current": release, "running": release, "healthy": release, "previous": previous}
+
+
 class FakeAppServer:
-    """An app server with releases; its turns get the same variables as in a deploy."""
+    """An app server with releases; its scripts get the same variables as in a deploy."""
 
     def __init__(self, folder: Path) -> None:
         """Create an app server without a release; its app can listen on either of two ports."""
@@ -49,7 +49,11 @@ class FakeAppServer:
         self.listeners = [FakeApp(folder, self.sessions) for _ in range(2)]
         self.port, self.other_port = (listener.server_port for listener in self.listeners)
         (folder / "bin").mkdir()
-        for command, text in {"systemctl": SYSTEMCTL, "journalctl": JOURNALCTL}.items():
+        for command, text in {
+            "systemctl": SYSTEMCTL,
+            "journalctl": JOURNALCTL,
+            "pgrep": "#!/bin/sh",
+        }.items():
             (folder / "bin" / command).write_text(text)
             (folder / "bin" / command).chmod(0o755)
 
@@ -68,88 +72,68 @@ class FakeAppServer:
         if behaviour in ("does-not-start", "crashes"):
             (folder / behaviour).touch()
 
-    def turn(
-        self, release: str, port: int | None = None, failed_gate: str = "", **changed: str
-    ) -> ScriptResult:
-        """Run both parts of a turn; `failed_gate` is the result of the test visitors' checks."""
-        ready = self.switch(release, port, **changed)
-        if not ready.succeeded:
-            return ready
-        ended = self.judge(release, port, failed_gate=failed_gate, **changed)
-        return ScriptResult(ended.succeeded, [*ready.lines, *ended.lines])
+    def update(self, release, port=None, further_environment="", readiness="", **changed):
+        """Restart the blue slot with a release, and accept or revert it.
 
-    def switch(
-        self,
-        release: str,
-        port: int | None = None,
-        further_environment: str = "",
-        readiness: str = "",
-        **changed: str,
-    ) -> ScriptResult:
-        """Run the first part of a turn, until the app is ready.
-
-        `readiness` is the URL in the app's environment, without the address.
+        `readiness` is the URL in the app's environment, `now` the configured one.
         """
         port = port or self.port
-        readiness = readiness or f":{port}{READINESS}"
-        configured = {
+        readiness = f"127.0.0.1{readiness}" if readiness else f":{port}{READINESS}"
+        variables = {
+            **self.variables,
+            **dict.fromkeys(("redis_password", "redis_place"), ""),
+            "name": "blue",
+            "desired_state": "active",
+            "store": "clustered",
+            "id": "1",
+            "how": "deploy",
             "release": release,
-            "redis_password": "",
-            "redis_place": "",
+            "revision": f"{release}.{port}",
+            "port": str(port),
             "environment": f'SERVER_PORT="{port}"\n# Readiness: {readiness}\n{further_environment}',
             "properties": f"# of {release}\n",
             "unit_text": f"[Unit]\nDescription={release}\n",
-            "drain_timeout": "1",
-        }
-        variables = self._variables(release, port, changed.pop("now", CONFIGURED_READINESS))
-        return self._run("turn", variables | configured | changed)
-
-    def judge(self, release: str, port: int | None = None, **changed: str) -> ScriptResult:
-        """Run the second part of a turn, after the checks with test visitors."""
-        configured = {"keep_releases": "5", "most_revisions": "50", "failed_gate": ""}
-        changed.pop("further_environment", None)
-        changed.pop("readiness", None)
-        variables = self._variables(release, port, changed.pop("now", CONFIGURED_READINESS))
-        return self._run("verdict", variables | configured | changed)
-
-    def _variables(self, release: str, port: int | None, now: str) -> dict[str, str]:
-        """Return the variables of both parts; `now` is the configured readiness URL."""
-        port = port or self.port
-        return {
-            **self.step,
-            "app_name": GROUP,
-            "unit": "site.service",
-            "environment_file": str(self.folder / "site.env"),
-            "instance_file": str(self.folder / "instance.env"),
-            "properties_file": str(self.folder / "etc/application.yml"),
-            "unit_file": str(self.folder / "site.service"),
-            "current": str(self.folder / "current"),
-            "releases": str(self.folder / "releases"),
-            "revision": f"{release}.{port}",
-            "how": "deploy",
-            "url_address": "127.0.0.1",
-            "port": str(port),
-            "readiness": now,
+            "readiness": changed.pop("now", CONFIGURED_READINESS),
             "start_timeout": "5",
             "readiness_timeout": "1",
+            "seconds": "0",
+            "keep_releases": "5",
+            "most_revisions": "50",
+            **changed,
+        }
+        started = self.run("slot", {**variables, "action": "start"})
+        action = "accept" if started.succeeded else "revert"
+        assert self.run("slot", {**variables, "action": action}).succeeded
+        return started
+
+    @property
+    def variables(self):
+        """Return all paths of a host, inside the folder."""
+        paths = Paths(GROUP).variables.items()
+        return {
+            **{name: str(self.folder / name) if path[0] == "/" else path for name, path in paths},
+            **self.step,
+            "configuration": str(self.folder / "etc"),
+            "environment_file": str(self.folder / "site.env"),
+            "properties_file": str(self.folder / "etc/application.yml"),
+            "url_address": "127.0.0.1",
         }
 
-    def _run(self, script: str, variables: Mapping[str, str]) -> ScriptResult:
+    def run(self, script: str, variables: Mapping[str, str]) -> ScriptResult:
         path = f"{self.folder}/bin:{os.environ['PATH']}"
         ended = subprocess.run(
             ["sh", "-s"],
-            input=script_text(script, variables),
+            input=script_text(script, variables).replace("/run/systemd/", f"{self.folder}/"),
             env=os.environ | {"PATH": path, "PLAY": str(self.folder)},
             capture_output=True,
             text=True,
             timeout=30,
         )
-        assert ended.stderr == ""
+        assert ended.stderr == "", ended.stderr
         return ScriptResult(ended.returncode == 0, ended.stdout.splitlines())
 
     def roll_back(self, release: str) -> ScriptResult:
-        """Run the server's turn in a rollback."""
-        return self.turn(release, how="rollback")
+        return self.update(release, how="rollback")
 
     def in_place(self) -> dict[str, str | None]:
         """Return the current, running, healthy and previous releases.

@@ -20,7 +20,7 @@ strike() {
 mkdir -p "$work/new" "$state"
 printf 'SERVER_PORT="%s"\n' "$port" >"$work/new/environment"
 echo "# of $release" >"$work/new/properties"
-echo "[Unit]" >"$work/new/unit"
+echo "Description=$release" >"$work/new/unit"
 echo "$release" >"$work/new/release"
 echo "sum of $release" >"$work/new/fingerprint"
 if [ -e "$healthy/fingerprint" ] && [ "$(cat "$healthy/fingerprint")" != "sum of $release" ]; then

@@ -14,7 +14,7 @@ from tests.unit.doubles.fake_app import METRICS, READINESS
 SYSTEMCTL = """#!/bin/sh
 case "$1 $2" in
 "is-active nginx") echo inactive ;;
-"show -p") printf 'ActiveState=active\\nExecMainStartTimestamp=%s\\n' "$STARTED" ;;
+"show -p") echo 1 ;;
 esac
 """
 
@@ -28,7 +28,9 @@ class FolderHost:
             name: str(folder / path)
             for name, path in {
                 "environment_file": "etc/site.env",
-                "instance_file": "etc/instance.env",
+                "configuration": "etc",
+                "slots": "state/slots",
+                "slot_runtime": "run/site",
                 "app_state": "data",
                 "audit_log": "log/site.log",
                 "properties_file": "etc/application.yml",
@@ -89,9 +91,16 @@ class FolderHost:
         file.write_text(text, encoding="utf-8")
         return file
 
+    def activate_slot(self, port: int = 1, unit: str = "[Service]\n") -> None:
+        self.write("state/slots/blue/checked/record", f"slot_port={port}\nslot_store=sticky\n")
+        self.write("state/slots/blue/checked/release", "0123456789ab\n")
+        self.write("etc/site@blue.service", unit)
+        (self.folder / "state/slots/active").symlink_to("blue")
+        (self.folder / "etc/blue.env").symlink_to("site.env")
+        (self.folder / "etc/blue.yml").symlink_to("application.yml")
+
     def survey(
         self,
-        started: str = "now",
         app_port: int = 1,
         asked_release: str = "",
         opens_ipv6_socket: str = OPENS_IPV6_SOCKET,
@@ -143,7 +152,6 @@ class FolderHost:
         }
         environment = os.environ | {
             "PATH": f"{self.folder}/bin:{os.environ['PATH']}",
-            "STARTED": started,
             "COUNT": f"{self.folder}/counted",
         }
         text = script_text("survey", variables)

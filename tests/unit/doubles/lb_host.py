@@ -103,6 +103,8 @@ class LbHost:
             "default_site_link": f"{self.folder}/sites-enabled/default",
             "error_pages": f"{self.folder}/errors/pages",
             "nginx_shutdown_file": f"{self.folder}/modules-enabled/90-session-cluster.conf",
+            # Stands for a service that runs, and whose files don't change.
+            **dict.fromkeys(("hold_unit_file", "hold_script"), "/dev/null"),
             "nginx_names_file": f"{self.folder}/conf.d/session-cluster-names.conf",
             "nginx_conf": f"{self.folder}/nginx.conf",
             "nginx_state": str(self.nginx_state),

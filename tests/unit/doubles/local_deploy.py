@@ -28,7 +28,7 @@ from io import StringIO
 from pyinfra import host, logger
 from pyinfra.operations import files, server
 
-from roles.roll.announcement import SESSIONS_LOST
+from roles.engine.run import SESSIONS_LOST
 
 logger.info("    Rolls app1.", extra={{SESSIONS_LOST: "3 in Redis"}})
 files.put(name="Write a file", src=StringIO("new\\n"), dest="{folder}/file")

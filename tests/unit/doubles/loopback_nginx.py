@@ -2,6 +2,7 @@
 
 import os
 import signal
+import subprocess
 from pathlib import Path
 
 from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
@@ -10,7 +11,7 @@ RELOAD_SECONDS = 20
 
 
 def reload_nginx(folder: Path) -> None:
-    """Reload nginx's files, and wait until the old workers have exited."""
+    """Reload nginx's files, and wait until the old workers take no more requests."""
     master = int((folder / "nginx.pid").read_text())
     children = Path(f"/proc/{master}/task/{master}/children")
     before = set(children.read_text().split())
@@ -22,6 +23,7 @@ def reload_nginx(folder: Path) -> None:
         retry=retry_if_result(lambda workers: not workers or bool(workers & before)),
     )
     def workers() -> set[str]:
-        return set(children.read_text().split())
+        listed = ["pgrep", "-P", str(master), "-f", "worker process$"]
+        return set(subprocess.run(listed, capture_output=True, text=True).stdout.split())
 
     workers()

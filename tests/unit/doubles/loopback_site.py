@@ -13,16 +13,15 @@ import httpx
 from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 
 from roles.cluster import Cluster
-from roles.lb.balancing import Balancing
+from roles.lb.backends import Balancing
 from roles.lb.nginx_features import HostNginx
 from roles.lb.site import ERROR_PAGES, error_page, render_default
-from roles.lb.upstream import render_upstream
 from roles.paths import Paths
 from roles.visits.clients import trusting
 from session_cluster.check.nginx import running_nginx, write_configuration
 from session_cluster.check.processes import unused_port
 from tests.unit.doubles.edge_app import EdgeApp
-from tests.unit.doubles.examples import cluster, nginx, site_text
+from tests.unit.doubles.examples import cluster, nginx, site_text, upstream_text
 from tests.unit.doubles.loopback_nginx import reload_nginx
 
 LOGS_WITHIN_SECONDS = 10
@@ -108,15 +107,15 @@ def edge(
             Thread(target=app.serve_forever, args=[0.01], daemon=True).start()
             stack.callback(app.server_close)
             stack.callback(app.shutdown)
-        within = [server.name for server in configured.app if server.name not in down]
-        text = render_upstream(configured, balancing, within, {})
-        site = site_text(configured, on, maintenance, ["/actuator"], balancing)
+        text = upstream_text(configured, balancing, down)
+        site = site_text(configured, on, maintenance, ["/actuator"])
         if configured.settings.server_names:
             site += "".join(
                 render_default(configured.settings, on, at)
                 for at in configured.settings.listen_ports
             )
         site = site.replace(Paths.nginx_secrets, str(folder))
+        site = site.replace(configured.settings.paths.hold_socket, f"{folder}/hold")
         configuration = write_configuration(folder, text, site)
         _use_loopback(apps, configured, folder)
         (folder / "errors").mkdir()

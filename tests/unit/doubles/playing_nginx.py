@@ -62,6 +62,7 @@ SYSTEMCTL = """#!/bin/sh
 cd "$PLAY" && echo "$*" >>commands
 case "$*" in
 "is-active --quiet nginx") [ -e pid ] ;;
+"is-active --quiet null") ;;
 "show -p MainPID --value nginx") cat pid 2>/dev/null || echo 0 ;;
 "restart nginx") perl bin/master.pl </dev/null >/dev/null 2>>journal 9>&- || {
     echo "Job for nginx.service failed." >&2

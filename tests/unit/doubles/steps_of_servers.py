@@ -4,23 +4,27 @@ import pytest
 from pyinfra.api.state import StateStage
 from pyinfra.context import ctx_host
 
+from roles.app import copying
+from roles.app.steps import install_slots
 from roles.certificates import acme
 from roles.certificates import self_signed as certificates
 from roles.engine import changes as trial
 from roles.errors import RefusedError
+from roles.hosts.steps import mark_format
 from roles.monitoring import steps as monitoring
-from roles.patching import turn
 from roles.patching.facts import Updates
-from roles.patching.turn import find_updates
 from roles.rehearsal import copies
 from roles.rehearsal.pages import Instance, Pages
 from roles.reports.steps import count_requests
-from roles.roll import beside, bringing
 from roles.virtual_ip import steps as virtual_ip
 from roles.virtual_ip import visit as virtual_ip_visit
 from roles.virtual_ip.moving import move_address
+from session_cluster.patch import turn
+from session_cluster.patch.turn import find_updates
+from session_cluster.rollout.site import Slot
+from session_cluster.rollout.slot_actions import act
 from tests.unit.doubles.answering_hosts import AnsweringHosts
-from tests.unit.doubles.examples import FRESH_HOST, KEPT_REVISIONS, RUNNING
+from tests.unit.doubles.examples import FRESH_HOST, KEPT_REVISIONS
 
 
 def get_certificates(hosts: AnsweringHosts, jar: str) -> None:
@@ -44,28 +48,18 @@ def bring(hosts: AnsweringHosts) -> None:
     back.inventory.state.current_stage = StateStage.Execute
     host = back.host(back.cluster.app[0])
     with ctx_host.use(host):
-        *_, receive = bringing.bring_revision._inner(run=back, member=back.cluster.app[0])
+        *_, receive = copying.bring_revision._inner(run=back, member=back.cluster.app[0])
         receive.execute(host.state, host, {})
 
 
-def update_beside(hosts: AnsweringHosts, jar: str) -> None:
-    """Start a release next to the running one on an app server, and stop the old one."""
-    in_redis = [line.replace("sticky", "clustered") for line in RUNNING]
-    for name in ("app1", "app2"):
-        hosts.surveys[name] = [*FRESH_HOST.splitlines(), *in_redis, "available_mb 2000"]
-    run = hosts.run(app_jar=jar, restarts="side_by_side")
-    server, lb = run.cluster.app[0], run.cluster.lb[0]
-    for step, member in (
-        *((beside.start, server), (beside.reach, lb)),
-        *((beside.end, server), (beside.stop_old, server)),
-    ):
-        host = run.host(member)
-        with ctx_host.use(host):
-            (command,) = step.__dict__["_inner"](run, member)
-            assert command.function(host.state, host, *command.args)
-    in_memory = hosts.run(app_jar=jar, session_profile="sticky")
-    with ctx_host.use(in_memory.host(server)):
-        list(beside.stop_old.__dict__["_inner"](in_memory, server))
+def start_a_slot(hosts: AnsweringHosts) -> None:
+    run = hosts.run()
+    server = run.cluster.app[0]
+    for step in (mark_format, install_slots):
+        (command,) = step._inner(run, server)
+        command.function(run.inventory.state, run.host(server), *command.args)
+    act(run, "start", Slot(server.name, "blue"), "deploy")
+    run.ask(server, "connections", {"endpoints": ""})
 
 
 def rehearse(hosts: AnsweringHosts) -> None:

@@ -9,7 +9,7 @@ from pyinfra.api.command import FileUploadCommand, FunctionCommand, StringComman
 
 from roles.engine.changes import change, run_step, steps
 from roles.engine.lock import LOST, Lease
-from roles.roll.failure import Outcome, TurnReport, turn_failed
+from roles.engine.run import Failure
 from roles.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import PROJECT
@@ -49,14 +49,13 @@ def test_run_changes_no_other_host_after_it_has_lost_a_lock(
 def test_lost_lock_message_includes_the_failure_before_it(
     hosts: AnsweringHosts, run: Run, caplog: pytest.LogCaptureFixture
 ) -> None:
-    report = TurnReport(Outcome.RESTORED, ("gate failed: smoke: 500",))
-    run.failure = turn_failed(run.decision.roll_plan(), 1, {"app2": report}, remaining=frozenset())
+    run.failure = Failure("app2", "The release failed on app2.", "smoke: 500")
     run.lease.lose("app1")
     host = run.host(run.cluster.lb[0])
     with caplog.at_level(logging.ERROR, logger="pyinfra"):
         assert not run_step(host.state, host, run, "lb", {})
     assert LOST_LOCK in caplog.text
-    assert "Before that: The update of app2 failed. smoke: 500" in caplog.text
+    assert "Before that: The release failed on app2. smoke: 500" in caplog.text
 
 
 def test_lock_is_checked_before_every_command_and_upload(hosts: AnsweringHosts, run: Run) -> None:

@@ -16,7 +16,6 @@ from tests.unit.hosts.test_package_lists_script import wait_until_exists
 
 READ_ONLY = {
     "addresses",
-    "answers",
     "connections",
     "asks_nginx",
     "count_requests",
@@ -27,7 +26,6 @@ READ_ONLY = {
     "give_sessions",
     "has_rebooted",
     "lock_holder",
-    "new_log",
     "packet_filter",
     "redis_authority",
     "redis_password",
@@ -40,8 +38,8 @@ READ_ONLY = {
 LOCKING = {"lock"}
 # Writes to a folder of its own, which is ignored until a restore has the lock.
 RECEIVING = {"receive_sessions"}
-# Run after the run that started them has released the lock, and change only what no run changes.
-BACKGROUND = {"archive", "delete_copies_later", "end_old", "write_metrics"}
+# Run after the run that started them has released the lock.
+BACKGROUND = {"archive", "delete_copies_later", "supervisor", "write_metrics"}
 # Write files that no run depends on: apt's lists, and the result of a backup.
 NOTING = {"find_updates", "note_backup"}
 # New scripts belong here, unless they are added above.

@@ -16,6 +16,7 @@ from lab.topology import PROJECT
 from roles.engine import pyinfra_internals
 from roles.engine import run as engine_run
 from roles.engine.scripts import ScriptResult
+from session_cluster.rollout.steps import _planned
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import write_jar
 
@@ -68,7 +69,7 @@ def test_plan_is_made_once_if_all_hosts_request_it_at_once(
         return hosts.run_script(host, script, *arguments, **limits)
 
     monkeypatch.setattr(engine_run, "run_script", answer_later)
-    decision = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar"))).decision
-    requests = [gevent.spawn(decision.roll_plan) for _ in range(5)]
+    run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")))
+    requests = [gevent.spawn(lambda: _planned(run, run.stage).get()) for _ in range(5)]
     gevent.joinall(requests, raise_error=True)
     assert len({id(each.value) for each in requests}) == 1

@@ -16,7 +16,6 @@ from roles.engine.scripts import PART, ROLES, script_text
 from roles.firewall import steps as firewall
 from roles.hosts import steps as package_lists
 from roles.lb import steps as lb
-from roles.lb.steps import Rotation
 from roles.network.connections import opening_advice
 from roles.paths import Paths
 from roles.redis import cache_eviction
@@ -24,11 +23,10 @@ from roles.redis import steps as redis
 from roles.redis.tls import steps as redis_tls
 from roles.retiring import steps as retiring
 from roles.retiring.settings import Retirement
-from roles.roll import differences, remaining, turn, visitor_sessions
-from roles.roll.beside_visits import visited
+from roles.visits import in_redis
+from session_cluster import differences
 from tests.unit.doubles.answering_hosts import AnsweringHosts
-from tests.unit.doubles.examples import write_jar
-from tests.unit.doubles.fake_visits import FakeVisits
+from tests.unit.doubles.examples import backends, write_jar
 from tests.unit.doubles.steps_of_redis import back_up_and_restore, keep_on_several, renew
 from tests.unit.doubles.steps_of_servers import (
     bring,
@@ -36,7 +34,7 @@ from tests.unit.doubles.steps_of_servers import (
     patch_and_monitor,
     rehearse,
     share_an_address,
-    update_beside,
+    start_a_slot,
 )
 
 NAMES = sorted(path.stem for path in ROLES.glob("**/scripts/*.sh"))
@@ -52,7 +50,8 @@ def without_unused_functions(text: str) -> str:
     """Return a script without the functions of its parts that it doesn't call."""
     text = COMMENT.sub("", text)
     for name, body in {found[1]: found[0] for found in FUNCTION.finditer(text)}.items():
-        if len(re.findall(rf"\b{name}\b", text)) == 1:
+        # slot.sh calls these by the name of its action.
+        if not name.startswith("do_") and len(re.findall(rf"\b{name}\b", text)) == 1:
             return without_unused_functions(text.replace(body, ""))
     return text
 
@@ -67,19 +66,16 @@ def used(script: str) -> set[str]:
 def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping[str, str]]:
     """Return the variables that the kit passes to each script, by the script's name."""
     hosts = AnsweringHosts(monkeypatch)
-    monkeypatch.setattr("roles.roll.visits.Visits", FakeVisits().of)
     monkeypatch.setattr(changes, "reconnect", lambda host: None)
     hosts.answers["retire"] = ["user root", "knows"]
     run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")))
     lb1, server, redis_host = run.cluster.lb[0], run.cluster.app[0], run.cluster.every_redis[0]
     host = run.host(server)
     run.inventory.state.config.DIFF = True
-    differences.show_differences(run)
-    lb.load(host.state, run.host(lb1), run, lb1, Rotation("ip_hash", ["app1"]))
-    turn.take_turn(host.state, host, run, server)
-    visitor_sessions.forget(run, ["spring:session:sessions:1"])
-    visitor_sessions.refused_sessions(run, 1)
-    remaining.still_answering(run, ["app1"])
+    differences.show_differences(run, lb.Routing(backends()))
+    lb.load(run, lb1, lb.Routing(backends()))
+    in_redis.forget(run, ["spring:session:sessions:1"])
+    in_redis.refused_sessions(run, 1)
     package_lists.refresh(host.state, host, run)
     changes.run_step(host.state, host, run, "command", {"command": "true"})
     monkeypatch.setattr(changes, "reconnect", lambda host: None)
@@ -95,13 +91,10 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         archive.execute(host.state, host, {})
     hosts.script_text("addresses", {})
     opening_advice(lambda *asked: run.ask(*asked).lines, lb1, [80], None)
-    failing = FakeVisits().of(run, server)
-    failing.finds = "smoke: 500"
-    visited(run, failing)
     bring(hosts)
     rehearse(hosts)
     patch_and_monitor(hosts, monkeypatch)
-    update_beside(hosts, str(tmp_path / "site.jar"))
+    start_a_slot(hosts)
     with ctx_host.use(host):
         with_baseline = hosts.run(app_jar=str(tmp_path / "site.jar"), baseline=True)
         (apply_baseline,) = baseline.bring_to_baseline._inner(run=with_baseline, member=server)

@@ -21,8 +21,8 @@ from verify.target import Target
 
 SOURCES = ["10.77.101.1", "10.77.102.1"]
 TURN = (
-    "    [app1]   takes turn 1 of 1",
-    "    [app1]   Turn 1 of at most 1: drain the server, switch it and wait until it is ready",
+    "    - Start: app1 (blue)",
+    "    - Record as healthy: app1 (blue)",
 )
 
 

@@ -16,13 +16,13 @@ from verify.report import Check, read_verification
 
 OUTPUT = """\
 --> The run:
-    [lb1]    Turn 1 of at most 2: move its visitors to the other servers
-    [app1]   takes turn 1 of 2
-    waiting for app1: Turn 1 of at most 2: drain the server, switch it and wait until it is ready …
+    [lb1]    Update the slots and nginx
+    - Start: app1 (blue)
+    waiting for app1: Update the slots and nginx
     [app1]   ready after 7 s
-    [app1]   Turn 1 of at most 2: drain the server, switch it and wait until it is ready (7 s)
-    [app2]   takes turn 2 of 2
-    [app2]   Turn 2 of at most 2: drain the server, switch it and wait until it is ready (7 s)
+    - Record as healthy: app1 (blue)
+    - Start: app2 (blue)
+    - Record as healthy: app2 (blue)
 """
 REPORT = """<?xml version="1.0" encoding="utf-8"?>
 <testsuites><testsuite name="pytest">

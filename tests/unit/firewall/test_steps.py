@@ -67,13 +67,10 @@ def test_new_firewall_is_enabled_after_roll(hosts: AnsweringHosts, tmp_path: Pat
 def test_firewall_stays_open_while_a_previous_release_needs_redis(
     hosts: AnsweringHosts, tmp_path: Path
 ) -> None:
-    in_redis = [line.replace("sticky", "clustered") for line in RUNNING]
-    hosts.surveys["app2"] = [*FRESH_HOST.splitlines(), *in_redis, "available_mb 2000"]
-    data = {"session_profile": "sticky", "allow_session_loss": True}
-    found = (*in_redis, "available_mb 2000")
     hosts.surveys["redis1"] = [*FRESH_HOST.splitlines(), SSH]
-    for restarts, closes_redis in (("auto", False), ("in_place", True)):
-        run = deploy(hosts, tmp_path, *found, **data, restarts=restarts)
+    for store, closes_redis in (("clustered", False), ("sticky", True)):
+        found = [line.replace("sticky", store) for line in RUNNING]
+        run = deploy(hosts, tmp_path, *found, session_profile="sticky")
         assert any(firewall.shut_out._inner(run, run.cluster.redis[0])) is closes_redis
         assert run_steps(hosts, run) != []
 

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from roles.app.facts import SlotFacts
 from roles.engine.member import Member
 from roles.errors import RefusedError, UnreachableError
 from roles.hosts.status import StatusRow, status_rows
@@ -26,6 +27,7 @@ SERVING = {
     "whole": (RELEASE,),
     "active": True,
     "fresh": True,
+    "port": 8080,
 }
 UPSTREAM = (
     FoundServer("192.0.2.11:8080", down=True),
@@ -107,11 +109,11 @@ def test_health_of_redis_shows_primary_and_replicas(found: dict[str, Any], healt
 
 
 def test_row_of_app_server_has_its_previous_release() -> None:
-    lingering = survey(**SERVING, old_profile="sticky", old_until=1_800_000_000, old_sessions=3)
+    lingering = survey(
+        **SERVING, slots=[SlotFacts(state="draining", until=1_800_000_000, sessions=3)]
+    )
     row = rows(app1=lingering)["app1"]
     assert (row.previous_until, row.previous_sessions) == ("2027-01-15T08:00:00+00:00", 3)
-    in_redis = replace(lingering, old_profile="clustered")
-    assert rows(app1=in_redis)["app1"].previous_sessions is None
     assert rows()["app1"].previous_until is None
 
 

@@ -115,7 +115,10 @@ def test_complete_survey_is_parsed() -> None:
         FoundServer("192.0.2.12:8081", down=False),
         FoundServer("[2001:db8::1]:8080", down=True),
     )
-    assert found.down == {"192.0.2.11:8080", "[2001:db8::1]:8080"}
+    assert {each.address for each in found.upstream if each.down} == {
+        "192.0.2.11:8080",
+        "[2001:db8::1]:8080",
+    }
     assert found.sends_to == {"192.0.2.12:8081"}
     assert found.redis == "r1" and found.nginx_version == "1.22.1"
     assert (found.worker_connections, found.worker_rlimit_nofile) == (768, None)
@@ -124,7 +127,7 @@ def test_complete_survey_is_parsed() -> None:
 def test_empty_survey_has_default_values() -> None:
     found = parse_survey([])
     assert (found.system, found.init, found.user, found.memory_mb) == ("unknown",) * 3 + (0,)
-    assert not (found.free_mb or found.listeners or found.installed or found.down)
+    assert not (found.free_mb or found.listeners or found.installed or found.upstream)
     assert found.release is found.sessions is found.fingerprint is found.lb_placed is None
     assert (found.nginx_version, found.worker_connections, found.processors) == (None, None, 1)
     assert found.port is found.sessions_in_memory is found.sessions_in_redis is None

@@ -30,23 +30,14 @@ def test_fingerprint_of_app_server_matches_the_one_from_python(
     properties, unit = render_properties(site), render_unit(site, "/usr/bin/java", RELEASE, JAR)
     host.write("etc/site.env", environment)
     host.write("etc/application.yml", properties)
-    host.write("etc/site.service", unit)
+    host.activate_slot(unit=unit)
     (host.folder / "current").symlink_to(f"releases/{RELEASE}")
     host.write("state/healthy/fingerprint", "what was healthy\n")
     found = host.survey()
     assert found.fingerprint == app_fingerprint(environment, properties, unit, RELEASE)
     assert (found.release, found.sessions, found.active) == (RELEASE, profile, True)
+    assert found.slot("active").fingerprint == found.fingerprint
     assert found.healthy == "what was healthy"
-
-
-@pytest.mark.parametrize(
-    ("started", "fresh"), [("now + 1 hour", True), ("1 hour ago", False), ("", False)]
-)
-def test_process_older_than_its_files_is_not_fresh(
-    host: FolderHost, started: str, fresh: bool
-) -> None:
-    host.write("etc/site.service", "[Service]")
-    assert host.survey(started).fresh is fresh
 
 
 @pytest.mark.parametrize(
@@ -61,6 +52,7 @@ def test_process_older_than_its_files_is_not_fresh(
 def test_files_that_others_can_read_are_reported(
     host: FolderHost, file: str, mode: int, exposed: bool
 ) -> None:
+    host.activate_slot()
     for name in ("site.env", "application.yml", "site.service"):
         host.write(f"etc/{name}", "").chmod(0o640 if name != "site.service" else 0o644)
     (host.folder / "etc" / file).chmod(mode)
@@ -73,17 +65,17 @@ def test_files_that_others_can_read_are_reported(
 def test_server_is_ready_only_if_its_readiness_check_succeeds(
     host: FolderHost, running: str, is_ready: bool
 ) -> None:
-    host.write("etc/site.service", "[Service]")
     host.write("releases/r1/behaviour", "never ready" if running == "not ready" else running)
     with closing(FakeApp(host.folder, {})) as listener:
+        host.activate_slot(listener.server_port)
         host.write("running", f"r1 {listener.server_port}" if running else "")
         assert host.survey(app_port=listener.server_port).ready is is_ready
 
 
 def test_server_is_queried_at_its_current_port(host: FolderHost) -> None:
-    host.write("etc/site.service", "[Service]")
     host.write("releases/r1/behaviour", "well")
     with closing(FakeApp(host.folder, {})) as listener:
+        host.activate_slot(listener.server_port)
         host.write("running", f"r1 {listener.server_port}")
         port = listener.server_port
         host.write("etc/site.env", f"# Readiness: :{port}{READINESS}\n# Actuator: :{port}\n")
@@ -93,7 +85,7 @@ def test_server_is_queried_at_its_current_port(host: FolderHost) -> None:
 
 def test_location_of_sessions_is_reported(host: FolderHost) -> None:
     site = cluster()
-    host.write("etc/site.service", "[Service]")
+    host.activate_slot()
     host.write("etc/site.env", render_environment(site, site.app[0], "5e55ion", {}))
     found = host.survey()
     assert (found.sessions, found.actuator) == ("clustered", ":8080/actuator")
@@ -108,7 +100,7 @@ def test_service_that_follows_redis_is_reported_by_checksum(host: FolderHost) ->
     host.write("etc/follow-redis.sh", script)
     host.write("etc/follow-redis.service", unit)
     assert host.survey().follower == follower_sum(site)
-    host.write("etc/site.service", "")
+    host.activate_slot()
     host.write("etc/site.env", render_environment(site, site.app[0], "5e55ion", {}))
     assert host.survey().session_redis == redis_places(site)
 
@@ -118,7 +110,7 @@ def test_only_running_and_requested_release_are_verified(host: FolderHost) -> No
         '#!/bin/sh\n[ "$1" != --status ] || pwd >>"$COUNT"\nexec /usr/bin/sha256sum "$@"\n'
     )
     (host.folder / "bin/sha256sum").chmod(0o755)
-    host.write("etc/site.service", "[Service]")
+    host.activate_slot()
     (host.folder / "current").symlink_to("releases/r7")
     for number in range(100):
         host.write(f"releases/r{number}/app.jar", "app" if number != 8 else "App")
@@ -140,3 +132,22 @@ def test_release_is_complete_only_if_its_checksums_match(host: FolderHost) -> No
     for requested, complete in {"whole": ("whole",), "changed": (), "cut-off": ()}.items():
         found = host.survey(asked_release=requested)
         assert (found.whole, set(found.installed)) == (complete, {"whole", "changed"})
+
+
+def test_process_is_fresh_only_with_the_files_of_its_start(host):
+    host.activate_slot(unit="unit")
+    host.write("run/site@blue.sum", f"{sha256(b'unit').hexdigest()}  -\n")
+    assert host.survey().fresh
+    host.write("etc/site.env", "edited")
+    assert not host.survey().fresh
+
+
+@pytest.mark.parametrize(
+    ("report", "counts"),
+    [("0 1000 5 2 true", (1000, 10)), ("0 3 0 0 false", (3, None)), ("0 x 0 0 true", (None, None))],
+)
+def test_sessions_are_counted_from_the_report_of_the_jvm(host, report, counts):
+    host.activate_slot()
+    host.write("run/site@blue/sessions", f"{report}\nleft over")
+    slot = host.survey().slot("active")
+    assert (slot.sessions, slot.unsaveable) == counts

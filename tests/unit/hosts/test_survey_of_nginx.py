@@ -4,13 +4,12 @@ from hashlib import md5
 
 import pytest
 
-from roles.lb.balancing import Balancing
+from roles.lb.backends import Balancing
 from roles.lb.existing_sites import NginxSite
 from roles.lb.facts import FoundServer
 from roles.lb.files import lb_fingerprint
 from roles.lb.site import ERROR_PAGES, error_page
-from roles.lb.upstream import render_upstream
-from tests.unit.doubles.examples import cluster, nginx, site_text
+from tests.unit.doubles.examples import cluster, nginx, site_text, upstream_text
 from tests.unit.doubles.folder_host import FolderHost
 
 
@@ -31,7 +30,7 @@ def test_nginx_version_is_read_from_its_output(
 @pytest.mark.parametrize(
     ("balancing", "in_rotation"),
     [
-        ("ip_hash", ()),
+        ("ip_hash", ("app1",)),
         ("cookie", ("app2",)),
         ("round_robin", ("app1",)),
         ("round_robin", ("app1", "app2")),
@@ -41,7 +40,7 @@ def test_fingerprint_of_lb_matches_the_one_from_python(
     host: FolderHost, balancing: Balancing, in_rotation: tuple[str, ...], maintenance: bool
 ) -> None:
     site = cluster()
-    upstream = render_upstream(site, balancing, in_rotation, {})
+    upstream = upstream_text(site, balancing, {"app1", "app2"} - {*in_rotation})
     host.write("nginx/upstream.conf", upstream)
     configured_nginx = nginx(connections=4096, open_files=9000)
     site_file = site_text(site, configured_nginx, maintenance, ["/actuator"])

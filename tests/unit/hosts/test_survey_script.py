@@ -66,7 +66,7 @@ def test_checksum_of_redis_is_reported(host: FolderHost) -> None:
 
 def test_state_after_previous_deploys_is_reported(host: FolderHost) -> None:
     host.write("etc/site.service", "[Service]")
-    host.write("etc/site.env", 'JAVA_OPTS=""\nSERVER_PORT="8081"\n')
+    host.write("etc/instance.env", 'SERVER_PORT="8081"\n')
     host.write("state/previous", "r1.1")
     host.write("state/history", "r1.1\nr3.1\nr2.1\n")
     host.write("state/rolled-back", "r3.1\n")

@@ -7,11 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from roles.lb.upstream import render_upstream
 from session_cluster.check.nginx import running_nginx, write_configuration
 from session_cluster.check.processes import unused_port
 from tests.unit.doubles.answering_app import answering
-from tests.unit.doubles.examples import cluster, nginx, site_text
+from tests.unit.doubles.examples import cluster, nginx, site_text, upstream_text
 
 BLOCKED_SUFFIXES = [
     *("", "/", "/env", ";a=b/env", ";/env", "/env;x", "%2fenv", "/%65nv"),
@@ -32,7 +31,7 @@ def visitor(actuators: list[str], tmp_path: Path) -> Iterator[HTTPConnection]:
     port = unused_port()
     configured = cluster(http_port=port)
     with answering(200) as app:
-        upstream = render_upstream(configured, "round_robin", ["app1", "app2"], {})
+        upstream = upstream_text(configured, "round_robin")
         for server in configured.app:
             address = f"127.0.0.1:{app.server_port}"
             upstream = upstream.replace(f"{server.address}:{configured.settings.app_port}", address)

@@ -2,17 +2,27 @@
 
 from collections import Counter
 from collections.abc import Iterable
+from contextlib import contextmanager
 from http.cookies import SimpleCookie
 from pathlib import Path
 
 import pytest
 
-from tests.unit.doubles.loopback_site import Edge, edge, visitor
+from tests.unit.doubles import loopback_site
+from tests.unit.doubles.loopback_site import Edge, edge
 
 COOKIE = "image_studio_server"
 VISITORS = 40
 # ip_hash does not distribute so few visitors from different networks exactly evenly.
 ALMOST_EVEN = 0.98
+
+
+@contextmanager
+def visitor(site, **options):
+    """Provide a visitor of an app whose session IDs name no slot."""
+    with loopback_site.visitor(site, **options) as client:
+        client.headers["X-Set-Cookie"] = "own=1"
+        yield client
 
 
 def jain(counts: Iterable[int]) -> float:
@@ -61,11 +71,11 @@ def test_cookie_distributes_visitors_evenly_from_any_network(
 def test_cookie_is_http_only_and_set_once(tmp_path: Path) -> None:
     with edge(tmp_path, balancing="cookie") as site, visitor(site) as client:
         first, second = client.get("/"), client.get("/")
-    cookie = SimpleCookie(first.headers["Set-Cookie"])[COOKIE]
+    cookie = SimpleCookie(first.headers.get_list("Set-Cookie")[-1])[COOKIE]
     assert (cookie["path"], cookie["samesite"], cookie["httponly"]) == ("/", "Lax", True)
     assert not cookie["secure"]
     assert "192.0.2" not in cookie.value and "app" not in cookie.value
-    assert "Set-Cookie" not in second.headers
+    assert COOKIE not in second.cookies
 
 
 def test_cookie_is_secure_behind_https_proxy(tmp_path: Path) -> None:
@@ -75,7 +85,7 @@ def test_cookie_is_secure_behind_https_proxy(tmp_path: Path) -> None:
         visitor(site) as client,
     ):
         response = client.get("/", headers={"X-Forwarded-Proto": "https"})
-    assert SimpleCookie(response.headers["Set-Cookie"])[COOKIE]["secure"]
+    assert SimpleCookie(response.headers.get_list("Set-Cookie")[-1])[COOKIE]["secure"]
 
 
 def test_visitor_keeps_server_if_address_changes(tmp_path: Path) -> None:
@@ -101,7 +111,7 @@ def test_visitors_of_unavailable_server_move_to_the_other(tmp_path: Path, failur
         for _, cookies in jars:
             with visitor(site, cookies=cookies) as client:
                 assert client.get("/").json()["server"] == "app2"
-                new_cookie = client.get("/").headers.get("Set-Cookie")
+                new_cookie = client.get("/").cookies.get(COOKIE)
                 assert new_cookie is None, "an earlier response has already set it"
         assert {server for server, _ in jars} == {"app1", "app2"}
 
@@ -129,3 +139,12 @@ def test_cookie_that_names_no_server_is_replaced(tmp_path: Path, value: str) -> 
     ):
         response = client.get("/")
     assert response.status_code == 200 and COOKIE in response.headers["Set-Cookie"]
+
+
+def test_cookie_comes_with_the_session_and_has_its_attributes(tmp_path):
+    session = {"X-Set-Cookie": "JSESSIONID=1; Max-Age=600; Secure; SameSite=None"}
+    with edge(tmp_path, balancing="cookie") as site, loopback_site.visitor(site) as client:
+        assert "Set-Cookie" not in client.get("/").headers
+        response = client.get("/status/401", headers=session)
+    cookie = SimpleCookie(response.headers.get_list("Set-Cookie")[-1])[COOKIE]
+    assert (cookie["samesite"], cookie["max-age"], cookie["secure"]) == ("None", "600", True)

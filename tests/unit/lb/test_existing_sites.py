@@ -12,9 +12,8 @@ from roles.hosts.preflight import preflight_error
 from roles.lb.conflicts import ports_without_default
 from roles.lb.existing_sites import NginxSite, NginxUpstream, read_nginx
 from roles.lb.paths import nginx_default_file
-from roles.lb.upstream import render_upstream
 from roles.paths import Paths
-from tests.unit.doubles.examples import cluster, site_text, survey
+from tests.unit.doubles.examples import cluster, site_text, survey, upstream_text
 
 BLOG = "/etc/nginx/sites-enabled/blog"
 
@@ -114,9 +113,7 @@ def test_files_of_the_kit_are_no_conflict(data: dict[str, Any]) -> None:
     configured = replace(configured, every_lb=(*configured.lb, Member("lb2", "192.0.2.2")))
     for file, text in {
         "/etc/nginx/sites-enabled/image-studio": site_text(configured),
-        "/etc/nginx/conf.d/image-studio-upstream.conf": render_upstream(
-            configured, "ip_hash", [], {}
-        ),
+        "/etc/nginx/conf.d/image-studio-upstream.conf": upstream_text(configured, "ip_hash"),
     }.items():
         assert refusal(text, file) is None
         assert refusal(text, BLOG)

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from roles.lb.balancing import Balancing
+from roles.lb.backends import Balancing
 from tests.unit.doubles.loopback_site import edge, visitor
 
 pytestmark = pytest.mark.thorough

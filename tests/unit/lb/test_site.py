@@ -6,20 +6,19 @@ import re
 import pytest
 
 from roles.app.settings import Profile
-from roles.lb.balancing import Balancing, balancing_after
+from roles.lb.backends import Balancing
 from roles.lb.nginx_features import HostNginx
 from roles.lb.site import ERROR_PAGES, error_page
 from roles.lb.upstream import render_upstream
 from tests.unit.doubles.directives import Block, read_directives
-from tests.unit.doubles.examples import cluster, nginx, site_text
+from tests.unit.doubles.examples import backends, cluster, nginx, site_text, upstream_text
 
 NGINX = nginx()
 SERVERS = ["192.0.2.11:8080", "192.0.2.12:8080"]
 
 
-def upstream(balancing: Balancing, *down: str, **ports: int) -> Block:
-    in_rotation = [server.name for server in cluster().app if server.name not in down]
-    text = render_upstream(cluster(), balancing, in_rotation, ports)
+def upstream(balancing: Balancing, *down: str) -> Block:
+    text = upstream_text(cluster(), balancing, down)
     return read_directives(text).blocks["upstream image-studio"]
 
 
@@ -31,7 +30,9 @@ def site(maintenance: bool = False, features: HostNginx = NGINX, **data: object)
     ("profile", "hashed"), [("clustered", False), ("sticky", True), ("local", False)]
 )
 def test_only_sticky_uses_ip_hash(profile: Profile, hashed: bool) -> None:
-    found = upstream(balancing_after(profile))
+    found = read_directives(render_upstream(cluster().settings, backends(store=profile))).blocks[
+        "upstream image-studio"
+    ]
     assert found.all("ip_hash") == ([[]] if hashed else [])
     assert [words[0] for words in found.all("server")] == SERVERS
 
@@ -42,11 +43,6 @@ def test_server_out_of_rotation_is_marked_down(balancing: Balancing) -> None:
     assert [words[0] for words in found] == SERVERS
     assert ["down" in words for words in found] == [False, True]
     assert not [words for words in upstream(balancing).all("server") if "down" in words]
-
-
-def test_upstream_has_port_where_server_still_listens() -> None:
-    found = upstream("ip_hash", app2=8081).all("server")
-    assert [words[0] for words in found] == ["192.0.2.11:8080", "192.0.2.12:8081"]
 
 
 def test_only_bypass_networks_reach_the_app_in_maintenance() -> None:
@@ -65,7 +61,7 @@ def test_all_visitors_reach_the_app_without_maintenance() -> None:
     found = site(maintenance_bypass=["192.0.2.0/24"])
     assert not [block for block in found.blocks if block.startswith("geo")]
     location = found.blocks["server"].blocks["location /"]
-    assert location.blocks.keys() == {"if ($image_studio_streams)"}
+    assert not any("maintenance" in block for block in location.blocks)
 
 
 @pytest.mark.parametrize("balancing", ["ip_hash", "round_robin"])
@@ -83,13 +79,13 @@ def test_upstream_has_shared_zone_and_keepalive_connections(
 
 @pytest.mark.parametrize("balancing", ["ip_hash", "round_robin"])
 def test_unsafe_methods_use_upstream_without_keepalive(balancing: Balancing) -> None:
-    found = read_directives(render_upstream(cluster(app_name="my-site"), balancing, ["app2"], {}))
+    found = read_directives(upstream_text(cluster(app_name="my-site"), balancing))
     kept, once = found.blocks["upstream my-site"], found.blocks["upstream my-site-once"]
     assert once.all("server") == kept.all("server")
     assert once.all("ip_hash") == kept.all("ip_hash")
     assert not once.all("keepalive")
     chosen = found.blocks["map $request_method $my_site_upstream"]
-    among = "my-site" if balancing == "round_robin" else "$my_site_balanced"
+    among = "$my_site_balanced"
     assert chosen.one("default") == [f"{among}-once"]
     assert {method: words for method, *words in chosen.directives if method != "default"} == {
         method: [among] for method in ("GET", "HEAD", "OPTIONS")
@@ -116,7 +112,9 @@ def test_upstream_gets_host_and_request_id() -> None:
     assert headers["Host"] == headers["X-Forwarded-Host"] == "$my_site_host"
     assert headers["X-Request-ID"] == "$request_id"
     # A location with its own headers would not inherit the server's.
-    assert not [block for block in server.blocks.values() if block.all("proxy_set_header")]
+    assert [name for name, block in server.blocks.items() if block.all("proxy_set_header")] == [
+        "location = /_errors/hold"
+    ]
 
 
 def test_buffering_is_off_only_if_a_reload_may_cut_responses() -> None:

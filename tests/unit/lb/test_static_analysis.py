@@ -9,12 +9,11 @@ import pytest
 
 from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.lb.balancing import Balancing
+from roles.lb.backends import Balancing
 from roles.lb.nginx_features import host_nginx
 from roles.lb.site import render_default
-from roles.lb.upstream import render_upstream
 from tests.unit.doubles.analysed_nginx import Finding, analyse, write_whole
-from tests.unit.doubles.examples import cluster, site_text, survey
+from tests.unit.doubles.examples import cluster, site_text, survey, upstream_text
 
 VERSIONS = ("1.22.1", "1.26.3")
 
@@ -100,8 +99,8 @@ def rendered(version: str, balancing: Balancing, settings: Mapping[str, Any]) ->
         for port in (configured.settings.listen_ports if named else ())
     }
     return defaults | {
-        "upstream.conf": render_upstream(configured, balancing, ["app1"], {"app2": 8081}),
-        "site.conf": site_text(configured, features, maintenance, ["/shop/actuator"], balancing),
+        "upstream.conf": upstream_text(configured, balancing),
+        "site.conf": site_text(configured, features, maintenance, ["/shop/actuator"]),
     }
 
 

@@ -17,6 +17,7 @@ from roles.redis import password_rotation
 from roles.run.run import Run, Work
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import FRESH_HOST, KEPT_REVISIONS, write_jar
+from tests.unit.rollout.test_server_states import started
 
 ROTATING, SECRETS = "rotates_passwords yes", "redis_secrets a"
 APPS = ("app1", "app2")
@@ -103,7 +104,7 @@ def test_old_passwords_stay_valid_if_a_host_is_left_out(
 def test_rotation_restarts_app_servers_with_current_revision(hosts: AnsweringHosts) -> None:
     set_redis_survey(hosts, SECRETS)
     run = rotation(hosts)
-    assert run.decision.roll_plan().order == APPS
+    assert started(run) == APPS
     assert {run.decision.revision_of(server) for server in run.cluster.app} == {"2ew.1"}
 
 

@@ -19,8 +19,8 @@ from roles.redis.restart import (
     restart_sentences,
     several_restart,
 )
-from roles.roll.announcement import announce
 from roles.run.run import Work
+from session_cluster.rollout.steps import announce
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import FRESH_HOST, KEPT_REVISIONS, write_jar
 

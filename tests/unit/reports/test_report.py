@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from roles.engine.scripts import script_text
+from roles.reports.facts import Check
 from tests.unit.doubles.held_lock import HELD
 
 
@@ -35,9 +36,7 @@ def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tm
     for member in run.members:
         run.readings.survey(member)
     hosts.surveys["redis1"] = ["sessions_in_redis 8"]
-    hosts.surveys["app1"] = [
-        f"timed_check {each} readiness 250 1" for each in ("old", run.lease.id)
-    ]
+    run.checks.append(Check("app1", "readiness", 2.5, False))
     run.report(HELD, "the page <script>", has_worked=True)
     page, data = sorted(tmp_path.iterdir())
     report = json.loads(data.read_text())

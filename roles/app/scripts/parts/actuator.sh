@@ -1,29 +1,25 @@
-# shellcheck shell=sh disable=SC2154
-# The URLs of an app's Actuator. They are in the app's own environment file, since the next revision may
-# have others. The files of earlier kits lack them: then today's settings count.
+# shellcheck shell=sh disable=SC2034,SC2154
+# Asks a slot's Actuator. Its URLs are in the slot's environment, since the next revision may have others. The
+# files of earlier kits lack them: then today's settings count.
 
-# The port of the instance to ask, if it isn't the one in its environment.
-instance_port=
-
-url_of() { # url_of NAME ASKED: the URL of that name in the environment file; otherwise that of ASKED
-    place=$(sed -n "s/^# $1: //p" "$environment_file" 2>/dev/null || true)
+url_of() { # url_of NAME DEFAULT: sets url, and its_port if Actuator has its own
+    place=$(sed -n "s/^# $1: //p" "$slot_environment" 2>/dev/null || true)
     place=${place:-$2}
-    host=${place%%:*}
-    there=${place#*:}
-    there=${there%%/*}
-    path=${place#"$host:$there"}
+    host=${place%%:*} its_port=${place#*:}
+    its_port=${its_port%%/*}
+    path=${place#"$host:$its_port"}
     if [ -z "$host" ]; then
-        there=${instance_port:-$there}
-    elif [ -n "$instance_port" ] && [ "$instance_port" != "$(port_in "$environment_file")" ]; then
-        there=$(second_port "$there")
+        its_port=
+    elif [ "$slot_port" != "$(value_in "$slot_environment" SERVER_PORT)" ]; then
+        its_port=$((its_port < 22768 ? its_port + 10000 : its_port - 10000))
     fi
-    echo "http://${host:-$url_address}:$there$path"
+    url=http://${host:-$url_address}:${its_port:-$slot_port}$path
 }
 
-print_sessions_in_memory() { # print_sessions_in_memory NAME
-    # Without this header, Spring Security would create a session to continue the request after a login.
-    metric=$(curl --noproxy '*' -s --max-time 3 -H 'X-Requested-With: XMLHttpRequest' \
-        "$(url_of Actuator "$actuator")$sessions_metric")
-    in_memory=${metric##*'"value":'}
-    [ "$in_memory" = "$metric" ] || echo "$1 ${in_memory%%[!0-9]*}"
+# Pretends that the visitor uses TLS, so that an app that redirects http to https answers too.
+ask_readiness() { # sets status (000: no answer), and answer: the status and a redirect's target
+    url_of Readiness "$readiness"
+    answer=$(curl --noproxy '*' -s -o /dev/null -w '%{http_code} %{redirect_url}' --max-time 2 \
+        -H 'X-Forwarded-Proto: https' "$url" || true)
+    status=${answer%% *}
 }

@@ -11,7 +11,7 @@ confined_java="-Xmx256m -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1"
 # The time limit of a command, in seconds.
 longest=120
 
-# It ends with the service that makes the archive, and before it.
+# It has this script's priority. It ends with the service that makes the archive, and before it.
 confined() ( # confined COMMAND
     command=$1
     set -f
@@ -27,7 +27,7 @@ confined() ( # confined COMMAND
         -p PartOf="$archive_unit.service" -p After="$archive_unit.service" \
         -p User="$app_name" -p ReadWritePaths="$scratch" -p WorkingDirectory="$app_state" \
         -p BindPaths="$own $scratch/tmp:/tmp $scratch/tmp:/var/tmp" \
-        -p RuntimeMaxSec=$longest -p TimeoutStopSec=5 -p Nice=19 -p OOMScoreAdjust=1000 \
+        -p RuntimeMaxSec=$longest -p TimeoutStopSec=5 -p Nice="$(nice)" -p CPUWeight="$((100 - 5 * $(nice)))" -p OOMScoreAdjust=1000 \
         --setenv=SPRING_PROFILES_ACTIVE="$spring_profiles" \
         --setenv=SPRING_AUTOCONFIGURE_EXCLUDE="$excluded" \
         --setenv=SPRING_MAIN_BANNERMODE=off --setenv=SERVER_PORT=0 --setenv=LANG=C.UTF-8 \

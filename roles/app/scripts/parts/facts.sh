@@ -11,7 +11,6 @@ print_environment() {
             given[substr($0, 1, RLENGTH - 2)] = substr($0, RLENGTH + 1, length($0) - RLENGTH - 1)
         }
         END {
-            print "own_port " given["SERVER_PORT"]
             places = given["SPRING_DATA_REDIS_SENTINEL_NODES"]
             gsub(/,/, " ", places)
             address = given["SPRING_DATA_REDIS_HOST"]
@@ -22,54 +21,74 @@ print_environment() {
             print "session_namespace " given["SPRING_SESSION_REDIS_NAMESPACE"]
             if (places != "" && given["SPRING_SESSION_REDIS_CONFIGUREACTION"] != "none")
                 print "sets_up_redis yes"
-        }' "$running_environment" 2>/dev/null
+        }' "$slot_environment" 2>/dev/null
 }
 
-# Reports if the process is running, and if it started with the current files. systemd's times are in
-# whole seconds.
-print_process() {
-    shown=$(TZ=UTC systemctl show -p ActiveState -p ExecMainStartTimestamp "$unit")
-    active=${shown#*ActiveState=}
-    started=${shown#*ExecMainStartTimestamp=}
-    started=${started%%
-*}
-    echo "active ${active%%
-*}"
-    [ -n "$started" ] || return 0
-    changed=$(find "$environment_file" "$properties_file" "$unit_file" "$current" -maxdepth 0 \
-        -newerct "1 second $started" 2>/dev/null)
-    # A failed release next to it has replaced the files for a moment.
-    [ -n "$changed" ] && [ "$(cat "$state/started-from" 2>/dev/null)" != "$(main_process) $fingerprint" ] ||
-        echo "fresh yes"
+# For JVMs without slot.xml. From loopback, so that the supervisor doesn't take it for a visitor.
+ask_for_sessions() { # sets live, if the app exposes its metrics
+    url_of Actuator "$actuator"
+    case "$url" in "http://["*) from=::1 ;; *) from=127.0.0.1 ;; esac
+    # Without this header, Spring Security would create a session to continue the request after a login.
+    metric=$(curl --noproxy '*' -s --max-time 3 --interface "$from" -H 'X-Requested-With: XMLHttpRequest' \
+        "$url$sessions_metric")
+    [ "${metric##*'"value":'}" = "$metric" ] || { live=${metric##*'"value":'} && live=${live%%[!0-9]*}; }
 }
 
-# Another release may still run, for the visitors who have a session there.
-print_old_instance() {
-    old_instance_runs || return 0
-    sed 's/=/ /' "$state/old-instance"
-    sed -n 's/^VmRSS:[[:space:]]*\([0-9]*\)[0-9]\{3\} kB$/old_mb \1/p' "/proc/$old_process/status"
-    ! systemctl is-active --quiet "$previous_unit" || echo "old_ends yes"
-    instance_port=$old_port
-    print_sessions_in_memory old_sessions
+print_slot() {
+    [ ! -e "$slot_folder/suspended" ] || echo "${slot}_is_suspended yes"
+    print_line "${slot}_candidate" "$slot_folder/candidate/release"
+    print_line "${slot}_lost" "$slot_folder/lost"
+    [ "$slot_state" != empty ] || return 0
+    read -r its_release <"$slot_files/release"
+    count_sessions
+    [ -n "$live" ] || [ "$slot_store" = clustered ] || ask_for_sessions
+    is_fresh=no its_unit=$slot_unit_file
+    if [ "$slot_unit" = "$unit" ]; then
+        its_unit=$unit_file
+        [ "$slot_state" = active ] && ! runs_healthy_revision || is_fresh=yes
+    else
+        process=$(slot_process)
+        ! cat "$slot_environment" "$slot_properties" "$slot_unit_file" | sha256sum |
+            cmp -s - "$slot_runtime@$slot.sum" || is_fresh=yes
+    fi
+    # A unit of format 2 needs no restart if its command is the same.
+    lines=''
+    ! grep -q '^ExecReload=' "$slot_unit_file" || lines='^ExecStart='
+    its_fingerprint=$(grep "$lines" "$slot_unit_file" |
+        fingerprint_of "$slot_environment" "$slot_properties" /dev/stdin "$its_release")
+    printf "${slot}_%s %s\n" state "$slot_state" revision "$slot_revision" release "$its_release" \
+        store "$slot_store" id "$slot_id" port "$slot_port" until "$slot_until" is_past "$slot_is_past" \
+        process "$process" mb "$(megabytes_of "$process")" start_mb "$slot_start_mb" is_fresh "$is_fresh" \
+        fingerprint "$its_fingerprint" sessions "$live" unsaveable "$unsaveable"
+    ! listens || echo "${slot}_listens yes"
+    [ "$slot_state" != active ] || print_active_slot
 }
 
-print_app() {
-    # A run was interrupted after it had installed the next release's files.
-    running_environment=$environment_file
-    [ ! -e "$state/starting" ] || running_environment=$healthy/environment
+print_active_slot() {
     release=$(readlink "$current") && release=${release##*/}
     echo "release $release"
-    fingerprint=$(fingerprint_of "$environment_file" "$properties_file" "$unit_file" "$release")
-    echo "fingerprint $fingerprint"
+    echo "fingerprint $(fingerprint_of "$environment_file" "$properties_file" "$its_unit" "$release")"
     print_environment
-    instance_port=$(serving_port)
-    echo "port $instance_port"
-    print_process
+    [ "$process" = 0 ] || echo "active active"
+    [ "$is_fresh" = no ] || echo "fresh yes"
     ask_readiness
-    echo "answered $status"
-    print_sessions_in_memory sessions_in_memory
+    printf '%s %s\n' port "$slot_port" answered "$status" sessions_in_memory "$live"
     exposed=$(find "$environment_file" "$properties_file" -perm /007 2>/dev/null)
     [ -z "$exposed" ] || echo "exposed yes"
+    [ -z "$(find "/proc/$process/fd" -lname "$app_logs/*" -print -quit 2>/dev/null)" ] || echo "writes_log_file yes"
+}
+
+print_slots() {
+    if has_earlier_format; then
+        for_each_instance print_slot
+    elif [ -e "$slots" ]; then
+        for name in blue green; do
+            use_slot "$name"
+            print_slot
+        done
+        ! systemctl is-enabled --quiet "$unit" || print_sum shared_by_slots "$unit_file" "$unit_options" \
+            "$slot_options" "$slot_beans" "$supervisor_unit_file" "$supervisor_script"
+    fi
 }
 
 # There may be a hundred revisions, so a single process reads them all.
@@ -121,7 +140,7 @@ print_javas() { # sets java to the one in the app's unit, or else the configured
     java=$(asked_java "$java_command" "$java_package")
     version=
     [ -z "$java" ] || { version=$(version_of_java "$java") && printf 'java %s\njava_version %s\n' "$java" "$version"; }
-    running=$(sed -n 's/^ExecStart=\([^ ]*\) .*/\1/p' "$unit_file" 2>/dev/null)
+    running=$(sed -n 's/^ExecStart=\([^ ]*\) .*/\1/p' "$healthy/unit" 2>/dev/null)
     if [ -x "$running" ]; then
         [ "$running" = "$java" ] || version=$(version_of_java "$running")
         printf 'running_java %s\nrunning_java_version %s\n' "$running" "$version"
@@ -138,11 +157,10 @@ print_app_facts() {
     stat -c 'folder %n %U:%G %a' "${releases%/*}" "$releases" 2>/dev/null
     sed -n 's/^net.ipv4.tcp_retries2 = /sends_again /p' "$sysctl_of_apps" 2>/dev/null
     print_javas
-    [ ! -e "$unit_file" ] || print_app
+    print_slots
     print_line healthy "$healthy/fingerprint"
     [ ! -L "$healthy" ] || { revision=$(readlink "$healthy") && echo "revision ${revision##*/}"; }
     print_line previous "$state/previous"
-    print_old_instance
     [ -z "$(find "$app_state" -type f -print -quit 2>/dev/null)" ] || echo "keeps_files yes"
     [ ! -e "$moved" ] || echo "moved yes"
     print_kept

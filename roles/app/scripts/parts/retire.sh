@@ -12,7 +12,7 @@ has_app() {
 callers() {
     port=$(sed -n 's/^SERVER_PORT="\([0-9]*\)"$/\1/p' "$environment_file" 2>/dev/null)
     # A JVM's IPv4 connections have IPv4-mapped IPv6 addresses.
-    ss -Htn state established "sport = :${port:-0}" | sed 's/\[::ffff:\([0-9.]*\)\]/\1/g' | awk '{
+    ss -Htn state established "( sport = :${port:-0} or sport = :$((${port:-0} < 22768 ? port + 10000 : port - 10000)) )" | sed 's/\[::ffff:\([0-9.]*\)\]/\1/g' | awk '{
         sub(/:[0-9]*$/, "", $3); sub(/:[0-9]*$/, "", $4)
         if ($3 != $4) print $4
     }' | sort -u
@@ -28,7 +28,7 @@ print_app() {
 }
 
 remove_app() {
-    systemctl stop "$previous_unit" "$archive_unit" 2>/dev/null || true
+    systemctl stop "$supervisor_unit" "$archive_unit" 2>/dev/null || true
     systemctl disable --quiet --now "$unit" 2>/dev/null || systemctl stop "$unit" 2>/dev/null || true
     if systemctl is-active --quiet "$unit"; then
         say "$unit does not stop; the last lines of its log:"
@@ -38,7 +38,14 @@ remove_app() {
     systemctl disable --quiet --now "$follower_unit" 2>/dev/null || true
     rm -f "$follower_unit_file" "$follower_script_file" "$unit_file" "$unit_file.new" \
         "$environment_file" "$environment_file.new" "$properties_file" "$properties_file.new" \
-        "$instance_file" "/run/$previous_unit.sh" "/run/$archive_unit.sh"
+        "$configuration/instance.env" "/run/$archive_unit.sh" "$slot_beans" "$supervisor_unit_file" \
+        "$supervisor_script" "${unit_file%.service}@.service.d"
+    rm -rf "$slots" "${slot_options%/*}" "${unit_options%/*}"
+    for slot in blue green; do
+        rm -rf "${unit_file%.service}@$slot.service" "${unit_file%.service}@$slot.service.d" \
+            "$configuration/$slot.env" "$configuration/$slot.yml" "$configuration/$slot-slot.env" \
+            "$saved_sessions@$slot" "$app_temporary@$slot"
+    done
     systemctl daemon-reload
     systemctl reset-failed "$unit" 2>/dev/null || true
     # JARs may contain passwords, as properties may.

@@ -31,7 +31,8 @@ last_lines() { # last_lines UNIT SINCE: the end of its log; SINCE is a Unix time
 # has ended.
 wait_for_other_runs() { # wait_for_other_runs STATE_FOLDER SECONDS
     mkdir -p "$1"
-    exec 9>"$1/step"
+    [ -e "$1/step" ] || : >"$1/step"
+    exec 9<"$1/step"
     flock -w "$2" 9 || {
         say "a step of another run is still running on this host after $2 s"
         return 1

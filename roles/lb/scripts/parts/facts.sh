@@ -23,8 +23,8 @@ print_nginx() {
             echo "${connections:-} ${open_files:-}"
         } | sha256sum)
         echo "lb_placed ${loaded%% *}"
-        sed -n 's/^# Other releases: /other_releases /p' "$upstream_file"
-        ! grep -q '_known {$' "$upstream_file" || echo "gives_cookie yes"
+        sed -n 's/^# Backend: /backend /p' "$upstream_file"
+        [ ! -e "$hold_unit_file" ] || systemctl is-active --quiet "${hold_unit_file##*/}" || echo "lacks_hold yes"
         # The files of earlier kits don't name the balancing.
         awk 'sub(/^# Balancing: /, "") { named = $0 }
             /^map [$]cookie_/ { by_cookie = 1 }

@@ -59,7 +59,8 @@ remove_lb() {
         rm -f "$nginx_unit_options"
         systemctl daemon-reload
     fi
-    rm -rf "$error_pages"
+    systemctl disable --quiet --now "${hold_unit_file##*/}" 2>/dev/null || true
+    rm -rf "$error_pages" "$hold_unit_file" "$hold_script"
     rmdir "$(dirname "$error_pages")" 2>/dev/null || true
     leave_authority
 }

@@ -21,7 +21,7 @@ changed_since_start() { # changed_since_start PROCESS FILE...
 units_of() { # units_of ROLE
     case "$1" in
     lb) echo nginx keepalived ;;
-    app) echo "$unit" ;;
+    app) echo "$app_name@blue $app_name@green"; [ -e "$slots" ] || echo "$unit" ;;
     redis) echo "$redis_server $sentinel_service" ;;
     esac
 }

@@ -1,0 +1,90 @@
+"""Selects the revision of a rollback: a release with the settings that it ran with."""
+
+from collections.abc import Collection, Mapping, Sequence
+
+from roles.app.facts import Revision
+from roles.app.settings import Profile
+from roles.errors import RefusedError
+from roles.survey import HostSurvey
+
+
+def revision_to_go_back_to(surveys: Mapping[str, HostSurvey], named: str) -> Revision:
+    """Return the revision before the newest one that runs, or the `named` release or revision.
+
+    `surveys` has the app servers' surveys. Revisions that were rolled back are skipped, so that
+    an interrupted rollback continues with the same target. New and reinstalled servers don't count.
+    Raises RefusedError if there is no such revision.
+    """
+    kept = {revision.name: revision for survey in surveys.values() for revision in survey.revisions}
+    order = [name for name in _history(surveys.values()) if name in kept]
+    found = _named(kept, order, named) if named else _before(kept, order, surveys.values())
+    if not any(has_kept(survey, found.name) for survey in surveys.values()):
+        raise RefusedError(
+            f"The rollback would restore {found.name}, which is no longer complete on any app "
+            "server. Deploy its JAR instead (--data app_jar=…)."
+        )
+    return found
+
+
+def revision_to_stay_with(surveys: Mapping[str, HostSurvey], profile: Profile) -> Revision:
+    """Return the first app server's revision, for a run in which each server keeps its own.
+
+    Raises RefusedError if a server has no healthy revision, or one with another session profile.
+    """
+    running = []
+    for name, survey in surveys.items():
+        found = [each for each in survey.revisions if each.name == survey.revision]
+        if not found:
+            raise RefusedError(f"{name} has no healthy revision yet: deploy first.")
+        if found[0].profile != profile:
+            raise RefusedError(
+                f"{name} runs with session_profile {found[0].profile}, but {profile} is "
+                "configured: deploy first."
+            )
+        running += found
+    return running[0]
+
+
+def _history(surveys: Collection[HostSurvey]) -> Sequence[str]:
+    # A server that was away for long may have a long history without the current revisions.
+    running = [survey.revision for survey in surveys]
+    return max(
+        (survey.history for survey in surveys),
+        key=lambda history: (sum(name in history for name in running), len(history)),
+    )
+
+
+def has_kept(survey: HostSurvey, name: str) -> bool:
+    """Return whether an app server has the revision and its complete release."""
+    kept = {revision.name: revision.release for revision in survey.revisions}
+    return kept.get(name) in survey.installed
+
+
+def _named(kept: Mapping[str, Revision], order: Sequence[str], named: str) -> Revision:
+    fitting = [name for name in order if named in (name, kept[name].release)]
+    if not fitting:
+        raise RefusedError(
+            f"release is {named!r}, but no app server has it. Available, oldest first: "
+            f"{', '.join(order) or 'none'}."
+        )
+    return kept[fitting[-1]]
+
+
+def _before(
+    kept: Mapping[str, Revision], order: Sequence[str], surveys: Collection[HostSurvey]
+) -> Revision:
+    running = {survey.revision for survey in surveys if survey.revision in order}
+    left = {name for survey in surveys for name in survey.rolled_back}
+    draining = [survey.slot("draining") for survey in surveys]
+    if running.isdisjoint(left) and any(s.revision in left and not s.until for s in draining):
+        # A rollback was interrupted after its cutover.
+        return kept[max(filter(None, running), key=order.index)]
+    newest = max(order.index(name) for name in running if name) if running else 0
+    if older := [name for name in order[:newest] if name not in left]:
+        return kept[older[-1]]
+    raise RefusedError(
+        "There is no earlier revision to roll back to. "
+        f"Available, oldest first: {', '.join(order) or 'none'}; "
+        f"running: {', '.join(sorted(filter(None, running))) or 'none'}; "
+        f"already rolled back: {', '.join(sorted(left)) or 'none'}."
+    )

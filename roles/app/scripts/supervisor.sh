@@ -1,0 +1,117 @@
+# shellcheck shell=sh disable=SC2034
+# Made by the deploy. Does what can't wait for the next run, and ends when nothing is left to watch.
+. engine/scripts/parts/common.sh
+. app/scripts/parts/slots.sh
+. app/scripts/parts/slot_changes.sh
+. app/scripts/parts/actuator.sh
+. app/scripts/parts/readiness.sh
+trap 'exit 0' TERM
+
+age() { echo "$(($(now) - $(stat -c %Y "$1" 2>/dev/null || echo 0)))"; }
+
+has_live_run() { [ "$(age "$lock_file")" -lt "$silence_seconds" ]; }
+
+is_abandoned() {
+    owner=$(cat "$slot_folder/suspended" 2>/dev/null) && ! { holds "$owner" && has_live_run; }
+}
+
+note_lost() { # note_lost NUMBER
+    [ "$1" != 0 ] || return 0
+    say "$slot: sessions lost: $1"
+    echo "$1" >"$slot_folder/lost"
+}
+
+revert() {
+    say "$slot returns to its checked revision: $1"
+    revert_slot || say "$slot: $failure"
+    ! count_lost || note_lost "$lost"
+}
+
+# The kernel reports each connection that ends. The kit's own come from loopback.
+watch_requests() {
+    [ ! -e "$work/$slot" ] || return 0
+    : >"$work/$slot"
+    stdbuf -oL ss -HEtn "sport = :$slot_port" 9>&- | while read -r connection; do
+        case "$connection" in *127.0.0.1[]:]* | *"[::1]"*) ;; *) echo >"$work/$slot" ;; esac
+    done 9>&- &
+}
+
+has_no_session() {
+    # If Tomcat has never had a session, the app keeps them elsewhere.
+    { [ "$live" = 0 ] && [ "$expired" != 0 ]; } ||
+        { [ "${live:-0}" = 0 ] && [ "$(age "$work/$slot")" -ge "$session_seconds" ]; }
+}
+
+# The load balancers hold the slot's requests from slot_until on (hold.pl).
+restart_with_active_revision() {
+    slot_is_past=yes
+    write_record
+    newer=$(sed -n 's/^slot_revision=//p' "$slots/active/checked/record")
+    [ "$newer" != "$slot_revision" ] || return 0
+    if [ "$slot_store" = sticky ] && [ "$unsaveable" != 0 ]; then
+        say "$slot keeps its release, because its sessions can't be saved"
+        return
+    fi
+    suspend_slot supervisor
+    mkdir -m 0700 "$slot_folder/candidate"
+    copy_active_revision "$slot_folder/candidate"
+    slot_files=$slot_folder/candidate slot_revision=$newer
+    write_record
+    # If it loads fewer, it ends before it opens its port.
+    must_load=$(cut -d' ' -f1 "$slot_folder/saved" 2>/dev/null || true)
+    ! start_slot || await_readiness || true
+    must_load=0
+    if listens; then
+        accept_candidate
+        install_slot
+        set_oom_score 1000
+        say "$slot continues with $newer"
+        ! count_lost || note_lost "$lost"
+    else
+        revert "$failure"
+    fi
+}
+
+look_at_draining_slot() {
+    watch_requests
+    count_sessions
+    late=$(($(now) - slot_until))
+    if [ "$(available_mb)" -lt "$least_mb" ] && [ ! -e "$slots/$other_slot/suspended" ]; then
+        say "$slot stops, because the host is short of memory"
+        empty_slot
+        note_lost "${live:-unknown}"
+    elif [ "$late" -ge 1 ] && [ "$late" -le 3 ] && [ -z "$slot_is_past" ]; then
+        restart_with_active_revision
+    # Around slot_until, the load balancers would take a stop for a restart. A run may want the slot back.
+    elif [ "${late#-}" -gt 30 ] && ! has_live_run && has_no_session; then
+        say "$slot has no sessions left, and stops"
+        empty_slot
+    fi
+}
+
+exec 9<"$state/step"
+while :; do
+    is_needed=''
+    for name in blue green; do
+        use_slot "$name"
+        # Not under the lock: a step may still wait for this candidate.
+        ! is_abandoned || kill_candidate
+        if [ -e "$slot_folder/candidate" ] && [ ! -e "$slot_files" ] && [ -e "$slots/active" ] &&
+            [ "$(available_mb)" -lt "$least_mb" ]; then
+            : >"$slot_runtime@$slot.full"
+            kill_candidate
+        fi
+        flock -n 9 || { is_needed=yes && continue; }
+        use_slot "$name"
+        if [ -e "$slot_folder/suspended" ]; then
+            is_needed=yes
+            ! is_abandoned || revert "the run that changed it has ended"
+        elif [ "$slot_state" = draining ] && [ "$slot_until" != 0 ]; then
+            is_needed=yes
+            look_at_draining_slot
+        fi
+        flock -u 9
+    done
+    [ -n "$is_needed" ] || break
+    sleep 1
+done

@@ -1,0 +1,51 @@
+"""The slots of app servers, as load balancers see them."""
+
+from collections.abc import Iterable
+from dataclasses import astuple, dataclass
+from typing import Literal
+
+Balancing = Literal["ip_hash", "cookie", "round_robin"]
+# A slot's ID reveals no address. JVMs that an earlier kit has started have a shorter one.
+ID_LENGTH = 10
+
+
+@dataclass(frozen=True)
+class Backend:
+    """A line of nginx's upstream file, which hold.pl reads too."""
+
+    # Visitors have it in their cookies. It changes when the slot gets a new session store.
+    id: str
+    # With the port.
+    address: str
+    # A session profile.
+    store: str
+    # Only "active" gets new visitors. "out" doesn't respond, "draining" is being replaced, and
+    # "removed" has left the inventory.
+    state: str = "active"
+    # The Unix time at which draining ends.
+    until: int = 0
+    # The ID of the run that is restarting it.
+    held_by: str = ""
+
+    @classmethod
+    def parse(cls, line: str) -> "Backend":
+        identity, address, store, state, until, *held_by = line.split()
+        return cls(identity, address, store, state, int(until), *held_by)
+
+    def __str__(self) -> str:
+        return " ".join(map(str, astuple(self))).rstrip()
+
+    @property
+    def host(self) -> str:
+        return self.address.rpartition(":")[0]
+
+    @property
+    def in_rotation(self) -> bool:
+        return self.state == "active" and not self.held_by
+
+
+def balancing_of(backends: Iterable[Backend], sticky_by: str) -> Balancing:
+    """Return the method for new visitors."""
+    if not any(each.state == "active" and each.store == "sticky" for each in backends):
+        return "round_robin"
+    return "cookie" if sticky_by == "cookie" else "ip_hash"

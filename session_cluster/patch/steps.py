@@ -1,0 +1,72 @@
+"""`patch`: finds the updates of all hosts, and gives each host a turn."""
+
+from datetime import UTC, datetime
+from functools import cache, partial
+
+from pyinfra import logger
+from pyinfra.api.command import FunctionCommand
+from pyinfra.api.host import Host
+from pyinfra.api.operation import operation
+from pyinfra.api.state import State
+from pyinfra.context import host
+
+from roles.engine.changes import Commands, refuse
+from roles.engine.member import Member
+from roles.engine.once import Once
+from roles.engine.run import SESSIONS_LOST
+from roles.errors import RefusedError
+from roles.hosts.health import refuse_unsettled
+from roles.patching.facts import Updates
+from roles.patching.plan import patch_order, restart_error, sentences
+from roles.run.run import Run
+from session_cluster.patch.turn import Turn, find_updates
+
+
+def _plan(run: Run) -> dict[Member, Updates]:
+    """Print the plan, and return the hosts with work in their order; raises RefusedError."""
+    cluster = run.cluster
+    finding = {each: Once(partial(find_updates, run, each)) for each in run.members}
+    updates = {each: job.get() for each, job in finding.items()}
+    refuse_unsettled(run, [each for each in run.members if not updates[each].unfinished])
+    surveys = {each: run.readings.survey(each) for each in run.members}
+    order, lines = patch_order(cluster, surveys, updates), list[str]()
+    for each in order:
+        for role in filter(updates[each].interrupts, cluster.roles(each)):
+            if error := restart_error(cluster, surveys, each, role, updates[each]):
+                raise RefusedError(error)
+        lines += sentences(cluster, each, surveys[each], updates[each])
+    for line in lines or ["All hosts are up to date."]:
+        logger.info(f"    {line}", extra={SESSIONS_LOST: None})
+    return {each: updates[each] for each in order}
+
+
+@cache
+def _plan_of(run: Run) -> Once[dict[Member, Updates]]:
+    return Once(partial(_plan, run))
+
+
+def _take_turn(state: State, host: Host, run: Run, member: Member) -> bool:
+    plan = _plan_of(run).get()
+    try:
+        if closed := run.cluster.settings.window_error(datetime.now(UTC)):
+            raise RefusedError(closed)
+        # Decided now, because the audit log needs it even if this host stays down.
+        _ = run.decision.revision
+        Turn(run, member, plan[member]).patch()
+    except RefusedError as error:
+        names = [each.name for each in plan]
+        left = ", ".join(names[names.index(member.name) :])
+        return refuse(state, host, f"{error} Left to patch: {left}. The same command continues.")
+    return True
+
+
+@operation()
+def patch_host(run: Run, member: Member, due: Member) -> Commands:
+    if member == due:
+        yield FunctionCommand(_take_turn, (run, member), {})
+
+
+def apply(run: Run, member: Member) -> None:
+    """Patch the hosts one after the other; every host calls this."""
+    for due in host.loop(list(_plan_of(run).get())):
+        patch_host(name=f"Patch {due.name}", run=run, member=member, due=due)

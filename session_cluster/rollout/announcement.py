@@ -1,0 +1,174 @@
+"""Puts the planner's output into words."""
+
+from collections.abc import Iterable, Iterator
+
+from roles.cluster import Cluster
+from roles.engine.member import Member
+from roles.run.run import Run
+from session_cluster.rollout.site import Plan, Site, Slot, Step
+
+METHODS = {
+    "blue-green": "blue-green, next to what runs there",
+    "running": "without a restart, because it still runs",
+    "in place": "in place",
+}
+TITLES = {
+    "probe": "Check that the others respond",
+    "suspend": "Save the sessions and stop",
+    "start": "Start",
+    "check": "Run the health checks",
+    "accept": "Record as healthy",
+    "revert": "Return to the last checked state",
+    "drain": "Drain",
+    "stop": "Stop",
+}
+# Begins the line of each step.
+STEP = "- "
+
+
+def _listed(slots: Iterable[Slot]) -> str:
+    return ", ".join(map(str, slots))
+
+
+def step_title(step: Step) -> str:
+    if step.action == "route":
+        return f"{STEP}{'Cut over' if step.is_final else 'Route requests'}"
+    return f"{STEP}{TITLES[step.action]}: {_listed(step.slots)}"
+
+
+def lost_sessions(plan: Plan) -> str:
+    counts = (f"{count or 'an unknown number'} {where}" for where, count in plan.losses.items())
+    return ", ".join(counts) or "0"
+
+
+def rehearsed_slots(run: Run, site: Site, plan: Plan) -> list[Slot]:
+    """Return the slots whose sessions in Redis the run hands over to another revision."""
+    if not run.cluster.settings.rehearsal_sessions or run.work not in ("deploy", "rollback"):
+        return []
+    started = {slot.server: slot for slot in plan.slots("start") if slot.state == "active"}
+    return [
+        old
+        for server in site.servers
+        for old in server.slots
+        if old.state == "active" and (new := started.get(server.name))
+        if old.store == new.store == "clustered" and old.revision not in ("", new.revision)
+    ]
+
+
+def _change(run: Run, method: str, slots: list[Slot]) -> str:
+    names, release = ", ".join(slot.server for slot in slots), run.decision.release
+    if method == "first":
+        return f"Starts {names} with release {release}."
+    how, facts = METHODS[method], [run.readings.survey(run.cluster.member(s.server)) for s in slots]
+    if run.work == "rotation":
+        return f"Restarts {names} with a new Redis password, {how}."
+    if run.work == "rollback":
+        left = _names(sorted({str(each.revision) for each in facts}))
+        revision = f"{run.decision.revision} (release and settings)"
+        return f"Rolls {names} back from {left} to {revision}, {how}."
+    if (before := sorted({str(each.release) for each in facts})) == [release]:
+        return f"Restarts {names} with new settings, {how} (release {release})."
+    return f"Rolls {names} from {_names(before)} to {release}, {how}."
+
+
+def _servers(run: Run, site: Site, plan: Plan) -> Iterator[str]:
+    settings, profile = run.cluster.settings, run.decision.profile
+    yield from (_change(run, method, slots) for method, slots in plan.methods.items())
+    if not plan.slots("accept"):
+        yield "No app server is restarted."
+    in_place = [slot.server for slot in plan.methods.get("in place", [])]
+    for server in site.servers:
+        if server.name in in_place and (reason := server.obstacle or server.drawback):
+            yield f"{server.name} restarts in place: {reason}."
+    facts = {each.name: run.readings.survey(each) for each in run.cluster.app}
+    moved = [
+        s
+        for slots in plan.methods.values()
+        for s in slots
+        if facts[s.server].port not in (None, s.port)
+    ]
+    for port in sorted({slot.port for slot in moved}):
+        names = _names([slot.server for slot in moved if slot.port == port])
+        yield f"New port of the app on {names}: {port}."
+    if left := {each.sessions or profile for each in facts.values()} - {profile}:
+        yield f"The session profile changes from {_names(sorted(left))} to {profile}."
+    if settings.maintenance != any(run.readings.survey(lb).maintenance for lb in run.cluster.lb):
+        yield f"Maintenance mode {'starts before' if settings.maintenance else 'ends after'} that."
+    if rehearsed_slots(run, site, plan):
+        yield f"Rehearses with copies of up to {settings.rehearsal_sessions} live sessions first."
+
+
+def _visitors(run: Run, plan: Plan) -> Iterator[str]:
+    if unfinished := plan.slots("revert"):
+        yield f"First reverts the unfinished restart of {_listed(unfinished)}."
+    moving = [slot for slot in plan.slots("start") if slot.state == "draining"]
+    if moving:
+        yield f"Restarts {_listed(moving)} with the active release, for the visitors there."
+    if plan.held:
+        yield f"Requests for {_listed(plan.held)} wait for one restart, or two if it fails."
+    draining = [slot for slot in plan.slots("drain") if str(slot) not in map(str, moving)]
+    if saved := [slot for slot in draining if slot.unsaveable == 0]:
+        linger = run.cluster.settings.linger or run.cluster.settings.session_timeout
+        yield (
+            f"Visitors with a session on {_listed(saved)} keep their release for {linger}, then "
+            "wait for one restart with the active one."
+        )
+    if unsaved := [slot for slot in draining if slot.unsaveable != 0]:
+        yield f"Sessions on {_listed(unsaved)} can't be saved and keep their release to the end."
+    yield f"Sessions that end: {lost_sessions(plan)}." if plan.losses else "0 sessions lost."
+
+
+def sentences(run: Run, site: Site, plan: Plan) -> list[str]:
+    absent = [*announced_departures(run), *announced_left_behind(run.cluster)]
+    return [*_servers(run, site, plan), *_visitors(run, plan), *absent]
+
+
+def announced_left_behind(cluster: Cluster) -> list[str]:
+    """Report the hosts that the run skips because of `without`, and the consequences."""
+    servers, lbs = _left(cluster, cluster.every_app), _left(cluster, cluster.every_lb)
+    redis = _left(cluster, cluster.every_redis) if cluster.replicates else []
+    said = []
+    if servers:
+        said.append(
+            f"Skips {_names(servers)}: no requests go there until a deploy without `without`. "
+            f"App servers left: {len(cluster.app)} of {len(cluster.every_app)}."
+        )
+    if servers and cluster.settings.session_profile != "clustered":
+        said.append(f"Sessions in the memory of {_names(servers)} are lost.")
+    if lbs:
+        said.append(
+            f"Skips {_names(lbs)}: if nginx still runs there, it also sends requests to servers "
+            "that are restarting. Keep visitors away from it (DNS, or the load balancer in front)."
+        )
+    if redis:
+        spare = len(cluster.redis) - cluster.redis_majority
+        more = f"{spare} more may fail" if spare else "if one more fails, Redis rejects writes"
+        said.append(
+            f"Skips {_names(redis)}. Redis hosts left: {len(cluster.redis)} of "
+            f"{len(cluster.every_redis)}, required: {cluster.redis_majority}; {more}."
+        )
+    return said
+
+
+def _left(cluster: Cluster, members: tuple[Member, ...]) -> list[str]:
+    return [member.name for member in members if member.name in cluster.without]
+
+
+def _names(servers: list[str]) -> str:
+    return " and ".join(servers)
+
+
+def announced_departures(run: Run) -> list[str]:
+    """Report servers that are no longer in the inventory, and how to clean them up."""
+    members = {server.url_address for server in run.cluster.every_app}
+    known = dict.fromkeys(
+        server.address for lb in run.cluster.lb for server in run.readings.survey(lb).upstream
+    )
+    removed = [address for address in known if address.rpartition(":")[0] not in members]
+    if not removed:
+        return []
+    return [
+        f"No longer in the inventory, and without new visitors: {_names(removed)}. The app "
+        "and its secrets stay there until you remove them: session-cluster retire -y HOST --data "
+        f"app_name={run.cluster.settings.app_name}."
+    ]

@@ -1,0 +1,82 @@
+"""The health checks from this machine: test visitors, and the rehearsal with live sessions."""
+
+from collections.abc import Collection, Sequence
+from time import monotonic
+
+from gevent.pool import Group
+
+from roles.rehearsal.pages import Instance
+from roles.rehearsal.plan import Verdict
+from roles.rehearsal.steps import rehearse
+from roles.run.run import Run
+from roles.visits.health_checks import SESSIONS, Visits
+from session_cluster.rollout.site import Slot
+
+
+class Checks:
+    """The checks of one run, which rehearses once."""
+
+    def __init__(self, run: Run) -> None:
+        self.run = run
+        self._prepared: dict[Slot, Visits] = {}
+        self._is_broken = False
+        self._verdict: Verdict | None = None
+
+    @property
+    def has_rehearsed(self) -> bool:
+        return self._verdict is not None
+
+    def _visits(self, slot: Slot) -> Visits:
+        return Visits(self.run, self.run.cluster.member(slot.server), slot.port)
+
+    def prepare(self, slot: Slot) -> None:
+        """Get a session from the running release, if the next one must read it."""
+        visits = self._prepared[slot] = self._visits(slot)
+        if self.run.readings.survey(visits.member).sessions == slot.store == "clustered":
+            visits.write_probe()
+
+    def forget(self) -> None:
+        while self._prepared:
+            self._prepared.popitem()[1].forget()
+
+    def _visit(self, slot: Slot, is_urgent: bool) -> str | None:
+        is_new = slot in self._prepared
+        visits = self._prepared.pop(slot, None) or self._visits(slot)
+        in_redis = slot.store == self.run.decision.profile == "clustered"
+        failure = visits.failed_check(in_redis, warms_up=is_new and not is_urgent)
+        self._is_broken |= visits.has_timed_out
+        for line in visits.said:
+            self.run.host(visits.member).log(line)
+        return failure
+
+    def visit(self, slots: Sequence[Slot], held: Collection[str]) -> dict[Slot, str]:
+        """Return the check that each slot fails."""
+        is_urgent = any(str(slot) in held for slot in slots)
+        results = Group().map(lambda slot: self._visit(slot, is_urgent), slots)
+        failures = {slot: failure for slot, failure in zip(slots, results, strict=True) if failure}
+        # If an app allows one session per user, the visitors have logged each other out.
+        for slot in list(failures) if len(slots) > 1 and not self._is_broken else []:
+            old = self.run.readings.survey(self.run.cluster.member(slot.server))
+            if old.port == slot.port and failures[slot].startswith(SESSIONS):
+                break
+            self.prepare(slot)
+            if self._visit(slot, is_urgent):
+                break
+            del failures[slot]
+        return failures
+
+    def rehearse(self, new: Slot, old: Slot | None, failures: dict[Slot, str]) -> dict[Slot, str]:
+        """Return the failures after a rehearsal: real sessions count more than a test visitor's."""
+        run = self.run
+        if not all(failure.startswith(SESSIONS) for failure in failures.values()):
+            return failures
+        if self._verdict is None:
+            member, began = run.cluster.member(new.server), monotonic()
+            running = Instance(run.cluster.member(old.server), old.port) if old else None
+            self._verdict = rehearse(run, Instance(member, new.port), running)
+            run.note_check(member, "rehearsal", began, not self._verdict.error)
+            for line in self._verdict.lines:
+                run.host(member).log(line)
+        if self._verdict.error:
+            return {new: f"rehearsal: {self._verdict.error} {self._verdict.advice}".rstrip()}
+        return {} if self._verdict.tolerates else failures

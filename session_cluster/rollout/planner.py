@@ -1,0 +1,251 @@
+"""Decides the steps of every rollout, as a pure function of the hosts' state.
+
+After each step, and so wherever a run may die:
+1. Whatever nginx can send to is running, is held, or has a fallback.
+2. No visitor reaches an unchecked revision.
+3. No session ends unless the plan has counted it.
+4. A session that has ended never returns.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from hashlib import sha256
+
+from roles.lb.backends import ID_LENGTH, Backend
+from session_cluster.rollout.site import AFTER_LINGER, Action, Goal, Plan, Server, Site, Slot, Step
+
+
+def plan_rollout(site: Site, goal: Goal) -> Plan:
+    planner = Planner(site, goal)
+    planner.revert_unfinished()
+    if goal.suspends:
+        slots = planner.in_use(goal.suspends)
+        planner.hold(slots, slots)
+        planner.add("suspend", slots)
+    else:
+        planner.add("check", planner.in_use(goal.resumes))
+        planner.update_servers()
+        planner.finish_draining()
+    return planner.plan
+
+
+class Planner:
+    """Collects steps, and keeps the state that the slots will have after them."""
+
+    def __init__(self, site: Site, goal: Goal) -> None:
+        self.site, self.goal, self.plan = site, goal, Plan()
+        self.slots = {str(slot): slot for server in site.servers for slot in server.slots}
+        self.loaded = set(site.loaded)
+        self.had_redis = any(slot.store == "clustered" for slot in self.slots.values())
+
+    def add(self, action: Action, slots: Iterable[Slot]) -> None:
+        if given := tuple(slots):
+            self.plan.steps.append(Step(action, given))
+            if action not in ("start", "check"):
+                self.slots |= {str(slot): slot for slot in given}
+
+    def having(self, state: str, server: str = "") -> list[Slot]:
+        return [s for s in self.slots.values() if s.state == state and server in ("", s.server)]
+
+    def in_use(self, server: str) -> list[Slot]:
+        """Return a server's active slot, and a draining one if only that has some sessions."""
+        active = self.having("active", server) if server else []
+        return active + [
+            slot
+            for each in active
+            for slot in self.having("draining", server)
+            if (slot.store == "sticky" and slot.runs) or slot.store == "clustered" != each.store
+        ]
+
+    def revert_unfinished(self) -> None:
+        unfinished = [slot for slot in self.slots.values() if slot.is_suspended]
+        self.add("revert", [_running(slot) for slot in unfinished])
+
+    def update_servers(self) -> None:
+        if len(self.goal.ports) == 1 and self.goal.revisions:
+            self._stop(self.having("draining"))
+        targets = [slot for server in self.site.servers if (slot := self._target(server))]
+        for batch in self._batches(targets):
+            starting = [slot for slot in batch if not self._runs_as(slot)]
+            for slot in batch:
+                self.plan.methods.setdefault(self._method(slot), []).append(slot)
+            self._start(starting)
+            self.add("check", batch)
+            for old in [
+                each for slot in batch for each in self.slots.values() if each.server == slot.server
+            ]:
+                if old.state != "empty":
+                    self.slots[str(old)] = replace(old, state="draining", until=0)
+            self.add("accept", batch)
+
+    def finish_draining(self) -> None:
+        moving, stopping = [], []
+        for slot in self.having("draining"):
+            revision = self.having("active", slot.server)[0].revision
+            moves = self.goal.draining == "move" and slot.revision != revision
+            is_lost = moves and slot.store == "sticky" and slot.unsaveable is None
+            if is_lost or self.goal.draining == "stop" or slot not in self.in_use(slot.server):
+                stopping.append(slot)
+            elif moves:
+                moving.append(_running(replace(slot, revision=revision, until=0)))
+        if moving:
+            self._start(moving)
+            self.add("check", moving)
+            self.add("accept", moving)
+        untimed = [s for s in self.having("draining") if not s.until and s not in stopping]
+        self.slots |= {str(slot): replace(slot, until=AFTER_LINGER) for slot in untimed}
+        self._stop(stopping, is_final=True)
+        # Only now may a host end them: no load balancer takes them for active any more.
+        self.add("drain", [self.slots[str(slot)] for slot in untimed])
+        if self.had_redis and all(slot.store != "clustered" for slot in self.slots.values()):
+            self._count("in Redis", self.site.sessions_in_redis)
+
+    def _target(self, server: Server) -> Slot | None:
+        """Return the slot that becomes a server's active one; None if nothing needs to change."""
+        if server.name not in self.goal.revisions:
+            return None
+        slots = [self.slots[str(slot)] for slot in server.slots]
+        active, other = sorted(slots, key=lambda slot: slot.state != "active")
+        in_place, blue_green = self._updated(active, other), self._updated(other, active)
+        if self._runs_as(in_place):
+            return None
+        if self._runs_as(blue_green) and other.answers:
+            return blue_green
+        if server.obstacle or len(self.goal.ports) == 1 or active.state == "empty":
+            return in_place
+        costs = self._cost(active, in_place), self._cost(other, blue_green)
+        prefers_one_jvm = bool(server.drawback) or not active.runs
+        return in_place if costs[0] < costs[1] or (prefers_one_jvm and not costs[0]) else blue_green
+
+    def _updated(self, slot: Slot, other: Slot) -> Slot:
+        revision, store = self.goal.revisions[slot.server]
+        free = [port for port in self.goal.ports if port != other.port] or [0]
+        port = slot.port if slot.port in free else free[0]
+        new = _running(
+            replace(slot, state="active", revision=revision, store=store, port=port, until=0)
+        )
+        if self._runs_as(new) or (store == slot.store and len(slot.id) == ID_LENGTH):
+            return new
+        # With a new ID, cookies of the slot's earlier sessions lead nowhere.
+        seed = f"{self.goal.run} {self.site.now} {slot} {slot.id}"
+        return replace(
+            new, id=sha256(seed.encode()).hexdigest()[:ID_LENGTH], sessions=0, unsaveable=0
+        )
+
+    def _runs_as(self, new: Slot) -> bool:
+        old = self.slots[str(new)]
+        return old.runs and (old.revision, old.store, old.port) == (
+            new.revision,
+            new.store,
+            new.port,
+        )
+
+    def _cost(self, old: Slot, new: Slot) -> float:
+        """Return the sessions that a restart ends; more may begin until then."""
+        is_saved = old.store == new.store and old.unsaveable is not None
+        if old not in self.in_use(old.server) or (is_saved and not old.loss(new.store)):
+            return 0
+        loss = self.site.sessions_in_redis if old.store == "clustered" else old.loss(new.store)
+        return float("inf") if loss is None else loss + 1
+
+    def _method(self, new: Slot) -> str:
+        if not self.having("active", new.server):
+            return "first"
+        if self._runs_as(new):
+            return "running"
+        return "in place" if self.slots[str(new)].state == "active" else "blue-green"
+
+    def _serving(self) -> list[Slot]:
+        return [slot for slot in self.having("active") if slot.answers]
+
+    def _batches(self, targets: list[Slot]) -> Iterator[list[Slot]]:
+        """Yield the slots that aren't in rotation, all at once, and then the others."""
+        if targets and not self.having("active"):
+            # A new site's servers must not fill an empty database at the same time.
+            yield [targets.pop(0)]
+        waiting = [slot for slot in targets if self.slots[str(slot)] in self._serving()]
+        if spare := [slot for slot in targets if slot not in waiting]:
+            yield spare
+        while waiting:
+            size = max(1, min(self.goal.batch, len(self._serving()) - self.goal.keep))
+            yield waiting[:size]
+            del waiting[:size]
+
+    def _start(self, slots: Sequence[Slot]) -> None:
+        if slots:
+            self.hold([self.slots[str(slot)] for slot in slots], slots)
+            self.add("start", slots)
+
+    def hold(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
+        """Keep all requests away from slots that are about to restart."""
+        others = [slot for slot in self._serving() if slot not in slots]
+        if leaving := [slot.server for slot in self._serving() if slot in slots]:
+            self.add("probe", others)
+            if 0 < len(others) < self.goal.keep:
+                self.plan.refusal = (
+                    f"{leaving[0]} needs a restart, which would leave fewer than {self.goal.keep} "
+                    "app servers available. Start another one first, or lower rolling_keep."
+                )
+        waiting = [
+            slot
+            for slot in slots
+            if slot in self.in_use(slot.server)
+            and (slot.store == "sticky" or slot.store not in {other.store for other in others})
+        ]
+        self.plan.held += waiting
+        for old, new in zip(slots, next_states, strict=True):
+            self._count(f"on {old}", old.loss(new.store))
+        # Nobody who is held should also wait for other visitors' downloads.
+        self._route(slots, drains=not waiting and any(slot.runs for slot in slots))
+
+    def _stop(self, slots: Sequence[Slot], is_final: bool = False) -> None:
+        for slot in slots:
+            self._count(f"on {slot}", slot.loss())
+            self.slots[str(slot)] = Slot(slot.server, slot.name)
+        if slots or is_final:
+            self._route(drains=bool(slots), is_final=is_final)
+        self.add("stop", [self.slots[str(slot)] for slot in slots])
+
+    def _count(self, where: str, sessions: int | None) -> None:
+        if sessions != 0:
+            self.plan.losses[where] = sessions
+
+    def _route(
+        self, held: Sequence[Slot] = (), drains: bool = False, is_final: bool = False
+    ) -> None:
+        backends = [each for server in self.site.servers for each in self._backends(server, held)]
+        routed = (*backends, *self._removed(is_final))
+        if self.having("active") and (is_final or self.loaded != {routed}):
+            self.plan.steps.append(Step("route", (), routed, drains, is_final))
+            self.loaded = {routed}
+
+    def _backends(self, server: Server, held: Sequence[Slot]) -> Iterator[Backend]:
+        for slot in self.in_use(server.name):
+            is_out = slot.state == "active" and not slot.answers and self._serving()
+            state, held_by = "out" if is_out else slot.state, self.goal.run * (slot in held)
+            address = f"{server.host}:{slot.port}"
+            yield Backend(slot.id, address, slot.store, state, slot.until, held_by)
+        if not self.in_use(server.name):
+            # Without it, ip_hash would move the other servers' visitors.
+            identity = sha256(server.host.encode()).hexdigest()[:ID_LENGTH]
+            yield Backend(identity, f"{server.host}:{self.goal.ports[0]}", "none", "out")
+
+    def _removed(self, is_final: bool) -> Iterator[Backend]:
+        """Yield the slots of servers that have left the inventory, while they keep visitors."""
+        hosts = {server.host for server in self.site.servers}
+        found = {each.id: each for backends in self.site.loaded for each in backends}
+        for each in found.values():
+            if each.host in hosts or each.store != "sticky":
+                continue
+            if each.state != "removed":
+                self._count(f"on {each.host} when linger ends", None)
+                each = replace(each, state="removed", until=AFTER_LINGER)
+            if is_final and self.goal.draining == "stop":
+                self._count(f"on {each.host}", None)
+            elif not 0 <= each.until < self.site.now:
+                yield each
+
+
+def _running(slot: Slot) -> Slot:
+    runs = slot.state != "empty"
+    return replace(slot, is_suspended=False, runs=runs, answers=runs)

@@ -1,0 +1,187 @@
+"""Carries out the planner's steps. After a failure it reads the hosts again, and plans anew."""
+
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+from functools import cached_property
+from math import ceil
+from time import monotonic, time
+from typing import TYPE_CHECKING, TypeVar
+
+from gevent.pool import Group
+from pyinfra import logger
+
+from roles.engine.member import Member
+from roles.lb import steps as lb
+from roles.lb.backends import Backend
+from roles.run.run import Run
+from session_cluster.rollout.announcement import rehearsed_slots, step_title
+from session_cluster.rollout.observing import observe
+from session_cluster.rollout.planner import plan_rollout
+from session_cluster.rollout.site import AFTER_LINGER, Goal, Plan, Slot, Step
+from session_cluster.rollout.slot_actions import Problem, act
+
+if TYPE_CHECKING:
+    from session_cluster.rollout.checks import Checks
+
+# In seconds. Load balancers and servers must both know the end of `linger` before it comes.
+LEAST_LINGER = 15
+REACH_TIMEOUT = 30
+Item = TypeVar("Item")
+Timed = TypeVar("Timed", Slot, Backend)
+
+
+class StepError(Exception):
+    """A step has failed on some hosts."""
+
+    def __init__(self, step: Step, problems: list[Problem]) -> None:
+        self.step, self.problems = step, problems
+
+
+def _each(work: Callable[[Item], Problem | None], items: Iterable[Item]) -> list[Problem]:
+    return [problem for problem in Group().map(work, items) if problem]
+
+
+class Runner:
+    """A rollout; a recovery undoes one that has failed."""
+
+    def __init__(self, run: Run, goal: Goal, is_recovery: bool = False) -> None:
+        self.run, self.goal, self.is_recovery = run, goal, is_recovery
+        self.how = "restore" if is_recovery else "deploy" if run.work == "deploy" else "rollback"
+        self.obstacles: dict[str, str] = {}
+        self.linger_ends = 0
+        self.plan = self._plan()
+
+    def _plan(self) -> Plan:
+        self.site = observe(self.run, self.obstacles, self.is_recovery)
+        facts = self.run.readings.survey
+        self.loaded = {each: lb.loaded_fingerprint(facts(each)) for each in self.run.cluster.lb}
+        self.restarted = set[str]()
+        return plan_rollout(self.site, self.goal)
+
+    def _plan_again(self) -> None:
+        read_again(self.run)
+        known, self.plan = self.plan.losses, self._plan()
+        for where in self.plan.losses.keys() - known.keys():
+            logger.warning(f"    Sessions that end {where}: {self.plan.losses[where] or 'all'}.")
+
+    @cached_property
+    def checks(self) -> "Checks":
+        # Most runs start nothing, and the HTTP client takes long to load.
+        from session_cluster.rollout.checks import Checks
+
+        return Checks(self.run)
+
+    def changes(self, member: Member) -> bool:
+        """Return whether the plan changes a host."""
+        return any(
+            member in self._outdated(step)
+            if step.action == "route"
+            else step.action != "probe" and member.name in {slot.server for slot in step.slots}
+            for step in self.plan.steps
+        )
+
+    def revert_unfinished(self) -> None:
+        """Restart suspended slots. If one fails, the release that follows may be its repair."""
+        if slots := self.plan.slots("revert"):
+            logger.info(step_title(self.plan.steps[0]))
+            for problem in _each(lambda slot: act(self.run, "revert", slot, self.how), slots):
+                logger.warning(f"    {problem.host} is not back: {problem.reason}")
+            self._plan_again()
+
+    def carry_out(self) -> None:
+        """Reach the goal; raises StepError."""
+        self.revert_unfinished()
+        for step in self.plan.steps:
+            logger.info(step_title(step))
+            if not (problems := self._carry_out(step)):
+                continue
+            self.checks.forget()
+            beside = {slot.server for slot in self.plan.methods.get("blue-green", [])}
+            found = {each.host: each.obstacle for each in problems if each.host in beside}
+            is_curable = all(found.get(each.host) for each in problems)
+            if not is_curable or self.run.cluster.settings.restarts != "auto":
+                raise StepError(step, problems)
+            for name, obstacle in found.items():
+                logger.info(f"    {name} restarts in place: {obstacle}.")
+            self.obstacles |= found
+            self._plan_again()
+            if self.plan.refusal:
+                raise StepError(step, [Problem(problems[0].host, self.plan.refusal)])
+            return self.carry_out()
+
+    def _carry_out(self, step: Step) -> list[Problem]:
+        if step.action == "route":
+            settings = self.run.cluster.settings
+            seconds = max(
+                settings.linger_seconds, LEAST_LINGER + settings.drain_timeout * step.drains
+            )
+            self.linger_ends = int(time()) + seconds
+            return _each(lambda member: self._load(member, step), self._outdated(step))
+        if step.action == "check":
+            return self._check(step)
+        if step.action == "start":
+            self.restarted.update(map(str, step.slots))
+            # A restored revision needn't read the sessions of the one that failed.
+            Group().map(self.checks.prepare, () if self.is_recovery else step.slots)
+        return _each(
+            lambda slot: act(self.run, step.action, self._timed(slot), self.how), step.slots
+        )
+
+    def _timed(self, each: Timed) -> Timed:
+        return replace(each, until=self.linger_ends) if each.until == AFTER_LINGER else each
+
+    def routing(self, step: Step) -> lb.Routing:
+        backends = [self._timed(each) for each in step.backends]
+        return lb.Routing(backends, step.drains, step.is_final and not self.is_recovery)
+
+    def _outdated(self, step: Step) -> list[Member]:
+        routing = self.routing(step)
+        return [m for m, has in self.loaded.items() if has != lb.fingerprint(self.run, m, routing)]
+
+    def _load(self, member: Member, step: Step) -> Problem | None:
+        result = lb.load(self.run, member, self.routing(step))
+        if not result.succeeded:
+            return Problem(member.name, "".join(result.lines[:1]), tuple(result.lines[1:]))
+        self.loaded[member] = lb.fingerprint(self.run, member, self.routing(step))
+        for line in result.lines:
+            self.run.host(member).log(line)
+        return None
+
+    def _check(self, step: Step) -> list[Problem]:
+        began = monotonic()
+        reaching = Group().imap(lambda member: self._unreached(member, step), self.run.cluster.lb)
+        failures = self.checks.visit(step.slots, {str(slot) for slot in self.plan.held})
+        older = [] if self.is_recovery else rehearsed_slots(self.run, self.site, self.plan)
+        if older and step.slots[0].state == "active":
+            old = next((s for s in older if s.answers and str(s) not in self.restarted), None)
+            failures = self.checks.rehearse(step.slots[0], old, failures)
+
+        def with_log(slot: Slot) -> Problem:
+            # After a rehearsal, the log may quote visitors' sessions.
+            is_private = self.checks.has_rehearsed
+            seconds = ceil(monotonic() - began) + 1
+            log = None if is_private else act(self.run, "log", slot, self.how, seconds)
+            return Problem(slot.server, failures[slot], log.lines if log else ())
+
+        return _each(with_log, failures) or [problem for found in reaching for problem in found]
+
+    def _unreached(self, member: Member, step: Step) -> list[Problem]:
+        """Test the second port, which another firewall may block."""
+        slots = [slot for slot in self.plan.methods.get("blue-green", []) if slot in step.slots]
+        places = {f"{self.run.cluster.member(s.server).address}/{s.port}": s for s in slots}
+        if not places:
+            return []
+        result = self.run.ask(member, "connections", {"endpoints": " ".join(places)}, REACH_TIMEOUT)
+        return [
+            Problem(slot.server, reason, obstacle=reason)
+            for place, slot in places.items()
+            for reason in [
+                f"{member.name} does not reach port {slot.port}; open it between the hosts"
+            ]
+            if f"open {place}" not in result.lines
+        ]
+
+
+def read_again(run: Run) -> None:
+    """Read the hosts that a rollout changes; one that can't be read keeps its last facts."""
+    Group().map(run.readings.refresh, {*run.cluster.app, *run.cluster.lb})

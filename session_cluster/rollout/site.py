@@ -1,0 +1,111 @@
+"""The planner's input and output."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Literal
+
+from roles.lb.backends import Backend
+
+# A time that is set when its step runs, because the steps before it may take minutes.
+AFTER_LINGER = -1
+Action = Literal["route", "probe", "suspend", "start", "check", "accept", "revert", "drain", "stop"]
+
+
+@dataclass(frozen=True)
+class Slot:
+    """One of a server's two systemd units; see SlotFacts."""
+
+    server: str
+    name: str
+    state: str = "empty"
+    # Empty if its files have changed.
+    revision: str = ""
+    store: str = ""
+    id: str = ""
+    port: int = 0
+    until: int = 0
+    runs: bool = False
+    answers: bool = False
+    is_suspended: bool = False
+    sessions: int | None = 0
+    unsaveable: int | None = 0
+
+    def __str__(self) -> str:
+        return f"{self.server} ({self.name})"
+
+    def loss(self, store: str = "") -> int | None:
+        """Return how many sessions in memory end if it restarts with a store, or else stops."""
+        if not self.runs or self.store == "clustered":
+            return 0
+        is_saved = store == self.store == "sticky" and self.unsaveable is not None
+        return self.unsaveable if is_saved else self.sessions
+
+
+@dataclass(frozen=True)
+class Server:
+    """An app server; one that the run skips has no slots."""
+
+    name: str
+    host: str
+    slots: tuple[Slot, ...] = ()
+    # Reasons against a second JVM. A drawback counts only if a restart keeps all sessions.
+    obstacle: str = ""
+    drawback: str = ""
+
+
+@dataclass(frozen=True)
+class Site:
+    """The servers, and each load balancer's backends, at a Unix time."""
+
+    servers: tuple[Server, ...]
+    loaded: tuple[tuple[Backend, ...], ...]
+    now: int
+    sessions_in_redis: int | None = None
+
+
+@dataclass(frozen=True)
+class Goal:
+    """The desired state; `run` is the ID of the deploy lock."""
+
+    run: str
+    # With only one port, there is no second JVM.
+    ports: tuple[int, ...]
+    # Each server's revision and session store. Other servers keep theirs.
+    revisions: Mapping[str, tuple[str, str]] = field(default_factory=dict)
+    # Draining slots keep their revision, move to the active one now, or stop.
+    draining: Literal["keep", "move", "stop"] = "keep"
+    # For restarts in place: how many servers at once, and how many must stay in rotation.
+    batch: int = 1
+    keep: int = 1
+    # For a patch: the server that stops with its requests held, or is checked afterwards.
+    suspends: str = ""
+    resumes: str = ""
+
+
+@dataclass(frozen=True)
+class Step:
+    """An action on several slots at once, with their next state; or a reload of nginx."""
+
+    action: Action
+    slots: tuple[Slot, ...] = ()
+    backends: tuple[Backend, ...] = ()
+    # The reload waits for open requests.
+    drains: bool = False
+    is_final: bool = False
+
+
+@dataclass
+class Plan:
+    """Steps, and what visitors notice of them."""
+
+    steps: list[Step] = field(default_factory=list)
+    # The sessions that end, by where they are; None is an unknown number.
+    losses: dict[str, int | None] = field(default_factory=dict)
+    # The slots whose visitors wait for a restart.
+    held: list[Slot] = field(default_factory=list)
+    # The slots that become active, by "blue-green", "in place", "running" or "first".
+    methods: dict[str, list[Slot]] = field(default_factory=dict)
+    refusal: str = ""
+
+    def slots(self, action: Action) -> list[Slot]:
+        return [slot for step in self.steps if step.action == action for slot in step.slots]

@@ -1,0 +1,108 @@
+"""Carries out an action on one slot, with roles/app/scripts/slot.sh."""
+
+import os
+from dataclasses import dataclass
+
+from pyinfra import logger
+
+from roles.app.environment import render_lines
+from roles.app.log import log_summary, masked
+from roles.app.slots import MOST_REVISIONS, slot_variables
+from roles.app.spring import stop_seconds
+from roles.engine.changes import change
+from roles.engine.facts import Found, facts_in
+from roles.engine.scripts import BUSY_TIMEOUT
+from roles.redis.app_environment import redis_place, redis_speech
+from roles.reports.facts import Check
+from roles.run.run import Run
+from roles.visits.journey import variables as variables_of_journey
+from session_cluster.rollout.site import Slot
+
+
+@dataclass(frozen=True)
+class Problem:
+    """A step's failure on a host. With an `obstacle`, a restart in place may succeed."""
+
+    host: str
+    reason: str
+    lines: tuple[str, ...] = ()
+    obstacle: str = ""
+
+
+def _secrets(run: Run) -> list[str]:
+    """Return the secrets on this machine that an app might log."""
+    settings = run.cluster.settings
+    names = [*settings.app_secrets, *variables_of_journey(settings.journey)]
+    return [run.decision.redis_password() or "", *(os.environ.get(name, "") for name in names)]
+
+
+def _redis_variables(run: Run) -> dict[str, str]:
+    """Return today's password and address of Redis, for a revision that a server has kept."""
+    cluster, password, place = run.cluster, run.decision.redis_password(), ""
+    if cluster.redis and password is not None and not cluster.settings.redis_address:
+        speech = redis_speech(cluster.settings.redis_tls, run.decision.redis_authority())
+        place = render_lines({**redis_place(cluster, password), **speech})
+    return {"redis_password": password or "", "redis_place": place}
+
+
+def act(run: Run, action: str, slot: Slot, how: str, seconds: int = 0) -> Problem | None:
+    """Run an action; `how` is "deploy", "rollback", or "restore" to undo a failed deploy.
+
+    The action "log" returns the last `seconds` of the slot's log as a problem.
+    """
+    settings, member = run.cluster.settings, run.cluster.member(slot.server)
+    found = next(each for each in run.readings.survey(member).slots if each.name == slot.name)
+    texts = dict.fromkeys(("environment", "properties", "unit_text"), "")
+    variables = {
+        **slot_variables(settings, member.url_address),
+        **(run.decision.app_files(member) if (action, how) == ("start", "deploy") else texts),
+        **_redis_variables(run),
+        **{
+            key: str(getattr(slot, key))
+            for key in ("name", "revision", "store", "id", "port", "until")
+        },
+        "desired_state": slot.state,
+        "action": action,
+        "how": how,
+        "release": run.decision.release,
+        "process": str(found.process),
+        "keep_releases": str(settings.keep_releases),
+        "most_revisions": str(MOST_REVISIONS),
+        "seconds": str(seconds),
+    }
+    stop = stop_seconds(settings.spring_properties, settings.app_environment)
+    timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
+    result = change(run, run.host(member), "slot", variables, timeout)
+    output = facts_in(result.lines)
+    if result.succeeded and action != "log":
+        _report(run, slot, output)
+        return None
+    if action == "start" and output["failure"]:
+        check = output["failure"][0].partition(":")[0]
+        run.checks.append(Check(slot.server, check, float(output["failed_after"][0]), False))
+    if not result.succeeded and not output["failure"]:
+        return Problem(slot.server, " / ".join(result.lines[-3:]))
+    log = [line[4:] for line in result.lines if line.startswith("log ")]
+    obstacle = "".join(
+        f"the app can't run twice on this host: {each}" for each in output["conflict"][:1]
+    )
+    summary = tuple(log_summary(log, _secrets(run)))
+    return Problem(
+        slot.server, "".join(output["failure"]), summary, masked(obstacle, _secrets(run))
+    )
+
+
+def _report(run: Run, slot: Slot, output: Found) -> None:
+    host = run.inventory.get_host(slot.server)
+    for times in output["times"]:
+        began, started, ready = map(float, times.split())
+        run.checks.append(Check(slot.server, "start", round(started - began, 2), True))
+        run.checks.append(Check(slot.server, "readiness", round(ready - started, 2), True))
+        host.log(f"{slot.name} is ready after {ready - began:.0f} s")
+    for counts in output["sessions"]:
+        kept, lost = counts.split()
+        text = f"{slot.name}: sessions kept: {kept}, lost: {lost}"
+        if lost == "0":
+            host.log(text)
+        else:
+            host.log_styled(text, fg="yellow", log_func=logger.warning)

@@ -1,0 +1,146 @@
+"""The rollout as pyinfra operations; every host calls them."""
+
+from functools import cache, partial
+
+from pyinfra import logger
+from pyinfra.api.command import FunctionCommand
+from pyinfra.api.host import Host
+from pyinfra.api.state import State, StateStage
+
+from roles.app.preflight import announced_doubts
+from roles.app.steps import install_slots
+from roles.engine.changes import Commands, lost_lock, refuse, step
+from roles.engine.locking import has_waited
+from roles.engine.member import Member
+from roles.engine.once import Once
+from roles.engine.run import SESSIONS_LOST, Failure
+from roles.errors import RefusedError
+from roles.firewall.steps import announced_firewall
+from roles.hooks.steps import announced_command
+from roles.hosts.steps import mark_format
+from roles.redis.password_rotation import announced_renewal
+from roles.redis.steps import announced_restart, announced_versions
+from roles.run.run import Run
+from session_cluster.differences import show_differences
+from session_cluster.rollout.announcement import lost_sessions, sentences
+from session_cluster.rollout.observing import goal_of, recovery_goal
+from session_cluster.rollout.runner import Runner, StepError, read_again
+
+ROLLOUT_STEP = "Update the slots and nginx"
+OTHER_PLANS = (
+    announced_doubts,
+    announced_restart,
+    announced_versions,
+    announced_renewal,
+    announced_firewall,
+    announced_command,
+)
+
+
+@cache
+def _planned(run: Run, stage: StateStage) -> Once[tuple[Runner, list[Member]]]:
+    """Return the runner of a stage, and the hosts that it will change."""
+
+    def plan() -> tuple[Runner, list[Member]]:
+        runner = Runner(run, goal_of(run))
+        return runner, list(filter(runner.changes, run.members))
+
+    return Once(plan)
+
+
+def announce(run: Run) -> None:
+    """Print the plan; raises RefusedError if it can't be carried out."""
+    runner, _ = _planned(run, run.stage).get()
+    if runner.plan.refusal:
+        raise RefusedError(runner.plan.refusal)
+    others = [line for announced in OTHER_PLANS if run.work != "drain" for line in announced(run)]
+    show_differences(run, runner.routing(next(s for s in runner.plan.steps if s.is_final)))
+    for sentence in [*sentences(run, runner.site, runner.plan), *others]:
+        logger.info(f"    {sentence}", extra={SESSIONS_LOST: lost_sessions(runner.plan)})
+
+
+@step("Print the new plan, if the run has waited for the lock")
+def print_new_plan(run: Run, member: Member) -> Commands:
+    if member != run.members[0] or run.stage != StateStage.Execute or not has_waited(run):
+        return
+    logger.info("    The lock is free now, but the hosts may have changed. The new plan:")
+    try:
+        # Not with `run`: it decides once, and must do so after its packages are installed.
+        announce(Run(run.inventory, run.work))
+    except RefusedError as error:
+        yield FunctionCommand(refuse, (str(error),), {})
+
+
+def _recover(run: Run, error: StepError) -> str:
+    """Return to a state that serves visitors, and describe it."""
+    if run.lease.lost_on:
+        return lost_lock(run.lease.lost_on)
+    read_again(run)
+    goal = recovery_goal(run, is_release_bad=error.step.action != "route")
+    try:
+        Runner(run, goal, is_recovery=True).carry_out()
+    except StepError as again:
+        problem = again.problems[0]
+        return f"The recovery stopped at {problem.host} ({problem.reason}): see the status."
+    if goal.revisions:
+        return f"Rolled back: {', '.join(goal.revisions)}."
+    active = (f"{m.name}: {run.readings.survey(m).release or 'none'}" for m in run.cluster.app)
+    return f"Active releases: {', '.join(active)}."
+
+
+def _roll_out(run: Run, runner: Runner) -> None:
+    """Raise RefusedError after a failure."""
+    if runner.plan.refusal:
+        raise RefusedError(runner.plan.refusal)
+    try:
+        runner.carry_out()
+    except StepError as error:
+        first, is_lb = error.problems[0], error.step.action == "route"
+        names = " and ".join(dict.fromkeys(each.host for each in error.problems))
+        what = f"{'nginx' if is_lb else 'The release'} failed on {names}."
+        run.failure = Failure(first.host, what, first.reason)
+        is_check = error.step.action in ("start", "check", "probe") and not run.lease.lost_on
+        details = [f"{'health check failed: ' * is_check}{first.reason}", *first.lines]
+        unit = "nginx" if is_lb else run.paths.unit
+        advice = (
+            f"{_recover(run, error)} Read the log (`journalctl -u {unit}` "
+            f"on {first.host}), fix the cause and run the {run.work} again."
+        )
+        raise RefusedError(
+            "\n".join([what, *(f"    {line}" for line in details), advice])
+        ) from None
+
+
+@cache
+def _rollout_of(run: Run, runner: Runner) -> Once[None]:
+    return Once(partial(_roll_out, run, runner))
+
+
+def _join(state: State, host: Host, run: Run) -> bool:
+    runner, changed = _planned(run, run.stage).get()
+    try:
+        _rollout_of(run, runner).get()
+    except RefusedError as error:
+        # One host reports it.
+        failed = [each for each in changed if run.failure and each.name == run.failure.host]
+        return host.name != (failed or changed)[0].name or refuse(state, host, str(error))
+    return True
+
+
+@step(ROLLOUT_STEP)
+def roll_out(run: Run, member: Member) -> Commands:
+    """Run the rollout once, as a step of all hosts that it changes."""
+    if member in _planned(run, run.stage).get()[1]:
+        yield FunctionCommand(_join, (run,), {})
+
+
+def prepare(run: Run, member: Member) -> None:
+    mark_format(run, member)
+    install_slots(run, member)
+
+
+def apply(run: Run, member: Member) -> None:
+    prepare(run, member)
+    roll_out(run, member)
+    if member == run.members[0]:
+        announce(run)

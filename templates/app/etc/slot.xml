@@ -1,0 +1,53 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- Made by the deploy. Spring loads this in `sticky` (spring.main.sources), because it has no properties for
+     Tomcat's jvmRoute and session counts. With another web server it does nothing. -->
+<beans xmlns="http://www.springframework.org/schema/beans" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+       xsi:schemaLocation="http://www.springframework.org/schema/beans https://www.springframework.org/schema/beans/spring-beans.xsd">
+
+  <!-- A map hides these objects from the app's auto-configuration. -->
+  <bean id="sessionCluster" class="java.util.HashMap" autowire-candidate="false">
+    <constructor-arg type="java.util.Map">
+      <map>
+        <entry key="manager"
+               value="#{getObject('servletContext')?.getAttribute('org.apache.catalina.resources')?.context?.manager}"/>
+        <entry key="timer">
+          <bean class="org.springframework.scheduling.concurrent.ScheduledExecutorFactoryBean">
+            <property name="daemon" value="true"/>
+          </bean>
+        </entry>
+        <!-- Tomcat would drop such attributes without a word. -->
+        <entry key="isUnsaveable" value="valid and T(java.util.Collections).list(attributeNames)
+            .^[!((#root.getAttribute(#this) ?: '') instanceof T(java.io.Serializable))] != null"/>
+        <!-- One line: sessions loaded at the start, live, expired, unsaveable among 200, and whether Tomcat saves. -->
+        <entry key="report" value="T(java.nio.file.Files).write(#file, T(String).format('%s %s %s %s %s%n',
+                #loaded, activeSessions, expiredSessions,
+                T(java.util.Arrays).copyOf(findSessions(), 200).?[#this != null and #isUnsaveable.test(#this)].length,
+                pathname != null).getBytes(),
+            T(java.nio.file.StandardOpenOption).CREATE)"/>
+      </map>
+    </constructor-arg>
+  </bean>
+
+  <bean id="sessionClusterStart" class="java.util.ArrayList" lazy-init="false" autowire-candidate="false">
+    <constructor-arg type="java.util.Collection" value="#{
+      sessionCluster['manager']?.getClass()?.name != 'org.apache.catalina.session.StandardManager' ? {} : {
+        #manager = sessionCluster['manager'],
+        #manager.sessionIdGenerator.setJvmRoute(systemEnvironment['SLOT_ID']),
+        #loaded = #manager.activeSessions + #manager.expiredSessions,
+        T(org.springframework.util.Assert).state(#loaded ge T(Long).parseLong(systemEnvironment['SLOT_MUST_LOAD'] ?: '0'),
+            'This release cannot load the saved sessions'),
+
+        #parser = new org.springframework.expression.spel.standard.SpelExpressionParser(),
+        #scope = new org.springframework.expression.spel.support.StandardEvaluationContext(#manager),
+        #scope.setVariables({loaded: #loaded, file: new java.io.File(systemEnvironment['SLOT_REPORT']).toPath(),
+            isUnsaveable: T(java.beans.EventHandler).create(T(java.util.function.Predicate),
+                #parser.parseRaw(sessionCluster['isUnsaveable']), 'getValue', '')}),
+        #report = #parser.parseRaw(sessionCluster['report']),
+        #report.setEvaluationContext(#scope),
+        #task = T(org.springframework.scheduling.support.TaskUtils).decorateTaskWithErrorHandler(
+            T(java.beans.EventHandler).create(T(Runnable), #report, 'getValue'), null, true),
+        #task.run(),
+        sessionCluster['timer'].scheduleWithFixedDelay(#task, 1, 1, T(java.util.concurrent.TimeUnit).SECONDS)
+      }}"/>
+  </bean>
+</beans>

@@ -1,0 +1,75 @@
+"""Visitors who keep one session from their arrival to the end of a test."""
+
+from contextlib import closing, contextmanager
+from threading import Event, Thread
+from time import monotonic
+
+from lab import commands
+from roles.configuration.control_environment import journey_secrets
+from roles.visits.clients import lb_client
+from roles.visits.visitor import Visitor
+from roles.visits.walk import StepFailedError
+from verify.target import open_target
+
+PAUSE_SECONDS, PATIENCE_SECONDS = 0.7, 300
+
+
+class Regulars:
+    def __init__(self, target):
+        self.target, self.threads, self.is_over = target, [], Event()
+        self.waits, self.failed, self.lost = [], [], []
+
+    def __str__(self):
+        return (
+            f"{len(self.threads)} visitors, {len(self.waits)} requests, {len(self.failed)} failed, "
+            f"{len(self.lost)} sessions lost, longest wait {max(self.waits):.1f} s "
+            f"{' '.join(self.failed[:2] + self.lost[:2])}"
+        )
+
+    def join(self, with_api_clients=True):
+        """Add two browsers, and two clients that keep only the session cookie."""
+        settings, lb = self.target.cluster.settings, self.target.cluster.lb[0]
+        sources = self.target.visitor_addresses(lb)[:4] or [None] * 4
+        for number, source in enumerate(sources if with_api_clients else sources[:2]):
+            client = lb_client(settings, self.target.visitors_address(lb), source, PATIENCE_SECONDS)
+            # nginx closes idle connections at a reload, and unlike a browser, httpx doesn't retry.
+            client.headers["Connection"] = "close"
+            visitor = Visitor(client, settings.journey, journey_secrets(settings.journey))
+            visitor.arrive()
+            self.threads.append(Thread(target=self._stay, args=(visitor, number < 2)))
+            self.threads[-1].start()
+
+    def _stay(self, visitor, is_browser):
+        is_last = False
+        with closing(visitor.client):
+            while not is_last:
+                is_last, began = self.is_over.wait(PAUSE_SECONDS), monotonic()
+                for name in visitor.cookies:
+                    if name.endswith("_server") and not is_browser:
+                        visitor.client.cookies.delete(name)
+                try:
+                    visitor.look()
+                except StepFailedError as error:
+                    (self.failed if error.is_passing else self.lost).append(str(error))
+                    is_last |= not error.is_passing
+                self.waits.append(monotonic() - began)
+
+    def assert_unharmed(self):
+        assert not self.failed and not self.lost, str(self)
+
+
+@contextmanager
+def regulars(rig, *data, lost=0):
+    """Provide the first visitors; at the end, check that no request has failed."""
+    environment = commands.lab_environment(rig.topology)
+    with open_target(str(commands.LAB_INVENTORY), data, environment) as target:
+        visitors = Regulars(target)
+        try:
+            visitors.join()
+            yield visitors
+        finally:
+            visitors.is_over.set()
+            for thread in visitors.threads:
+                thread.join()
+    print(visitors)
+    assert (visitors.failed, len(visitors.lost)) == ([], lost), str(visitors)

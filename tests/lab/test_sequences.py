@@ -1,0 +1,62 @@
+"""Sequences of the state machine's events give the same slots with Spring as in its model."""
+
+import pytest
+
+from tests.lab import releases
+from tests.lab.regulars import regulars
+from tests.lab.rig import wait_until
+from tests.unit.rollout.model import LINGER, Model
+from tests.unit.rollout.model_hosts import Host
+
+STICKY = "session_profile=sticky"
+SEQUENCES = [
+    pytest.param("clustered", "sticky sticky clustered", marks=pytest.mark.core),
+    ("sticky", "sticky sticky fail sticky sticky rollback rollback"),
+    ("sticky", "linger clustered drain"),
+    ("clustered", "linger rollback"),
+]
+
+
+def play(event, model, rig, store, folder):
+    """Let an event happen in both; `linger` is a release in sticky whose linger ends."""
+    if event == "rollback":
+        model.rollback()
+        rig.deploy_well(script="rollback.py")
+    elif event == "drain":
+        model.run(draining="move")
+        rig.deploy_well(f"session_profile={store}", script="drain.py")
+    elif event == "fail":
+        model.deploy("sticky", fails_on=["app1"])
+        bad = releases.that_answers_500(folder / "bad.jar")
+        assert "health check failed: smoke" in rig.deploy(STICKY, bad, "smoke_timeout=3").output
+    elif event == "linger":
+        label = model.deploy("sticky")
+        rig.deploy_well(STICKY, f"release_label={label}", "linger=20s")
+        model.wait(LINGER)
+        wait_until(lambda: all(label in rig.slots(n)["draining"]["revision"] for n in model.hosts))
+    else:
+        ended = rig.deploy_well(f"session_profile={event}", f"release_label={model.deploy(event)}")
+        assert "0 sessions lost." in ended.output
+
+
+def label_of(revision):
+    return revision.partition(".")[0].partition("-")[2] or "r1"
+
+
+@pytest.mark.parametrize(("store", "events"), SEQUENCES)
+def test_sessions_survive_and_slots_match_the_model(settled, store, events, tmp_path):
+    rig = settled.after_a_deploy(*[STICKY] * (store == "sticky"))
+    model = Model([Host(name) for name in rig.members("app")])
+    model.deploy(store)
+    with regulars(rig) as visitors:
+        for event in events.split():
+            model.arrive()
+            play(event, model, rig, model.history[-1][1], tmp_path)
+            visitors.assert_unharmed()
+            visitors.join()
+            assert {
+                (name, state, label_of(slot["revision"]), slot["store"])
+                for name in model.hosts
+                for state, slot in rig.slots(name).items()
+            } == {(s.server, s.state, s.revision, s.store) for s in model.slots() if s.revision}
+    rig.verify_well(f"session_profile={model.history[-1][1]}")
