@@ -8,7 +8,8 @@ from roles.connection.transport import prompt_transport
 
 # How the site keeps its sessions. "clustered": round robin, sessions in Redis. "sticky": nginx
 # ip_hash, sessions in each server's memory. "local": round robin with sessions in memory, which
-# loses them; it exists only for comparison and needs allow_session_loss.
+# loses them; it exists only for comparison and needs allow_session_loss. With that, `drain` stops
+# the draining slots.
 session_profile = "clustered"
 allow_session_loss = False
 

@@ -48,18 +48,18 @@ release = ""
 # updated, so that every server runs the same release, or "host", only the failed one.
 rollback_on_failure = "fleet"
 
-# Whether the last available app server may be restarted. The site is down meanwhile.
+# Whether `patch` may restart the only app server. A reboot can outlast its held requests.
 allow_downtime = False
 
 # How app servers change to another release, profile or other settings. "side_by_side": the new one
 # starts next to the running one, on all servers at once, and gets the new visitors when it has
 # passed all health checks. This needs memory for both and a second port (app_port + 10000, or
-# - 10000 above 22767). "in_place": the servers leave the rotation and restart one after the other.
+# - 10000 above 22767). "in_place": the servers restart one after the other, with their sessions.
 # "auto": side by side on all servers where that is possible; the plan gives the reason for others.
 restarts = "auto"
 
-# With sessions in memory: how long visitors may continue in the previous release (s, m, h or d).
-# None is session_timeout.
+# How long a draining slot keeps its release, before it restarts with the active one (s, m, h or
+# d). None is session_timeout.
 linger: str | None = None
 
 # In "clustered", a release is rehearsed with copies of this many live sessions before it gets

@@ -2,13 +2,12 @@
 
 Subjects:
 lb               nginx: sites, upstreams, affinity, limits
-app              the app server: the JAR, its environment, unit and Java
+app              the app server: the JAR, its environment, slots, revisions and Java
 redis            Redis and its users; sentinel/ for failover, tls/ for encryption
 certificates     TLS certificates of the load balancers: self-signed, your own, or from an authority
 firewall, virtual_ip, baseline (hardening of sshd and the kernel)
 hosts            every host: preflight checks, packages, status
 network          which hosts reach each other, and whether this machine reaches the site
-roll             rolling restarts, health checks and rollback
 rehearsal        tests a release with copies of live sessions
 visits           the journey and the test visitor
 hooks            the operator's own commands
@@ -26,6 +25,8 @@ connection       SSH
 configuration    reads and validates inventories and settings
 cli              the command line and its output
 templates, errors
+
+The rollout and `patch`, which span the subjects, are in session_cluster/.
 
 Each subject has the same files, as far as it needs them: settings, facts (what hosts report),
 paths, plan (decisions), files (rendered files), steps (operations) and scripts/.

@@ -71,7 +71,7 @@ def _slot(run: Run, member: Member, found: SlotFacts, is_recovery: bool) -> Slot
 
 
 def observe(run: Run, obstacles: Mapping[str, str], is_recovery: bool = False) -> Site:
-    """Return the site; `obstacles` have shown only during the run."""
+    """Return the site; `obstacles` have shown during the run, and replace the expected ones."""
     cluster, facts = run.cluster, run.readings.survey
 
     def server(member: Member) -> Server:
@@ -79,7 +79,8 @@ def observe(run: Run, obstacles: Mapping[str, str], is_recovery: bool = False) -
             return Server(member.name, member.url_address)
         slots = tuple(_slot(run, member, each, is_recovery) for each in facts(member).slots)
         obstacle, drawback = objections(cluster.settings, facts(member), run.decision.profile)
-        obstacle = obstacles.get(member.name, obstacle)
+        if member.name in obstacles:
+            obstacle, drawback = obstacles[member.name], ""
         return Server(member.name, member.url_address, slots, obstacle, drawback)
 
     lbs = [facts(lb) for lb in cluster.lb]

@@ -96,18 +96,36 @@ class Runner:
             if not (problems := self._carry_out(step)):
                 continue
             self.checks.forget()
-            beside = {slot.server for slot in self.plan.methods.get("blue-green", [])}
-            found = {each.host: each.obstacle for each in problems if each.host in beside}
-            is_curable = all(found.get(each.host) for each in problems)
-            if not is_curable or self.run.cluster.settings.restarts != "auto":
+            if not self._change_method(problems):
                 raise StepError(step, problems)
-            for name, obstacle in found.items():
-                logger.info(f"    {name} restarts in place: {obstacle}.")
-            self.obstacles |= found
             self._plan_again()
             if self.plan.refusal:
                 raise StepError(step, [Problem(problems[0].host, self.plan.refusal)])
             return self.carry_out()
+
+    def _change_method(self, problems: list[Problem]) -> bool:
+        """Let failed servers try the other method once; return whether all can."""
+        blue_green = {slot.server for slot in self.plan.methods.get("blue-green", [])}
+        found = {
+            each.host: each.obstacle
+            for each in problems
+            if each.obstacle is not None and bool(each.obstacle) == (each.host in blue_green)
+        }
+        if self.run.cluster.settings.restarts != "auto" or len(found) < len(
+            {p.host for p in problems}
+        ):
+            return False
+        for name, obstacle in found.items():
+            drains = "drains its sessions instead: the release can't load them"
+            logger.info(f"{name} {f'restarts in place: {obstacle}' if obstacle else drains}.")
+        self.obstacles |= found
+        return True
+
+    def _act(self, step: Step, slot: Slot) -> Problem | None:
+        server = next(each for each in self.site.servers if each.name == slot.server)
+        has_choice = bool(server.drawback) and any(each.state == "empty" for each in server.slots)
+        can_drain = has_choice and slot in self.plan.methods.get("in place", [])
+        return act(self.run, step.action, self._timed(slot), self.how, can_drain=can_drain)
 
     def _carry_out(self, step: Step) -> list[Problem]:
         if step.action == "route":
@@ -123,9 +141,7 @@ class Runner:
             self.restarted.update(map(str, step.slots))
             # A restored revision needn't read the sessions of the one that failed.
             Group().map(self.checks.prepare, () if self.is_recovery else step.slots)
-        return _each(
-            lambda slot: act(self.run, step.action, self._timed(slot), self.how), step.slots
-        )
+        return _each(lambda slot: self._act(step, slot), step.slots)
 
     def _timed(self, each: Timed) -> Timed:
         return replace(each, until=self.linger_ends) if each.until == AFTER_LINGER else each

@@ -21,12 +21,13 @@ from session_cluster.rollout.site import Slot
 
 @dataclass(frozen=True)
 class Problem:
-    """A step's failure on a host. With an `obstacle`, a restart in place may succeed."""
+    """A step's failure on a host."""
 
     host: str
     reason: str
     lines: tuple[str, ...] = ()
-    obstacle: str = ""
+    # If the other method may succeed: a reason against a second JVM, or "" if one is needed.
+    obstacle: str | None = None
 
 
 def _secrets(run: Run) -> list[str]:
@@ -45,10 +46,13 @@ def _redis_variables(run: Run) -> dict[str, str]:
     return {"redis_password": password or "", "redis_place": place}
 
 
-def act(run: Run, action: str, slot: Slot, how: str, seconds: int = 0) -> Problem | None:
+def act(
+    run: Run, action: str, slot: Slot, how: str, seconds: int = 0, can_drain: bool = False
+) -> Problem | None:
     """Run an action; `how` is "deploy", "rollback", or "restore" to undo a failed deploy.
 
-    The action "log" returns the last `seconds` of the slot's log as a problem.
+    The action "log" returns the last `seconds` of the slot's log as a problem. With
+    `can_drain`, a start fails if it can't load the slot's sessions.
     """
     settings, member = run.cluster.settings, run.cluster.member(slot.server)
     found = next(each for each in run.readings.survey(member).slots if each.name == slot.name)
@@ -68,6 +72,7 @@ def act(run: Run, action: str, slot: Slot, how: str, seconds: int = 0) -> Proble
         "process": str(found.process),
         "keep_releases": str(settings.keep_releases),
         "most_revisions": str(MOST_REVISIONS),
+        "can_drain": "yes" * can_drain,
         "seconds": str(seconds),
     }
     stop = stop_seconds(settings.spring_properties, settings.app_environment)
@@ -83,13 +88,11 @@ def act(run: Run, action: str, slot: Slot, how: str, seconds: int = 0) -> Proble
     if not result.succeeded and not output["failure"]:
         return Problem(slot.server, " / ".join(result.lines[-3:]))
     log = [line[4:] for line in result.lines if line.startswith("log ")]
-    obstacle = "".join(
-        f"the app can't run twice on this host: {each}" for each in output["conflict"][:1]
-    )
+    obstacle = "" if output["unloadable"] else None
+    for conflict in output["conflict"]:
+        obstacle = masked(f"the app can't run twice on this host: {conflict}", _secrets(run))
     summary = tuple(log_summary(log, _secrets(run)))
-    return Problem(
-        slot.server, "".join(output["failure"]), summary, masked(obstacle, _secrets(run))
-    )
+    return Problem(slot.server, "".join(output["failure"]), summary, obstacle)
 
 
 def _report(run: Run, slot: Slot, output: Found) -> None:

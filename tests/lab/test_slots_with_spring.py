@@ -93,3 +93,22 @@ def test_patch_keeps_the_sessions_of_both_slots_over_a_reboot(sticky):
         sticky.run("app1", "touch /run/reboot-required")
         output = sticky.deploy_well(STICKY, "patch_updates=security", script="patch.py").output
     assert "reboots" in output and "sessions that can't be saved: 0" in output
+
+
+def test_app_with_a_log_file_runs_twice_only_for_sessions_that_cannot_be_loaded(sticky, tmp_path):
+    log = f'spring_properties={{"logging.file.name": "/var/log/{APP}/app.log"}}'
+    app = (
+        STICKY,
+        ALONE,
+        f"app_jar={FAULTS}",
+        NOTES,
+        "spring_profiles=unsaved",
+        "readiness_path=/",
+        log,
+    )
+    sticky.deploy_well(*app)
+    sticky.stop_draining(*app)
+    new = releases.with_renamed_class(tmp_path / "new.jar", FAULTS, "faults/Pad", "Pod")
+    with regulars(sticky, *app):
+        output = sticky.deploy_well(*app, new).output
+    assert "the app writes a log file" in output and "drains its sessions instead" in output

@@ -51,10 +51,12 @@ do_start() {
     # With loaded sessions, its size would not tell what a start needs.
     [ -e "$slot_folder/saved" ] || slot_start_mb=0
     write_record
+    [ -z "$can_drain" ] || require_saved_sessions
     began=$(date +%s.%6N)
     if ! { start_slot && set_oom_score 1000 && started=$(date +%s.%6N) && await_readiness; }; then
         ! conflict=$(slot_log "$began" | grep -m 1 -iE "$conflicts") || say "conflict $conflict"
         [ ! -e "$slot_runtime@$slot.full" ] || say "conflict the host ran short of memory"
+        ! slot_log "$began" | grep -q 'Exception: This release cannot load the saved sessions' || say "unloadable yes"
         began=${began%.*}
         fail
     fi

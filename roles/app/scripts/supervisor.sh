@@ -57,8 +57,7 @@ restart_with_active_revision() {
     copy_active_revision "$slot_folder/candidate"
     slot_files=$slot_folder/candidate slot_revision=$newer
     write_record
-    # If it loads fewer, it ends before it opens its port.
-    must_load=$(cut -d' ' -f1 "$slot_folder/saved" 2>/dev/null || true)
+    require_saved_sessions
     ! start_slot || await_readiness || true
     must_load=0
     if listens; then

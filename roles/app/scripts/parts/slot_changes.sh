@@ -1,8 +1,10 @@
 # shellcheck shell=sh disable=SC2034,SC2154
 # Changes the slot that use_slot has selected. Runs and the supervisor both use these functions.
 
-# A start fails if it loads fewer sessions.
 must_load=0
+
+# The next start ends before it opens its port, unless it loads them all (slot.xml).
+require_saved_sessions() { must_load=$(cut -d' ' -f1 "$slot_folder/saved" 2>/dev/null || echo 0); }
 
 write_record() {
     printf 'slot_%s=%s\n' revision "$slot_revision" store "$slot_store" id "$slot_id" port "$slot_port" \
