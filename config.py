@@ -1,10 +1,16 @@
 """pyinfra's configuration for this kit."""
 
+import atexit
+import gc
 import sys
 from pathlib import Path
 
 # pyinfra disables Python's bytecode cache: each run would compile the whole kit again.
 sys.dont_write_bytecode = bool(sys.flags.dont_write_bytecode)
+
+# Searching the imported modules for garbage, also at the exit, takes a tenth of a short run.
+gc.set_threshold(100_000)
+atexit.register(gc.freeze)
 
 # Load the kit's packages, whatever the current folder has, and hide none of the user's modules.
 sys.path.insert(0, str(Path(__file__).parent))

@@ -7,8 +7,3 @@ app_java_opts = "-XX:TieredStopAtLevel=1"
 # Tests connect to these hosts' ports from this machine, which is not a load balancer. The firewall
 # tests switch it on.
 firewall = "off"
-
-# A JVM's first requests can take this long while other labs install their packages.
-smoke_timeout = 60
-session_gate_timeout = 60
-readiness_timeout = 240

@@ -98,4 +98,4 @@ AppName = Annotated[
 class SubjectSettings(BaseModel):
     """The settings of one subject; roles.settings.Settings has all. group_data/ explains them."""
 
-    model_config = ConfigDict(frozen=True, extra="forbid", strict=True)
+    model_config = ConfigDict(frozen=True, extra="forbid", strict=True, defer_build=True)

@@ -36,7 +36,9 @@ class Planner:
         self.site, self.goal, self.plan = site, goal, Plan()
         self.slots = {str(slot): slot for server in site.servers for slot in server.slots}
         self.loaded = set(site.loaded)
-        self.had_redis = any(slot.store == "clustered" for slot in self.slots.values())
+        present = {server.host for server in site.servers if server.slots}
+        absent = {each.store for lb in site.loaded for each in lb if each.host not in present}
+        self.had_redis = "clustered" in absent | {slot.store for slot in self.slots.values()}
 
     def add(self, action: Action, slots: Iterable[Slot]) -> None:
         if given := tuple(slots):

@@ -16,7 +16,16 @@ from tests.lab.test_shop import SHOP
 
 pytestmark = pytest.mark.core
 REDIS_TLS = "redis_tls=true"
-SITE = (*SHOP, "firewall=on", REDIS_TLS, "tls=self_signed", 'server_names=["shop.example"]')
+# A JVM's start and its first TLS connections take long while other labs install their packages.
+PATIENT = ("smoke_timeout=90", "readiness_timeout=300")
+SITE = (
+    *SHOP,
+    *PATIENT,
+    "firewall=on",
+    REDIS_TLS,
+    "tls=self_signed",
+    'server_names=["shop.example"]',
+)
 
 
 @pytest.fixture(scope="module")

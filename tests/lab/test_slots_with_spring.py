@@ -1,6 +1,5 @@
 """Crashes, killed runs, restarts in place, and sessions that Tomcat can't save or load."""
 
-import json
 import re
 
 import pytest
@@ -74,16 +73,11 @@ def test_sessions_that_a_restart_would_end_are_drained_or_counted(sticky, fault,
         sticky.deploy_well(*app, new, "linger=15s")
         wait_until(lambda: sticky.slots()["draining"]["is_past"])
         sticky.run("app1", f"flock /var/lib/session-cluster/{APP}/step true")
-        if fault == "unserializable":
-            # This shows only when Tomcat writes the sessions.
-            rows, _ = json.JSONDecoder().raw_decode(sticky.status("--json").output)
-            assert "5" in [slot["sessions_lost"] for slot in rows[1]["slots"]]
-            return
         visitors.assert_unharmed()
         output = sticky.deploy_well(*app, script="drain.py").output
         # With the test visitor's. Tomcat gives up at the first session that it can't load.
         assert int(re.search(r"sessions kept: \d+, lost: (\d+)", output)[1]) >= 5, output
-        assert ("Sessions that end: 5 on app1" in output) == (fault == "unsaveable")
+        assert ("Sessions that end: 5 on app1" in output) == (fault != "unloadable")
 
 
 def test_patch_keeps_the_sessions_of_both_slots_over_a_reboot(sticky):

@@ -16,14 +16,24 @@
           </bean>
         </entry>
         <!-- Tomcat would drop such attributes without a word. -->
-        <entry key="isUnsaveable" value="valid and T(java.util.Collections).list(attributeNames)
-            .^[!((#root.getAttribute(#this) ?: '') instanceof T(java.io.Serializable))] != null"/>
+        <entry key="isUnsaveable" value="valid and (getNote('unsaveable') != null or
+            T(java.util.Collections).list(attributeNames)
+                .^[!((#root.getAttribute(#this) ?: '') instanceof T(java.io.Serializable))] != null)"/>
+        <!-- Fields inside attributes show only in a trial, which takes time: one session a second. The note
+             stays if that fails. -->
+        <entry key="trial" value="{#all = findSessions(),
+            #session = #all[#trials.getAndIncrement() % T(Math).min(#all.length, 200)],
+            #session.setNote('unsaveable', true),
+            new java.io.ObjectOutputStream(T(java.io.OutputStream).nullOutputStream()).writeObject(
+                T(java.util.Collections).list(#session.attributeNames).![#session.getAttribute(#this)]),
+            #session.removeNote('unsaveable')}"/>
         <!-- One line: sessions loaded at the start, live, expired, unsaveable among 200, and whether Tomcat saves. -->
-        <entry key="report" value="T(java.nio.file.Files).write(#file, T(String).format('%s %s %s %s %s%n',
+        <entry key="report" value="{new java.util.concurrent.FutureTask(#trial, null).run(),
+            T(java.nio.file.Files).write(#file, T(String).format('%s %s %s %s %s%n',
                 #loaded, activeSessions, expiredSessions,
                 T(java.util.Arrays).copyOf(findSessions(), 200).?[#this != null and #isUnsaveable.test(#this)].length,
                 pathname != null).getBytes(),
-            T(java.nio.file.StandardOpenOption).CREATE)"/>
+            T(java.nio.file.StandardOpenOption).CREATE)}"/>
       </map>
     </constructor-arg>
   </bean>
@@ -39,7 +49,11 @@
 
         #parser = new org.springframework.expression.spel.standard.SpelExpressionParser(),
         #scope = new org.springframework.expression.spel.support.StandardEvaluationContext(#manager),
+        #trial = #parser.parseRaw(sessionCluster['trial']),
+        #trial.setEvaluationContext(#scope),
         #scope.setVariables({loaded: #loaded, file: new java.io.File(systemEnvironment['SLOT_REPORT']).toPath(),
+            trial: T(java.beans.EventHandler).create(T(Runnable), #trial, 'getValue'),
+            trials: new java.util.concurrent.atomic.AtomicInteger(),
             isUnsaveable: T(java.beans.EventHandler).create(T(java.util.function.Predicate),
                 #parser.parseRaw(sessionCluster['isUnsaveable']), 'getValue', '')}),
         #report = #parser.parseRaw(sessionCluster['report']),

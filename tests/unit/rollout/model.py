@@ -22,7 +22,11 @@ class Model:
         self.now, self.numbers, self.history = 1, count(1), []
         # Each visitor's load balancer, by session.
         self.visitors, self.in_redis, self.ended = {}, set(), set()
-        self.is_holding, self.fuse = False, None
+        self.is_holding = False
+        # An event, and after how many changes it happens.
+        self.fuse = None
+        # The losses in the plans since the last complete run.
+        self.doomed = set()
 
     def units(self):
         return [unit for host in self.hosts.values() for unit in host.units.values()]
@@ -39,14 +43,16 @@ class Model:
     def arrive(self, is_saveable=True):
         for lb in range(len(self.lbs)):
             for unit in [] if self.reach(lb) == HELD else self.reach(lb):
+                # A known limit: a run has died between a change of the store and nginx's reload.
+                if unit.process.id not in {each.id for each in self.lbs[lb]}:
+                    continue
                 is_sticky = unit.process.store == "sticky"
                 session = Session(unit.process.id * is_sticky, is_saveable)
                 (unit.sessions if is_sticky else self.in_redis).add(session)
                 self.visitors[session] = lb
 
-    def check(self, doomed=()):
-        """`doomed` are the places whose sessions the plan has given up."""
-        alive = self.in_memory()
+    def check(self):
+        alive, doomed = self.in_memory(), self.doomed
         assert not alive & self.ended, "a session has returned"
         self.ended |= self.visitors.keys() - alive - self.in_redis
         has_crashed = any(u.checked and not u.runs and not u.is_suspended for u in self.units())
@@ -77,12 +83,19 @@ class Model:
         return plan_rollout(Site(servers, tuple(self.lbs), self.now, len(self.in_redis)), goal)
 
     def _changed(self, plan):
-        self.check(plan.losses)
+        self.doomed |= plan.losses.keys()
+        self.check()
         if self.fuse:
             steps, event = self.fuse
             self.fuse = (steps - 1, event) if steps else None
             if not steps:
                 event()
+
+    def _has_reason_to_lose(self, goal):
+        is_saveable = all(each.is_saveable for each in self.in_memory())
+        # A swap needs a slot for Redis, and both may have sessions in memory.
+        is_swap = any(store == "clustered" for _, store in goal.revisions.values())
+        return goal.draining == "stop" or is_swap or not is_saveable
 
     def _carry_out(self, goal, fails_on=()):
         def timed(each):
@@ -92,6 +105,7 @@ class Model:
             self.hosts[slot.server].act("revert", slot)
         plan, lost, is_exact = self.plan(goal), 0, not self.fuse
         counted = sum(n or 0 for where, n in plan.losses.items() if where != "in Redis")
+        assert not counted or self._has_reason_to_lose(goal), "the plan gives up sessions"
         for step in plan.steps:
             for lb in range(len(self.lbs)) if step.action == "route" else ():
                 self.lbs[lb], self.is_holding = tuple(map(timed, step.backends)), True
@@ -105,6 +119,7 @@ class Model:
                 if not works or (step.action == "check" and slot.server in fails_on):
                     return False
         assert lost == counted or not is_exact, "the plan has counted too many"
+        self.doomed = set()
         return True
 
     def run(self, revision=None, fails_on=(), **options):

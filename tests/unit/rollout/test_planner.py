@@ -71,3 +71,11 @@ def test_first_server_of_a_new_site_starts_alone():
 
 def test_shares_of_the_servers_are_rounded_to_the_safe_side():
     assert batch_and_kept(cluster(rolling_batch="25%", rolling_keep="25%").settings, 10) == (2, 3)
+
+
+def test_sessions_in_redis_are_counted_if_their_last_slot_leaves_the_inventory():
+    site = site_after("clustered", "sticky")
+    site.add_server()
+    site.deploy("sticky")
+    site.inventory.remove("app1")
+    assert plan(site, "sticky").losses["in Redis"] == 1

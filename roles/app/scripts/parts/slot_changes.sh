@@ -86,7 +86,7 @@ suspend_slot() { # suspend_slot RUN: stops it, and keeps the sessions that Tomca
         awk '{ print (($1 * 256 + $2) * 256 + $3) * 256 + $4 }')
     damaged=$(slot_log "$stopped" | sed -n 's/.*Cannot serialize session attribute .* for session \[\([^]]*\).*/\1/p' |
         sort -u | wc -l)
-    [ -z "$live" ] || echo "${saved:-$live} $((${unsaveable:-0} + damaged))" >"$slot_folder/saved"
+    [ -z "$live" ] || echo "${saved:-$live} $((${unsaveable:-0} > damaged ? ${unsaveable:-0} : damaged))" >"$slot_folder/saved"
 }
 
 start_slot() { # starts $slot_files, with the saved sessions unless the slot gets another store
