@@ -72,7 +72,8 @@ printf '%s\n' "$texts" | while read -r path text; do
     install -d -m 0755 "${path%/*}"
     place_decoded "$path" 0644 "$text"
 done
-place_link "${unit_file%.service}@.service.d" "$unit.d"
+# systemd 252 ignores a relative link.
+place_link "${unit_file%.service}@.service.d" "$unit_file.d"
 while read -r name process; do
     use_slot "$name"
     install_slot
