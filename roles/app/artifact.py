@@ -9,7 +9,14 @@ from itertools import takewhile
 from pathlib import Path
 from zipfile import BadZipFile, ZipFile
 
-from roles.app.classes import RedisCode, java_of_classes, own_classes, redis_code, sets_up_redis
+from roles.app.classes import (
+    RedisCode,
+    java_of_classes,
+    may_guard_actuator,
+    own_classes,
+    redis_code,
+    sets_up_redis,
+)
 from roles.app.jar_properties import Document, read_documents
 from roles.errors import RefusedError
 
@@ -46,6 +53,7 @@ class Artifact:
     libraries: frozenset[str] = frozenset()
     is_sample: bool = False
     redis_code: RedisCode = field(default_factory=RedisCode)
+    may_guard_actuator: bool = False
 
     def release(self, label: str) -> str:
         """Return the identifier of this JAR's release; each label makes a different one."""
@@ -101,6 +109,7 @@ def _read(path: Path) -> Artifact:
                 documents=read_documents(archive),
                 sets_up_redis=sets_up_redis(archive, classes),
                 redis_code=redis_code(classes),
+                may_guard_actuator=may_guard_actuator(classes),
                 libraries=frozenset(
                     name.rpartition("/")[2] for name in names if name.endswith(".jar")
                 ),

@@ -1,4 +1,4 @@
-"""Read from a JAR's classes which Java they need and how they use Redis."""
+"""Read from a JAR's classes which Java they need, and how they use Redis and Spring Security."""
 
 import re
 from dataclasses import dataclass
@@ -22,6 +22,8 @@ CACHE_MANAGER = re.compile(rb"\)Lorg/springframework/[\w/]*CacheManager;")
 # The name of a class that the code instantiates, unlike the types in a signature.
 CREATES_FACTORY = re.compile(rb"(lettuce/Lettuce|jedis/Jedis)ConnectionFactory(?![;$\w])")
 OWN_CACHE_KEYS = (b"computePrefixWith", b"prefixCacheNameWith", b"disableKeyPrefix")
+OWN_SECURITY = (b"/web/SecurityFilterChain;", b"WebSecurityConfigurerAdapter")
+ACTUATOR_RULES = (b"/actuator", b"/EndpointRequest")
 MAGIC = b"\xca\xfe\xba\xbe"
 # Classes for Java 1 have version 45.
 FIRST_VERSION = 44
@@ -78,6 +80,11 @@ def sets_up_redis(archive: ZipFile, classes: dict[str, bytes]) -> bool:
     is_old = any(OLD_SESSION in name for name in archive.namelist())
     annotations = (OLD_INDEXED,) if is_old else INDEXED
     return _mention(classes, *annotations) and not _mention(classes, OWN_SETUP)
+
+
+def may_guard_actuator(classes: dict[str, bytes]) -> bool:
+    """Return whether the app has its own rules for Spring Security, and none for Actuator."""
+    return _mention(classes, *OWN_SECURITY) and not _mention(classes, *ACTUATOR_RULES)
 
 
 def redis_code(classes: dict[str, bytes]) -> RedisCode:

@@ -1,7 +1,7 @@
 """Checks a JAR against the settings."""
 
 from roles.app.artifact import Artifact
-from roles.app.dependencies import boot_is_before
+from roles.app.dependencies import actuator_starter, boot_is_before
 from roles.app.environment import COOKIE, asked_of_cookie, cookie_defaults
 from roles.app.jar_properties import Property, active_properties, effective, list_elements
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, overrides_redis_host
@@ -75,3 +75,14 @@ def other_profiles(artifact: Artifact, settings: Settings) -> list[str]:
 
 def _properties(artifact: Artifact, settings: Settings) -> list[Property]:
     return active_properties(artifact.documents, settings.active_profiles)
+
+
+def actuator_warnings(artifact: Artifact, settings: Settings) -> list[str]:
+    """Warn if the readiness check may be sent to the app's login."""
+    if settings.readiness_path or actuator_starter(artifact) or not artifact.may_guard_actuator:
+        return []
+    return [
+        "The app's rules for Spring Security don't mention Actuator. If they require a login "
+        'there, the health check fails: add requestMatchers("/actuator/health/**").permitAll(), '
+        "or set readiness_path to a page without a login."
+    ]

@@ -9,7 +9,7 @@ from roles.app.dependencies import (
     own_session_store,
     session_starters,
 )
-from roles.app.jar_checks import other_profiles
+from roles.app.jar_checks import actuator_warnings, other_profiles
 from roles.app.redis_use import redis_warnings
 from roles.certificates.given import given_certificate
 from roles.certificates.pem import missing_issuer
@@ -38,7 +38,7 @@ def announced_doubts(run: Run) -> list[str]:
         raise RefusedError(reason)
     return [
         *_profiles(artifact, settings),
-        *(_journey(artifact, settings) if is_new else []),
+        *(_journey(artifact, settings) + actuator_warnings(artifact, settings) if is_new else []),
         *redis_warnings(artifact, settings),
         *_two_stores(artifact),
         *_smoke_settings(run),

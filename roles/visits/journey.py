@@ -21,11 +21,12 @@ UNIQUE = "{unique}"
 ASCII = "".join(map(chr, range(128)))
 # A placeholder in a step's texts. Other braces are literal.
 TOKEN = re.compile(r"\{(env:)?([A-Za-z_][A-Za-z0-9_]*)\}")
-FIELDS = "form, file, json, status, shows, gives, attribute and takes"
+FIELDS = "form, login, file, json, status, shows, gives, attribute and takes"
 # Replaces pydantic's messages with regular expressions and Python errors.
 ACCEPTED = {
     "path": "a path that starts with /, without spaces",
     "form": "field names with strings",
+    "login": 'a user and a password: ["smoke", "{env:PASSWORD}"]',
     "file": 'one field with the visitor\'s picture: {"image": "{unique}"}',
     "status": "a status from 200 to 599",
     "takes": "names (a-z, 0-9, _) with regular expressions of one group",
@@ -61,6 +62,7 @@ class Step(BaseModel):
     method: Literal["GET", "POST", "PUT", "PATCH", "DELETE"]
     path: Path
     form: dict[FieldName, str] = {}
+    login: Annotated[list[str], Field(min_length=2, max_length=2)] = []
     file: Annotated[dict[FieldName, Literal["{unique}"]], Field(max_length=1)] = {}
     json_body: Any = Field(default=None, alias="json")
     status: Annotated[int, Field(ge=200, le=599)] | None = None
@@ -81,7 +83,7 @@ class Step(BaseModel):
 
     @model_validator(mode="after")
     def _check_body(self) -> Self:
-        has_form, has_json = bool(self.form or self.file), self.json_body is not None
+        has_form, has_json = bool(self.form or self.login or self.file), self.json_body is not None
         if (has_form or has_json) and self.method == "GET":
             raise ValueError("no form, file or json in a get: use post")
         if has_form and has_json:
@@ -111,6 +113,7 @@ class Step(BaseModel):
         """Yield all texts that may contain placeholders."""
         yield from filter(None, (self.path, self.shows, self.gives))
         yield from self.form.values()
+        yield from self.login
         yield from self.file.values()
         yield from _texts_in(self.json_body)
 

@@ -1,8 +1,8 @@
-"""Reads HTML pages: their title, text and hidden form fields."""
+"""Reads HTML pages: their title, text and forms."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import urljoin, urlsplit
 
 import httpx
@@ -47,19 +47,42 @@ def hidden_fields(response: httpx.Response, path: str) -> dict[str, str]:
 
     The CSRF token is the same in each.
     """
-    page = _read(response)
-    forms = [form for form in page.find_all("form") if _is_posted(form)] if page else []
-    forms.sort(key=lambda form: not _posts_to(form, response, path))
+    forms = _posted_forms(response, path)
     hidden = forms[0].find_all("input", type="hidden") if forms else []
     return {
         str(field["name"]): str(field.get("value") or "") for field in hidden if field.get("name")
     }
 
 
-def _is_posted(form: Tag) -> bool:
-    return str(form.get("method", "")).lower() == "post"
+class LoginForm(NamedTuple):
+    """The path that a login form posts to, and its field names; by default Spring Security's."""
+
+    path: str
+    user: str = "username"
+    password: str = "password"
 
 
-def _posts_to(form: Tag, response: httpx.Response, path: str) -> bool:
+def login_form(response: httpx.Response, path: str) -> LoginForm:
+    """Return the page's form for a user and a password, or else Spring's at `path`."""
+    for form in _posted_forms(response, path):
+        fields = form.select("input[name]")
+        kinds = [str(field.get("type") or "text").lower() for field in fields]
+        users = [f for f, kind in zip(fields, kinds, strict=True) if kind in ("text", "email")]
+        # A form for a registration has more.
+        if len(users) == kinds.count("password") == 1:
+            password = fields[kinds.index("password")]
+            return LoginForm(_action(form, response), str(users[0]["name"]), str(password["name"]))
+    return LoginForm(path)
+
+
+def _posted_forms(response: httpx.Response, path: str) -> list[Tag]:
+    """Return the POST forms; the one for `path` comes first."""
+    page = _read(response)
+    forms = page.select('form[method="post" i]') if page else []
+    return sorted(forms, key=lambda form: _action(form, response) != urlsplit(path).path)
+
+
+def _action(form: Tag, response: httpx.Response) -> str:
+    # Only the path: a password never leaves the site.
     action = urljoin(str(response.url), str(form.get("action") or ""))
-    return urlsplit(action).path == urlsplit(path).path
+    return f"/{urlsplit(action).path.lstrip('/')}"

@@ -11,7 +11,7 @@ import httpx
 from PIL import Image
 
 from roles.visits.journey import UNIQUE, StartPage, Step, substitute
-from roles.visits.pages import contains_text, hidden_fields, title
+from roles.visits.pages import LoginForm, contains_text, hidden_fields, login_form, title
 
 SIDE = 16
 # Yields each request, and receives its response, with the body read.
@@ -124,11 +124,15 @@ class Walk:
     def _request(self, step: Step) -> httpx.Request:
         values = self._values
         content: dict[str, Any] = {}
+        path, form = substitute(step.path, values), substitute(step.form, values)
+        if step.login:
+            path, *names = login_form(self._page, path) if self._page else LoginForm(path)
+            form |= zip(names, substitute(step.login, values), strict=True)
         if step.json_body is not None:
             content["json"] = substitute(step.json_body, values)
         elif step.method != "GET":
-            hidden = hidden_fields(self._page, step.path) if self._page is not None else {}
-            content["data"] = hidden | substitute(step.form, values)
+            hidden = hidden_fields(self._page, path) if self._page is not None else {}
+            content["data"] = hidden | form
         if step.file:
             name = f"{self.unique.text}.png"
             content["files"] = {
@@ -137,7 +141,6 @@ class Walk:
         tokens = [each.value for each in self.client.cookies.jar if each.name == CSRF_COOKIE]
         needs_token = step.method != "GET" and CSRF_FIELD not in content.get("data", {})
         headers = {CSRF_HEADER: tokens[-1] or ""} if tokens and needs_token else {}
-        path = substitute(step.path, values)
         return self.client.build_request(step.method, path, headers=headers, **content)
 
     @property

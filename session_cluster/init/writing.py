@@ -15,7 +15,7 @@ from roles.app.dependencies import (
     own_session_store,
     session_starters,
 )
-from roles.app.jar_checks import refuse_packaged_contradictions
+from roles.app.jar_checks import actuator_warnings, refuse_packaged_contradictions
 from roles.app.redis_use import redis_warnings
 from roles.cluster import GROUPS, Cluster, build_cluster
 from roles.configuration.inventory_file import read_inventory
@@ -73,8 +73,8 @@ def write_site(inventory: Path, given: Mapping[str, str | None], adds_keys: bool
     click.echo(f"Wrote {inventory} and {settings}.")
     if not site.groups["redis"] and not answers.is_given("redis"):
         _explain_sticky(artifact, cluster)
-    for error in to_do:
-        click.echo(f"\n{error}")
+    for line in [*actuator_warnings(artifact, cluster.settings), *to_do]:
+        click.echo(f"\n{line}")
     # The hosts come last, because they may need an answer or take a while.
     for error in check_hosts(site, inventory, adds_keys, is_app_ready=not to_do):
         click.echo(f"\n{error}")
@@ -95,6 +95,7 @@ def _ask_site(answers: Answers, artifact: Artifact) -> Site:
     key, profiles = ask_ssh_key(answers), own_profiles(artifact)
     places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
     journey = ask_journey(answers, places)
+    lacks_actuator = actuator_starter(artifact) or artifact.may_guard_actuator
     return Site(
         name=name,
         jar=str(artifact.path),
@@ -103,7 +104,7 @@ def _ask_site(answers: Answers, artifact: Artifact) -> Site:
         ssh_user=user,
         ssh_key=key,
         domains=domains,
-        readiness_path=str(journey[0]["get"]) if journey and actuator_starter(artifact) else "",
+        readiness_path=str(journey[0]["get"]) if journey and lacks_actuator else "",
         spring_profiles=profiles if is_fixed(profiles) else "",
         spring_properties=places,
         journey=journey,
@@ -132,7 +133,7 @@ def _explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
         return
     for lines in missing_libraries(artifact, session_starters(artifact)):
         click.echo(
-            "The app has no Spring Session, so its sessions are in memory (sticky), and a restart "
+            "The app has no Spring Session, so its sessions are in memory (sticky), and a crash "
             f"ends them. To use clustered later:\n{lines}"
         )
     clustered = cluster.settings.model_copy(update={"session_profile": "clustered"})

@@ -10,7 +10,7 @@
 . app/scripts/parts/history.sh
 
 # Ports, files and memory that two instances can't both have.
-conflicts='(port [0-9]+ was|address|database may be) already in use|the file is locked|OverlappingFileLock|'
+conflicts='(port [0-9]+ was|bind.*: address|database may be) already in use|the file is locked|OverlappingFileLock|'
 conflicts=$conflicts'LockObtainFailed|already booted the database|insufficient memory|cannot allocate memory|OOM killer'
 
 do_log() { slot_log "$((began - seconds))" | tail -n 2000 | sed 's/^/log /' 2>/dev/null || true; }
@@ -52,15 +52,15 @@ do_start() {
     [ -e "$slot_folder/saved" ] || slot_start_mb=0
     write_record
     [ -z "$can_drain" ] || require_saved_sessions
-    began=$(date +%s.%6N)
-    if ! { start_slot && set_oom_score 1000 && started=$(date +%s.%6N) && await_readiness; }; then
+    began=$(date +%s.%N)
+    if ! { start_slot && set_oom_score 1000 && started=$(date +%s.%N) && await_readiness; }; then
         ! conflict=$(slot_log "$began" | grep -m 1 -iE "$conflicts") || say "conflict $conflict"
         [ ! -e "$slot_runtime@$slot.full" ] || say "conflict the host ran short of memory"
         ! slot_log "$began" | grep -q 'Exception: This release cannot load the saved sessions' || say "unloadable yes"
         began=${began%.*}
         fail
     fi
-    say "times $began $started $(date +%s.%6N)"
+    say "times $began $started $(date +%s.%N)"
     ! count_lost || say "sessions $kept $lost"
 }
 

@@ -7,9 +7,7 @@
 . app/scripts/parts/readiness.sh
 trap 'exit 0' TERM
 
-age() { echo "$(($(now) - $(stat -c %Y "$1" 2>/dev/null || echo 0)))"; }
-
-has_live_run() { [ "$(age "$lock_file")" -lt "$silence_seconds" ]; }
+has_live_run() { [ "$(($(now) - $(stat -c %Y "$lock_file" 2>/dev/null || echo 0)))" -lt "$silence_seconds" ]; }
 
 is_abandoned() {
     owner=$(cat "$slot_folder/suspended" 2>/dev/null) && ! { holds "$owner" && has_live_run; }
@@ -31,15 +29,20 @@ revert() {
 watch_requests() {
     [ ! -e "$work/$slot" ] || return 0
     : >"$work/$slot"
-    stdbuf -oL ss -HEtn "sport = :$slot_port" 9>&- | while read -r connection; do
-        case "$connection" in *127.0.0.1[]:]* | *"[::1]"*) ;; *) echo >"$work/$slot" ;; esac
-    done 9>&- &
+    {
+        stdbuf -oL ss -HEtn "sport = :$slot_port" 2>/dev/null | while read -r connection; do
+            case "$connection" in *127.0.0.1[]:]* | *"[::1]"*) ;; *) echo >"$work/$slot" ;; esac
+        done
+        # A slot that nobody watches must not look idle.
+        rm -f "$work/$slot"
+    } 9>&- &
 }
+
+is_idle() { [ -n "$(find "$work/$slot" ! -newermt "@$(($(now) - session_seconds))" 2>/dev/null)" ]; }
 
 has_no_session() {
     # If Tomcat has never had a session, the app keeps them elsewhere.
-    { [ "$live" = 0 ] && [ "$expired" != 0 ]; } ||
-        { [ "${live:-0}" = 0 ] && [ "$(age "$work/$slot")" -ge "$session_seconds" ]; }
+    { [ "$live" = 0 ] && [ "$expired" != 0 ]; } || { [ "${live:-0}" = 0 ] && is_idle; }
 }
 
 # The load balancers hold the slot's requests from slot_until on (hold.pl).

@@ -4,7 +4,7 @@
 . engine/scripts/parts/common.sh
 
 cd "$work"
-began=$(date +%s.%6N)
+began=$(date +%s.%N)
 printf '%s' "$requests" | timeout "$seconds" curl -q --parallel --parallel-max 2 --no-progress-meter -K - 2>&1 |
     grep '^status ' >statuses || true
 cat statuses

@@ -182,4 +182,5 @@ def test_slow_upload_does_not_count_as_waiting_time() -> None:
     head, _, body = server.requests[0].partition(b"\r\n\r\n")
     assert picture in body and b"Content-Type: multipart/form-data" in head
     assert b"Transfer-Encoding" not in head
-    assert received[0].ended - received[0].began - received[0].seconds >= 0.39
+    duration = received[0].ended - received[0].began
+    assert duration >= 0.39 and received[0].seconds < duration

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
+from zipfile import ZipFile
 
 import pytest
 from click.testing import CliRunner, Result
@@ -89,6 +90,18 @@ def test_app_with_only_a_login_needs_no_change(folder, monkeypatch):
         settings, (login,) = target.cluster.settings, target.logins.values()
     assert (settings.session_profile, settings.readiness_path) == ("sticky", "/login")
     assert login.user == "ubuntu" and settings.journey[-1].path == "/account"
+
+
+@pytest.mark.parametrize(
+    ("rules", "login", "path", "warns"),
+    [("", "smoke", "/login", False), ("", "", "", True), ("/actuator/**", "smoke", "", False)],
+)
+def test_actuator_behind_a_login_is_avoided_or_named(folder, rules, login, path, warns):
+    with ZipFile(folder / APP["jar"], "a") as jar:
+        jar.writestr("BOOT-INF/classes/Rules.class", f"security/web/SecurityFilterChain; {rules}")
+    assert ("permitAll()" in init({**APP, **HOSTS, "login": login}).output) == warns
+    with open_target(str(folder / "production.py")) as target:
+        assert target.cluster.settings.readiness_path == path
 
 
 def test_settings_of_the_jar_are_copied(folder: Path) -> None:

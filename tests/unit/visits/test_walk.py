@@ -132,3 +132,30 @@ def test_taken_values_and_csrf_header_are_sent_with_later_steps() -> None:
     assert requests[1].headers["X-XSRF-TOKEN"] == "t0ken"
     assert "X-XSRF-TOKEN" not in requests[2].headers
     assert requests[1].content == f'{{"name":["{shopper.name}",1]}}'.encode()
+
+
+REGISTRATION = """<form method="post" action="/join">
+<input name="name"><input type="email" name="mail"><input type="password" name="new"></form>"""
+OWN_LOGIN = """<form method="POST" action="{}"><input type="hidden" name="_csrf" value="t">
+<input type="email" name="mail"><input type="password" name="pw"><input type="checkbox" name="stay">
+</form>"""
+
+
+@pytest.mark.parametrize(
+    ("html", "path", "body"),
+    [
+        (REGISTRATION + OWN_LOGIN.format("auth/in"), "/auth/in", "_csrf=t&mail=me&pw=5e55ion"),
+        (
+            OWN_LOGIN.format("https://a.example//b.example"),
+            "/b.example",
+            "_csrf=t&mail=me&pw=5e55ion",
+        ),
+        (REGISTRATION, "/login", "username=me&password=5e55ion"),
+    ],
+)
+def test_login_fills_in_the_pages_own_form(html, path, body):
+    steps = [{"get": "/login"}, {"post": "/login", "login": ["me", "{env:PW}"]}, {"get": "/"}]
+    user, requests = visitor(steps, lambda _: page(html), PW="5e55ion")
+    user.arrive()
+    first, posted, _ = requests
+    assert (posted.url, posted.content.decode()) == (first.url.copy_with(path=path), body)
