@@ -13,7 +13,7 @@ from tests.apps.old_boot import JOURNEY, notes
 from tests.lab import releases
 from tests.lab.installed import InstalledKit
 from tests.lab.regulars import regulars
-from tests.lab.rig import ACTIVE_UNIT, APP, CLOUD, JAR_BOOT4, JAVA_OPTS, WORKER, Rig
+from tests.lab.rig import ACTIVE_UNIT, APP, CLOUD, JAR_BOOT4, JAVA_OPTS, WORKER, Rig, wait_until
 
 SITE = "production.py"
 NOTES = f"journey={json.dumps(JOURNEY)}"
@@ -72,6 +72,23 @@ def test_releases_on_one_vm_of_1_gb_keep_requests_and_sessions(kit, rig):
             output = run(kit, "deploy -y", data, "release_label=small")
             run(kit, "rollback -y", data)
         assert profile == "clustered" or "MB of memory are needed" in output
+    kit.run("deploy", "-y", SITE)
+
+
+def test_host_that_runs_short_of_memory_stops_the_draining_slot(kit, rig):
+    for label in ("old", "new"):
+        run(kit, "deploy -y", STICKY, "restarts=side_by_side", f"release_label={label}")
+    rig.wait_for_archive("app1")
+    active = rig.slots()["active"]
+    # Takes memory in small steps until only one JVM is left.
+    hog = (
+        f"while (`pgrep -c -u {APP} java` > 1 && @taken < 2000) {{"
+        " `grep MemAvailable /proc/meminfo` =~ /(\\d+)/; my $free = $1 / 1024;"
+        ' push @taken, "x" x (($free > 160 ? 16 : $free > 40) << 20); select $a, $a, $a, 0.1 }'
+    )
+    rig.run("app1", f"perl -e '{hog}'")
+    wait_until(lambda: rig.slots() == {"active": active})
+    rig.run("app1", "journalctl | grep 'stops, because the host is short of memory'")
     kit.run("deploy", "-y", SITE)
 
 

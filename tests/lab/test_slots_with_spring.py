@@ -2,6 +2,7 @@
 
 import re
 
+import httpx
 import pytest
 
 from tests.apps.test_check import FAULTS, NOTES
@@ -106,3 +107,18 @@ def test_app_with_a_log_file_runs_twice_only_for_sessions_that_cannot_be_loaded(
     with regulars(sticky, *app):
         output = sticky.deploy_well(*app, new).output
     assert "the app writes a log file" in output and "drains its sessions instead" in output
+
+
+def test_sessions_begun_with_401_survive_with_only_the_session_cookie(sticky):
+    app = (STICKY, f"app_jar={FAULTS}", NOTES, "spring_profiles=unsaved", "readiness_path=/")
+    cookies = []
+    for label in ("first", "second", "hotfix"):
+        sticky.deploy_well(*app, f"release_label={label}")
+        for _ in range(4):
+            challenge = httpx.post(f"{sticky.url}/challenge", trust_env=False, timeout=60)
+            assert challenge.status_code == 401
+            cookies.append(f"JSESSIONID={challenge.cookies['JSESSIONID']}")
+        # A cross-site POST has no affinity cookie if that is SameSite=Lax.
+        for cookie in cookies:
+            with sticky.client() as client:
+                assert client.post("/challenge", headers={"Cookie": cookie}).status_code == 200

@@ -20,6 +20,13 @@ abstract class Notes {
         respond(response);
     }
 
+    /** Starts a session with a 401, as a challenge for a login does. */
+    @PostMapping("/challenge")
+    String challenge(HttpSession session, HttpServletResponse response) {
+        response.setStatus(session.isNew() ? 401 : 200);
+        return "";
+    }
+
     Object read(HttpSession session) throws IOException {
         return session.getAttribute("note");
     }
