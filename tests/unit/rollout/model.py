@@ -119,6 +119,8 @@ class Model:
                 if not works or (step.action == "check" and slot.server in fails_on):
                     return False
         assert lost == counted or not is_exact, "the plan has counted too many"
+        if "in Redis" in plan.losses:
+            self.in_redis.clear()
         self.doomed = set()
         return True
 
