@@ -188,6 +188,8 @@ class Planner:
                     f"{leaving[0]} needs a restart, which would leave fewer than {self.goal.keep} "
                     "app servers available. Start another one first, or lower rolling_keep."
                 )
+        if others:
+            self._leave_redis_to_others(slots, next_states)
         waiting = [
             slot
             for slot in slots
@@ -199,6 +201,17 @@ class Planner:
             self._count(f"on {old}", old.loss(new.store))
         # Nobody who is held should also wait for other visitors' downloads.
         self._route(slots, drains=not waiting and any(slot.runs for slot in slots))
+
+    def _leave_redis_to_others(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
+        """Take slots that change their store out of nginx: a hold would end if the run died."""
+        staying = (
+            s for each in self.site.servers for s in self.in_use(each.name) if s not in slots
+        )
+        if any(slot.store == "clustered" and slot.answers for slot in staying):
+            for old, new in zip(slots, next_states, strict=True):
+                if old.store == "clustered" != new.store:
+                    out, gone = replace(old, answers=False), Slot(old.server, old.name)
+                    self.slots[str(old)] = out if old.state == "active" else gone
 
     def _stop(self, slots: Sequence[Slot], is_final: bool = False) -> None:
         for slot in slots:

@@ -79,3 +79,15 @@ def test_sessions_in_redis_are_counted_if_their_last_slot_leaves_the_inventory()
     site.deploy("sticky")
     site.inventory.remove("app1")
     assert plan(site, "sticky").losses["in Redis"] == 1
+
+
+@pytest.mark.parametrize("steps", range(20))
+def test_slot_that_has_left_redis_gets_no_sessions_from_there_after_a_kill(steps):
+    site = Model([Host("app1"), Host("app2", obstacle="files"), Host("app3", obstacle="files")])
+    site.deploy("clustered")
+    site.arrive()
+    sessions, site.fuse = set(site.in_redis), (steps, site.kill)
+    site.deploy("sticky")
+    site.wait()
+    site.check()
+    assert site.in_redis == sessions
