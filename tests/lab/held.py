@@ -91,11 +91,13 @@ class Held:
 
 
 @contextmanager
-def held(door: Door, count: int, sources: Sequence[str], asking: bool = False) -> Iterator[Held]:
+def held(
+    door: Door, count: int, sources: Sequence[str], asking: bool = False, sending: str = ""
+) -> Iterator[Held]:
     """Open connections one by one, from these source addresses in turn, and hold them.
 
-    With `asking`, each one sends a request at once: nginx would close silent connections before all
-    of them are open.
+    With `asking`, each one sends a request at once, and with `sending` that text: nginx would
+    close silent connections before all of them are open.
     """
     assert count <= MOST_CONNECTIONS
     with _raised_file_limit():
@@ -105,6 +107,8 @@ def held(door: Door, count: int, sources: Sequence[str], asking: bool = False) -
                 lines.append(door.enter(source))
                 if asking:
                     Held(door, lines[-1:]).ask()
+                elif sending:
+                    Held(door, lines[-1:]).send(sending)
             yield Held(door, lines)
         finally:
             for line in lines:

@@ -32,7 +32,7 @@ def site(either: Settled, request: pytest.FixtureRequest) -> Iterator[Target]:
 
 @contextmanager
 def connections_to(
-    target: Target, count: int, sources: list[str], asking: bool = False
+    target: Target, count: int, sources: list[str], asking: bool = False, sending: str = ""
 ) -> Iterator[Held]:
     settings, lb = target.cluster.settings, target.cluster.lb[-1]
     certificate = target.certificate(lb)
@@ -42,7 +42,7 @@ def connections_to(
         settings.site_host or "site",
         trusting(certificate) if certificate else None,
     )
-    with held(door, count, sources, asking) as connections:
+    with held(door, count, sources, asking, sending) as connections:
         yield connections
 
 
@@ -66,11 +66,9 @@ def test_visitors_are_served_despite_slow_connections_of_one_address(
 ) -> None:
     half = SLOW_CONNECTIONS // 2
     with (
-        connections_to(site, half, [SLOW_SOURCE]) as slow_headers,
-        connections_to(site, half, [SLOW_SOURCE]) as slow_uploads,
+        connections_to(site, half, [SLOW_SOURCE], sending=HALF_A_HEAD) as slow_headers,
+        connections_to(site, half, [SLOW_SOURCE], sending=HALF_A_BODY) as slow_uploads,
     ):
-        slow_headers.send(HALF_A_HEAD)
-        slow_uploads.send(HALF_A_BODY)
         with Traffic(site) as traffic:
             while traffic.elapsed < SECONDS:
                 slow_headers.send("x")
