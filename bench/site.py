@@ -42,11 +42,11 @@ class Kit:
             raise MeasurementError(f"The swap to {profile} changed nothing.")
         return measured
 
-    def step_times(self, *arguments: str) -> dict[str, float]:
-        """Deploy; return the seconds from the command to the first "start" and the "cutover"."""
+    def step_times(self, *arguments: str, script: str = "deploy.py") -> dict[str, float]:
+        """Return the seconds from the command to the first "start", the "cutover" and the "end"."""
         began = monotonic()
-        lines = listen(self._command("deploy.py", *arguments), lab_environment(self.topology))
-        times = dict[str, float]()
+        lines = listen(self._command(script, *arguments), lab_environment(self.topology))
+        times = {"end": monotonic() - began}
         for (moment, line), (following, _) in pairwise(lines):
             name = line.strip().partition(":")[0]
             if name == "- Start":

@@ -15,7 +15,7 @@ from bench.site import Site, bare_site
 from lab.lab import Lab
 from lab.phases import Phases
 
-ROUNDS = 3
+ROUNDS, NO_OP_ROUNDS = 3, 9
 ALONE = ("--data=without=app2", "--data=session_profile=sticky")
 # One busy loop for each processor, for five minutes at most.
 BUSY = "for each in $(seq $(nproc)); do while :; do :; done & done; wait"
@@ -37,10 +37,12 @@ def _cutover(site: Site, is_busy: bool = False) -> float:
     return seconds
 
 
-def _rollback(site: Site) -> Round:
+def _rollback(site: Site) -> tuple[Round, Round]:
+    """Measure until the bad release's slot restarts, which gets no requests by then, and the end."""
     _cutover(site)
-    seconds = site.pyinfra("rollback.py", *ALONE).seconds
-    return Round(seconds, site.deploy(*ALONE)[0].seconds)
+    times = site.step_times(*ALONE, script="rollback.py")
+    no_op = site.deploy(*ALONE)[0].seconds
+    return Round(times["start"], no_op), Round(times["end"], no_op)
 
 
 def _hold(site: Site) -> Round:
@@ -63,7 +65,7 @@ def slot_figures(phases: Phases) -> list[Figure]:
         with phases.phase("Deploy"):
             site.deploy()
             floors.wait_for_archives(site)
-        no_ops = repeat(phases, "Deploy again", ROUNDS, partial(rounds.no_op_deploy, site))
+        no_ops = repeat(phases, "Deploy again", NO_OP_ROUNDS, partial(rounds.no_op_deploy, site))
         site.deploy(*ALONE)
         back = repeat(phases, "Roll back", ROUNDS, partial(_rollback, site))
         cutover = partial(_cutover, site)
@@ -76,11 +78,15 @@ def slot_figures(phases: Phases) -> list[Figure]:
         floors.wait_for_archives(site)
         held = repeat(phases, "Restart in place", ROUNDS, partial(_hold, site))
     seconds, memory = zip(*no_ops, strict=True)
+    left, ended = zip(*back, strict=True)
     return [
         Figure("From the command to the cutover", "s", "java -jar", idle, Aim(2, "ratio")),
         Figure("The same with busy processors", "s", "idle ones", busy, Aim(3, "ratio")),
         Figure("Longest wait of a held request", "s", "a stop and start", held, Aim(1.2, "ratio")),
-        Figure("Rollback to a running slot", "s", "a no-op deploy", back, Aim(2, "ratio")),
+        Figure("Rollback to a running slot", "s", "a no-op deploy", ended, Aim(2, "ratio")),
+        Figure(
+            "The same until the bad release gets no requests", "s", "a no-op deploy", left, None
+        ),
         Figure("No-op deploy", "s", floors.SSH, seconds, Aim(4, "ratio")),
         Figure("No-op deploy: peak memory", "MB", floors.PYINFRA, memory, Aim(100, "value")),
     ]

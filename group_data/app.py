@@ -51,11 +51,11 @@ rollback_on_failure = "fleet"
 # Whether `patch` may restart the only app server. A reboot can outlast its held requests.
 allow_downtime = False
 
-# How app servers change to another release, profile or other settings. "side_by_side": the new one
-# starts next to the running one, on all servers at once, and gets the new visitors when it has
-# passed all health checks. This needs memory for both and a second port (app_port + 10000, or
-# - 10000 above 22767). "in_place": the servers restart one after the other, with their sessions.
-# "auto": side by side on all servers where that is possible; the plan gives the reason for others.
+# How app servers change to another release, profile or other settings. "side_by_side" is
+# blue-green: the new one starts in the other slot, on all servers at once, and gets the new
+# visitors when it has passed all health checks. This needs memory for both and a second port
+# (app_port + 10000, or - 10000 above 22767). "in_place": the servers restart one after the other,
+# with their sessions. "auto": blue-green where that is possible; the plan gives the reason if not.
 restarts = "auto"
 
 # How long a draining slot keeps its release, before it restarts with the active one (s, m, h or
