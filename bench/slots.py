@@ -38,7 +38,7 @@ def _cutover(site: Site, is_busy: bool = False) -> float:
 
 
 def _rollback(site: Site) -> tuple[Round, Round]:
-    """Measure until the bad release's slot restarts, which gets no requests by then, and the end."""
+    """Measure until the bad release gets no more requests, and until the end."""
     _cutover(site)
     times = site.step_times(*ALONE, script="rollback.py")
     no_op = site.deploy(*ALONE)[0].seconds

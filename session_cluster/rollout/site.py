@@ -107,5 +107,11 @@ class Plan:
     methods: dict[str, list[Slot]] = field(default_factory=dict)
     refusal: str = ""
 
+    @property
+    def outline(self) -> tuple[object, ...]:
+        """What an operator has agreed to; the numbers of sessions change all the time."""
+        methods = {(slot.server, name) for name, slots in self.methods.items() for slot in slots}
+        return methods, set(map(str, self.held)), set(self.losses)
+
     def slots(self, action: Action) -> list[Slot]:
         return [slot for step in self.steps if step.action == action for slot in step.slots]

@@ -1,5 +1,6 @@
 """The rollout as pyinfra operations; every host calls them."""
 
+from collections.abc import Sequence
 from functools import cache, partial
 
 from pyinfra import logger
@@ -55,6 +56,10 @@ def announce(run: Run) -> None:
         raise RefusedError(runner.plan.refusal)
     others = [line for announced in OTHER_PLANS if run.work != "drain" for line in announced(run)]
     show_differences(run, runner.routing(next(s for s in runner.plan.steps if s.is_final)))
+    _print_plan(run, runner, others)
+
+
+def _print_plan(run: Run, runner: Runner, others: Sequence[str] = ()) -> None:
     for sentence in [*sentences(run, runner.site, runner.plan), *others]:
         logger.info(f"    {sentence}", extra={SESSIONS_LOST: lost_sessions(runner.plan)})
 
@@ -92,6 +97,10 @@ def _roll_out(run: Run, runner: Runner) -> None:
     """Raise RefusedError after a failure."""
     if runner.plan.refusal:
         raise RefusedError(runner.plan.refusal)
+    announced, _ = _planned(run, StateStage.Prepare).get()
+    if runner.plan.outline != announced.plan.outline and not has_waited(run):
+        logger.warning("The hosts have changed since the plan was made. The rollout's new plan:")
+        _print_plan(run, runner)
     try:
         runner.carry_out()
     except StepError as error:

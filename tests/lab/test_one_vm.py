@@ -64,6 +64,8 @@ def test_one_vm_is_verified_without_editing_a_file(kit):
 
 
 def test_releases_on_one_vm_of_1_gb_keep_requests_and_sessions(kit, rig):
+    # As much as a real VM's kernel and services use.
+    rig.run("app1", "head -c 150M /dev/zero >/run/system")
     for profile in ("sticky", "clustered"):
         data = f"session_profile={profile}"
         run(kit, "deploy -y", data)
@@ -71,7 +73,8 @@ def test_releases_on_one_vm_of_1_gb_keep_requests_and_sessions(kit, rig):
         with regulars(rig):
             output = run(kit, "deploy -y", data, "release_label=small")
             run(kit, "rollback -y", data)
-        assert profile == "clustered" or "MB of memory are needed" in output
+        assert profile == "clustered" or "MB of memory are needed" in output, output
+    rig.run("app1", "rm /run/system")
     kit.run("deploy", "-y", SITE)
 
 

@@ -1,4 +1,4 @@
-"""A run that had to wait for its lock prints a new plan, for the current state of the hosts."""
+"""A run prints a new plan if it had to wait for its lock, or if its rollout has changed."""
 
 import logging
 from pathlib import Path
@@ -12,7 +12,8 @@ from pyinfra.context import ctx_host
 from roles.engine import locking
 from roles.engine.lock import new_lock
 from roles.run.run import Run
-from session_cluster.rollout.steps import announce, print_new_plan
+from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.steps import announce, print_new_plan, roll_out
 from tests.unit.doubles.examples import FRESH_HOST, KEPT_REVISIONS, RUNNING, SENDING
 from tests.unit.doubles.locked_hosts import LockedHosts
 from tests.unit.engine.test_holding import wait_until
@@ -107,3 +108,19 @@ def test_run_that_did_not_wait_prints_no_new_plan(
     site.take_lock(run, {}, waits=False)
     caplog.clear()
     assert site.run_step(run) == [] and printed(caplog) == []
+
+
+@pytest.mark.parametrize(("available", "is_printed"), [(3000, False), (100, True)])
+def test_rollout_prints_its_plan_again_if_memory_has_run_short(
+    site, caplog, monkeypatch, available, is_printed
+):
+    monkeypatch.setattr(Runner, "carry_out", lambda runner: None)
+    site.change_hosts({**SERVING, "app1": [*RUNNING, "available_mb 4000"]})
+    run = site.run(session_profile="sticky")
+    run.inventory.state.current_stage = StateStage.Prepare
+    site.take_lock(run, {**SERVING, "app1": [*RUNNING, f"available_mb {available}"]}, waits=False)
+    host = run.inventory.get_host("app1")
+    (command,) = roll_out._inner(run, run.cluster.member("app1"))
+    assert command.function(host.state, host, run)
+    assert "blue-green" in caplog.text
+    assert ("app1 restarts in place" in caplog.text) == is_printed
