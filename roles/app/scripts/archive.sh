@@ -5,16 +5,24 @@
 . app/scripts/parts/confinement.sh
 . app/scripts/parts/java.sh
 
+give_up() { # give_up WHY
+    # The JVM skips this line. The next deploy sees that the archive has been tried.
+    echo "# no class archive: $1" >"$release_folder/java.options"
+    rm -rf "$release_folder/.app.jsa" "$release_folder/app.jsa" "$scratch"
+    say "no class archive: $1"
+    exit 0
+}
+
 # The host is serving visitors, who have priority.
 renice -n 19 -p $$ >/dev/null
+scratch=${release_folder%/*}/.archiving
 jar=app.jar
 [ -e "$release_folder/$jar" ] || jar=app.war
 # An older app would not exit after its start, and take the site's memory until the time is up.
-if grep -aqE 'INF/lib/spring-boot-([12]|3\.[01])\.' "$release_folder/$jar"; then
-    echo "# no class archive: it needs Spring Boot 3.2" >"$release_folder/java.options"
-    exit 0
-fi
-scratch=${release_folder%/*}/.archiving
+! grep -aqE 'INF/lib/spring-boot-([12]|3\.[01])\.' "$release_folder/$jar" || give_up "it needs Spring Boot 3.2"
+# With less, this JVM could push a draining slot out of memory.
+awk '/^MemAvailable:/ { exit $2 < 512 * 1024 }' /proc/meminfo ||
+    give_up "the host has less than 512 MB of memory available"
 # A class archive also contains classes of the JDK.
 most=$((2 * $(du -sb "$release_folder" | cut -f1) + 150 * 1024 * 1024))
 
@@ -36,9 +44,6 @@ else
     why="the app does not start without network and settings"
     took=$(($(cut -d. -f1 /proc/uptime) - began))
     [ "$took" -lt "$longest" ] || why="the host was too busy to start the app within $longest s"
-    # The JVM skips this line. The next deploy sees that the archive has been tried.
-    echo "# no class archive: $why" >"$release_folder/java.options"
-    rm -f "$made" "$release_folder/app.jsa"
-    say "no class archive: $why"
+    give_up "$why"
 fi
 rm -rf "$scratch"
