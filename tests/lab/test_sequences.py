@@ -12,7 +12,8 @@ STICKY = "session_profile=sticky"
 SEQUENCES = [
     pytest.param("clustered", "sticky sticky clustered", marks=pytest.mark.core),
     ("sticky", "sticky sticky fail sticky sticky rollback rollback"),
-    ("sticky", "linger clustered drain"),
+    ("sticky", "linger sticky drain"),
+    ("sticky", "clustered clustered sticky"),
     ("clustered", "linger rollback"),
 ]
 
