@@ -51,7 +51,7 @@ def test_removed_server_is_reported_retired_and_added_again(cluster: Rig, tmp_pa
     assert cluster.started() == started
 
     deployed = cluster.deploy_well(inventory=inventory)
-    notice = f"without requests from now on: {cluster.address('app2')}:8080"
+    notice = f"without new visitors: {cluster.address('app2')}:8080"
     assert notice in deployed.output
     assert cluster.started() == started
 
