@@ -7,15 +7,17 @@ from collections.abc import Generator, Iterator
 from typing import cast
 from unittest.mock import patch
 
+import httpx
 import pytest
 
 from lab import commands
-from lab.ledger import stay
+from lab.ledger import exchange, stay
 from lab.ledger.traffic import Traffic
 from lab.topology import PROJECT
 from tests.lab.findings import write_findings
 from tests.lab.host_logs import last_lines, rigs_among
 from tests.lab.knocking import MATRIX
+from tests.lab.regulars import PATIENCE_SECONDS
 from tests.lab.rig import WORKER, Rig, Seen
 from tests.lab.settled import Settled
 from tests.lab.sharing import needs_bare_hosts
@@ -59,6 +61,8 @@ def _restarts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -
     """Let app servers restart in place, for tests with that marker."""
     if request.node.get_closest_marker("in_place"):
         monkeypatch.setenv("RESTARTS", "in_place")
+        # Their requests are held for a whole start, which is slow next to other labs.
+        monkeypatch.setattr(exchange, "TIMEOUT", httpx.Timeout(PATIENCE_SECONDS, connect=10))
 
 
 def _lab(suite: str, lbs: int = 1, light: bool = False) -> Iterator[Rig]:
