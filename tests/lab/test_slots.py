@@ -177,6 +177,7 @@ def test_site_serves_after_a_kill_and_reboots(cluster, step):
     for name, unit in (("app1", APP), ("app2", APP), ("lb1", "nginx")):
         with rebooted(cluster, name, unit):
             pass
+    wait_until(lambda: cluster.serves() is None)
     with regulars(cluster):
         converge(cluster, "release_label=killed")
     assert len(ports(cluster)) == 1
