@@ -4,6 +4,7 @@ The new release must read a session of the previous one, and a new visitor must 
 which must be in Redis if the profile stores sessions there.
 """
 
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from time import monotonic
@@ -25,6 +26,8 @@ from roles.visits.walk import StepFailedError
 # The names of these checks. The host itself checks "start" and "readiness".
 SESSIONS, SMOKE = "sessions", "smoke"
 RETRY_SECONDS = 0.5
+# Longer, because an app may lock a user after many failed logins.
+STARTING_RETRY_SECONDS = 3
 # A JVM is slow after its start: better for the test visitor than for real ones. It is warm when the
 # last looks were about as fast as the ones before, and in any case after the most.
 LAST_LOOKS, MOST_LOOKS = 4, 30
@@ -47,11 +50,13 @@ class Tried:
     has_timed_out: bool = False
 
 
-def keep_trying(check: str, seconds: int, attempt: Callable[[], None]) -> Tried:
+def keep_trying(
+    check: str, seconds: int, attempt: Callable[[], None], is_starting: bool = False
+) -> Tried:
     """Repeat a check until it passes or the time is up, as long as its error may be temporary.
 
     The first requests after a start may be too slow: the app connects to Redis, and its code isn't
-    compiled yet. Other errors are final.
+    compiled yet. Other errors are final, unless the app may still be starting.
     """
     errors: list[str] = []
 
@@ -61,8 +66,10 @@ def keep_trying(check: str, seconds: int, attempt: Callable[[], None]) -> Tried:
 
     trying = Retrying(
         stop=stop_after_delay(seconds),
-        wait=wait_fixed(RETRY_SECONDS),
-        retry=retry_if_exception(lambda error: getattr(error, "is_passing", False)),
+        wait=wait_fixed(STARTING_RETRY_SECONDS if is_starting else RETRY_SECONDS),
+        retry=retry_if_exception(
+            lambda error: isinstance(error, StepFailedError) and (error.is_passing or is_starting)
+        ),
         before_sleep=keep_error,
         reraise=True,
     )
@@ -216,7 +223,10 @@ class Visits:
             visitor.arrive()
             passed.append(visitor)
 
-        tried = keep_trying(SMOKE, seconds, arrive)
+        # Unlike Actuator, a page answers before the app's start-up tasks have ended.
+        page = self.settings.readiness_path
+        is_starting = bool(page) and not re.search("/health|/readyz", page)
+        tried = keep_trying(SMOKE, seconds, arrive, is_starting)
         return passed[0] if passed else None, tried
 
     def _redis_check(self, smoke: Visitor, forgotten: Forgotten) -> str | None:

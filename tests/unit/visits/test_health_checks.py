@@ -200,3 +200,15 @@ def test_ssh_server_without_tcp_forwarding_is_reported(site: Site) -> None:
 )
 def test_server_is_warm_when_it_no_longer_gets_faster(seconds: list[float], warm: bool) -> None:
     assert is_warm(seconds) is warm
+
+
+@pytest.mark.parametrize(
+    ("path", "is_retried"), [("/login", True), ("", False), ("/a/actuator/health/readiness", False)]
+)
+def test_wrong_answer_is_retried_only_if_a_page_stands_in_for_actuator(
+    site, path, is_retried, monkeypatch
+):
+    monkeypatch.setattr(visits, "STARTING_RETRY_SECONDS", 0.1)
+    site.play("r1", "refuses")
+    failure = site.visits(readiness_path=path, smoke_timeout=3).failed_check(keeps_in_redis=False)
+    assert "found status 403" in failure and ("; tried" in failure) == is_retried
