@@ -29,7 +29,9 @@ def play(event, model, rig, store, folder):
     elif event == "fail":
         model.deploy("sticky", fails_on=["app1"])
         bad = releases.that_answers_500(folder / "bad.jar")
-        assert "health check failed: smoke" in rig.deploy(STICKY, bad, "smoke_timeout=3").output
+        # Requests are held for two starts, which are slow next to other labs.
+        outcome = rig.deploy(STICKY, bad, "smoke_timeout=3", "readiness_timeout=280")
+        assert "health check failed: smoke" in outcome.output
     elif event == "linger":
         label = model.deploy("sticky")
         rig.deploy_well(STICKY, f"release_label={label}", "linger=20s")
