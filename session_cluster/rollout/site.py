@@ -109,7 +109,7 @@ class Plan:
 
     @property
     def outline(self) -> tuple[object, ...]:
-        """What an operator has agreed to; the numbers of sessions change all the time."""
+        """The plan without its numbers of sessions, which change all the time."""
         methods = {(slot.server, name) for name, slots in self.methods.items() for slot in slots}
         return methods, set(map(str, self.held)), set(self.losses)
 
