@@ -97,8 +97,8 @@ redis_connect_timeout_ms: int | None = None
 
 # Time limits for updating one server, in seconds: for its open requests to finish; for systemd to
 # start the unit; for the readiness path to answer 200; for a test visitor to complete the journey;
-# for a session written by the previous release to be readable. The last two are retried until then
-# while the server answers 5xx or not at all, because a new JVM is slow at first.
+# for a session written by the previous release to be readable. The last two are retried until then,
+# and twice at least, while the server answers 5xx or not at all: a new JVM is slow at first.
 drain_timeout = 30
 start_timeout = 30
 readiness_timeout = 120

@@ -10,7 +10,14 @@ from dataclasses import dataclass, field
 from time import monotonic
 
 from gevent import Timeout
-from tenacity import RetryCallState, Retrying, retry_if_exception, stop_after_delay, wait_fixed
+from tenacity import (
+    RetryCallState,
+    Retrying,
+    retry_if_exception,
+    stop_after_attempt,
+    stop_after_delay,
+    wait_fixed,
+)
 
 from roles.configuration.control_environment import journey_secrets
 from roles.connection.transport import transport_of
@@ -26,6 +33,8 @@ from roles.visits.walk import StepFailedError
 # The names of these checks. The host itself checks "start" and "readiness".
 SESSIONS, SMOKE = "sessions", "smoke"
 RETRY_SECONDS = 0.5
+# On a small, busy host, the first request to a new JVM alone may outlast the timeout.
+LEAST_ATTEMPTS = 3
 # Longer, because an app may lock a user after many failed logins.
 STARTING_RETRY_SECONDS = 3
 # A JVM is slow after its start: better for the test visitor than for real ones. It is warm when the
@@ -65,7 +74,7 @@ def keep_trying(
         errors.append(str(state.outcome.exception()))
 
     trying = Retrying(
-        stop=stop_after_delay(seconds),
+        stop=stop_after_delay(seconds) & stop_after_attempt(LEAST_ATTEMPTS),
         wait=wait_fixed(STARTING_RETRY_SECONDS if is_starting else RETRY_SECONDS),
         retry=retry_if_exception(
             lambda error: isinstance(error, StepFailedError) and (error.is_passing or is_starting)
@@ -73,10 +82,11 @@ def keep_trying(
         before_sleep=keep_error,
         reraise=True,
     )
+    began = monotonic()
     try:
         trying(within, seconds, attempt)
     except StepFailedError as error:
-        times = f"; tried {len(errors) + 1} times in {seconds} s" if errors else ""
+        times = f"; tried {len(errors) + 1} times in {monotonic() - began:.0f} s" if errors else ""
         return Tried(f"{check}: {error}{times}", has_timed_out=error.is_passing)
     if not errors:
         return Tried()

@@ -8,8 +8,10 @@ import pytest
 
 from roles.run.run import Run
 from roles.visits import health_checks as visits
-from roles.visits.health_checks import Visits, is_warm
+from roles.visits.health_checks import Visits, is_warm, keep_trying
 from roles.visits.in_redis import Forgotten, forget
+from roles.visits.journey import StartPage
+from roles.visits.walk import StepFailedError
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import FRESH_HOST, UPLOAD, write_jar
 from tests.unit.doubles.fake_app import FakeApp, ReleaseHandler
@@ -18,12 +20,12 @@ from tests.unit.doubles.loopback_transport import LoopbackTransport
 UNREAD = "sessions: a session of the previous release can't be read: step 3 (GET /image/raw)"
 FAILURES = {
     "answers 500": "smoke: step 2 (POST /image): expected status 200, found status 500; "
-    "tried # times in 1 s",
+    "tried # times in # s",
     "refuses": "smoke: step 2 (POST /image): expected status 200, found status 403",
     "swaps": "smoke: step 3 (GET /image/raw): expected {unique}, # bytes, found 7 other bytes",
-    "forgets": f"{UNREAD}: expected status 200, found status 500; tried # times in 1 s",
+    "forgets": f"{UNREAD}: expected status 200, found status 500; tried # times in # s",
 }
-NUMBER = re.compile(r"(?<=tried )[2-9](?= times)|(?<=unique}, )\d+")
+NUMBER = re.compile(r"(?<=tried )[2-9](?= times)|(?<=times in )\d+|(?<=unique}, )\d+")
 
 
 class Site:
@@ -115,6 +117,19 @@ def test_checks_are_repeated_if_a_release_is_slow_at_first(site: Site) -> None:
         f"passed on attempt 3; last error: {UNREAD}: {error}",
         f"passed on attempt 5; last error: smoke: step 3 (GET /image/raw): {error}",
     ]
+
+
+def test_first_requests_that_use_up_the_timeout_are_repeated(monkeypatch):
+    clock, step = [0], StartPage.model_validate({"get": "/"})
+    monkeypatch.setattr("time.monotonic", lambda: clock[0])
+
+    def attempt():
+        if clock[0] < 20:
+            clock[0] += 10
+            raise StepFailedError(1, step, "a response", "ReadTimeout", is_passing=True)
+
+    tried = keep_trying("smoke", 10, attempt)
+    assert not tried.failed and tried.said[0].startswith("passed on attempt 3")
 
 
 def test_smoke_check_fails_if_redis_lacks_the_session(site: Site) -> None:
