@@ -3,7 +3,9 @@
 from functools import cache
 from pathlib import Path
 
-from jinja2 import Environment, FileSystemLoader, StrictUndefined
+from jinja2 import Environment, FileSystemBytecodeCache, FileSystemLoader, StrictUndefined
+
+from roles.version import VERSION
 
 TEMPLATES = Path(__file__).parent.parent / "templates"
 
@@ -17,6 +19,8 @@ def environment_value(value: str) -> str:
 def _jinja() -> Environment:
     jinja = Environment(
         loader=FileSystemLoader(TEMPLATES),
+        # Compiling the templates would take a twentieth of a deploy that changes nothing.
+        bytecode_cache=FileSystemBytecodeCache(pattern=f"session-cluster-{VERSION}-%s"),
         undefined=StrictUndefined,
         autoescape=False,
         keep_trailing_newline=True,

@@ -1,5 +1,6 @@
 """survey.sh on an app server: the app, its releases and its sessions."""
 
+import os
 from contextlib import closing
 from hashlib import sha256
 
@@ -132,6 +133,19 @@ def test_release_is_complete_only_if_its_checksums_match(host: FolderHost) -> No
     for requested, complete in {"whole": ("whole",), "changed": (), "cut-off": ()}.items():
         found = host.survey(asked_release=requested)
         assert (found.whole, set(found.installed)) == (complete, {"whole", "changed"})
+
+
+def test_release_is_read_again_only_after_a_change(host: FolderHost) -> None:
+    jar = host.write("releases/r1/lib/a.jar", "app")
+    # A wrong checksum shows whether it is compared.
+    sums = host.write("releases/r1/SHA256SUMS", f"{'0' * 64}  ./lib/a.jar\n")
+    assert host.survey(asked_release="r1").whole == ("r1",)
+    while jar.stat().st_ctime_ns <= sums.stat().st_ctime_ns:
+        os.utime(jar, (0, 0))
+    assert host.survey(asked_release="r1").whole == ()
+    jar.unlink()
+    sums.touch()
+    assert host.survey(asked_release="r1").whole == ()
 
 
 def test_process_is_fresh_only_with_the_files_of_its_start(host):

@@ -119,15 +119,22 @@ print_kept() {
     done
 }
 
+# Checksums take CPU time from the site, so they are compared only if a file is missing, or has been touched
+# since SHA256SUMS was written.
+is_whole() ( # is_whole FOLDER
+    cd "$1" || exit
+    [ "$(find . -name '*.[jw]ar' ! -newercc SHA256SUMS | sort)" = "$(cut -c67- SHA256SUMS | sort)" ] ||
+        sha256sum --status -c SHA256SUMS 2>/dev/null
+)
+
 print_releases() {
     for folder in "$releases"/*/; do
         [ -e "$folder/SHA256SUMS" ] || continue
         name=${folder%/}
         name=${name##*/}
         echo "installed $name"
-        # Checksums take CPU time from the site, so only the running and the requested release are checked.
         case " ${release:-} $asked_release " in
-        *" $name "*) (cd "$folder" && sha256sum --status -c SHA256SUMS 2>/dev/null) && echo "whole $name" ;;
+        *" $name "*) ! is_whole "$folder" || echo "whole $name" ;;
         esac
     done
     [ -e "$releases/$asked_release/SHA256SUMS" ] ||
