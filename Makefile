@@ -76,10 +76,10 @@ unit: browser ## The tests that need no hosts
 core-unit: set-up core-jars
 	@$(PYTEST) -q -n 2 --part=core $(REPORT) tests/apps tests/unit
 
-site: browser engine core-jars ## Test deploys, releases, profile switches and a browser on Debian 12 lab hosts
+site: set-up engine core-jars ## Test deploys, releases, rollbacks and profile switches on Debian 12 lab hosts
 	@$(PYTEST) -q --part=core --ignore=tests/lab/test_full_site.py --ignore=tests/lab/test_upgrade.py $(REPORT) tests/lab
 
-full-site: browser engine core-jars ## Test Debian 13 with TLS, a firewall and several hosts of each kind
+full-site: set-up engine core-jars ## Test Debian 13 with TLS, a firewall and several hosts of each kind
 	@$(PYTEST) -q $(REPORT) tests/lab/test_full_site.py
 
 upgrade: engine core-jars ## Test the upgrade from the last release, with visitors
@@ -143,7 +143,7 @@ set-up: packages python
 
 # One call for all packages, because apt is slow to start.
 packages:
-	@setup/packages.sh lab checks $(PART:core=build browser engine mmdebstrap)
+	@setup/packages.sh lab checks $(PART:core=build engine mmdebstrap)
 
 python:
 	@setup/venv.sh

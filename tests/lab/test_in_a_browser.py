@@ -56,7 +56,6 @@ def sessions_lost_during_deploy(rig: Rig, jar: str, *data: str) -> Counter[Perso
     return lost
 
 
-@pytest.mark.core
 def test_browser_journey_continues_after_deploy_and_rollback(
     cluster: Rig, traffic: Traffic, tmp_path: Path
 ) -> None:

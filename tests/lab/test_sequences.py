@@ -10,7 +10,7 @@ from tests.unit.rollout.model_hosts import Host
 
 STICKY = "session_profile=sticky"
 SEQUENCES = [
-    pytest.param("clustered", "sticky sticky clustered", marks=pytest.mark.core),
+    pytest.param("clustered", "sticky sticky rollback clustered", marks=pytest.mark.core),
     ("sticky", "sticky sticky fail sticky sticky rollback rollback"),
     ("sticky", "linger sticky drain"),
     ("sticky", "clustered clustered sticky"),
