@@ -8,10 +8,11 @@ import yaml
 
 from lab.topology import PROJECT
 from roles.settings import Settings
+from session_cluster.command import cli
 
 SETTINGS = (PROJECT / "docs/settings.md").read_text(encoding="utf-8")
 PAGES = sorted(f"docs/{page.name}" for page in PROJECT.glob("docs/*.md"))
-DOCUMENTS = ["README.md", "CONTRIBUTING.md", "SECURITY.md", *PAGES]
+DOCUMENTS = ["README.md", ".github/CONTRIBUTING.md", ".github/SECURITY.md", *PAGES]
 DEFAULTS = "\n".join(file.read_text("utf-8") for file in (PROJECT / "group_data").glob("*.py"))
 
 
@@ -38,6 +39,17 @@ def test_mentioned_tests_and_modules_exist(document: str) -> None:
     text = (PROJECT / document).read_text(encoding="utf-8")
     for path in re.findall(r"`((?:tests|roles|templates|setup|lab)/[\w./-]+)`", text):
         assert (PROJECT / path).exists(), path
+
+
+def test_readme_links_every_page() -> None:
+    readme = (PROJECT / "README.md").read_text(encoding="utf-8")
+    assert [page for page in PAGES if f"]({page})" not in readme] == []
+
+
+def test_one_page_lists_every_command() -> None:
+    page = (PROJECT / "docs/commands.md").read_text(encoding="utf-8")
+    table = page.partition("\n## ")[0]
+    assert [name for name in cli.commands if not re.search(f"`{name}[ `]", table)] == []
 
 
 def test_pipelines_deploy_only_the_main_branch() -> None:
