@@ -48,7 +48,7 @@ lint: set-up ## Check style, types, shell scripts and licences
 	@.venv/bin/pip-licenses >/dev/null
 	@shellcheck -a -x -P .:roles setup/*.sh templates/redis/*.sh templates/keepalived/*/*.sh templates/app/etc/*.sh bench/ansible/*.sh .ci/run
 	@# Python sets some of their variables, which a unit test checks (SC2154).
-	@shellcheck -a -x -e SC2154 -P roles $$(find roles -name '*.sh' ! -path '*/parts/*')
+	@shellcheck -a -x -e SC2154 -P roles:session_cluster $$(find roles session_cluster -name '*.sh' ! -path '*/parts/*')
 
 settings-table: set-up ## Write docs/settings.md from group_data/
 	@$(PYTHON) -m setup.settings_table
@@ -59,13 +59,13 @@ sbom: set-up supply-chain-tools ## List the Python packages with their licences,
 
 audit: supply-chain-tools ## Check the pinned Python packages for known vulnerabilities; needs the index's advisories
 	@$(SUPPLY_CHAIN)/bin/pip-audit --strict --disable-pip --progress-spinner=off \
-	    --requirement requirements.txt --requirement requirements-supply-chain.txt \
-	    --requirement requirements-ansible.txt --requirement requirements-uv.txt || { \
+	    --requirement requirements.txt --requirement setup/requirements/supply-chain.txt \
+	    --requirement setup/requirements/ansible.txt --requirement setup/requirements/uv.txt || { \
 	    echo "The audit failed: the output above names vulnerable packages, or says that the index has no advisories." >&2; \
 	    exit 1; }
 
 supply-chain-tools:
-	@setup/venv.sh $(SUPPLY_CHAIN) requirements-supply-chain.txt
+	@setup/venv.sh $(SUPPLY_CHAIN) setup/requirements/supply-chain.txt
 
 app-tests: browser $(SAMPLE_JAR) $(APP_JARS) $(OLD_BOOT_JARS) ## Test the sample app with Spring Boot 3 and 4, and in a browser
 	@$(PYTEST) -q $(REPORT) tests/apps tests/browser
@@ -132,7 +132,7 @@ lab-down: set-up ## Remove the lab's hosts
 
 bench: set-up engine sample-app ## Run the benchmarks; BENCH="growth batches" selects parts
 	@setup/packages.sh bench
-	@setup/venv.sh $(ANSIBLE) requirements-ansible.txt
+	@setup/venv.sh $(ANSIBLE) setup/requirements/ansible.txt
 	@$(PYTHON) -m bench $(BENCH)
 
 evidence: set-up engine sample-app ## Measure the session profiles and write the results as a page

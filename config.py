@@ -3,7 +3,6 @@
 import atexit
 import gc
 import sys
-from pathlib import Path
 
 # pyinfra disables Python's bytecode cache: each run would compile the whole kit again.
 sys.dont_write_bytecode = bool(sys.flags.dont_write_bytecode)
@@ -12,17 +11,15 @@ sys.dont_write_bytecode = bool(sys.flags.dont_write_bytecode)
 gc.set_threshold(100_000)
 atexit.register(gc.freeze)
 
-# Load the kit's packages, whatever the current folder has, and hide none of the user's modules.
-sys.path.insert(0, str(Path(__file__).parent))
-import roles  # noqa: F401
-import session_cluster  # noqa: F401
-
-sys.path.pop(0)
-
 from pyinfra import config, state
 
-from roles.cli.inputs import replace_pyinfra_readers, validate_cluster
-from roles.cli.invocation import (
+from roles.engine.pyinfra_internals import cache_calculations
+from roles.engine.steps.failures import keep_unreached_hosts, report_interruption, stop_at_failures
+from session_cluster.output.quiet_log import hide_machinery
+from session_cluster.output.quiet_run import replace_output
+from session_cluster.retire.steps import retirement_of
+from session_cluster.startup.inputs import replace_pyinfra_readers, validate_cluster
+from session_cluster.startup.invocation import (
     is_quiet,
     must_ask,
     only_reads,
@@ -30,11 +27,6 @@ from roles.cli.invocation import (
     refuse_unsafe_invocation,
     runs_kit_script,
 )
-from roles.cli.quiet_log import hide_machinery
-from roles.cli.quiet_run import replace_output
-from roles.engine.failures import keep_unreached_hosts, report_interruption, stop_at_failures
-from roles.engine.pyinfra_internals import cache_calculations
-from roles.retiring.steps import retirement_of
 
 RUN_AGAIN = "Finished steps stay in effect: run the same deploy again to continue."
 # A host that fails ends the run before the next operation.

@@ -1,60 +1,64 @@
-"""Set up every host for its role, then roll the release out to the app servers and nginx.
+"""Set up every host for its role, then roll out the release to the app servers and nginx.
 
 pyinfra -y INVENTORY deploy.py [--data session_profile=sticky]
 """
 
-from pyinfra import host, inventory
+from functools import partial
 
 from roles.app import steps as app
 from roles.baseline import steps as baseline
 from roles.certificates import acme, self_signed
-from roles.engine import locking
-from roles.firewall import steps as firewall
-from roles.hooks import steps as hooks
-from roles.hosts import needrestart
-from roles.hosts import steps as hosts
+from roles.engine.steps import locking
 from roles.monitoring import steps as monitoring
-from roles.network import steps as network
 from roles.redis import steps as redis
-from roles.run.run import run_of
+from roles.redis.sentinel_steps import follow_redis
+from roles.system import needrestart
 from roles.virtual_ip import steps as virtual_ip
+from session_cluster.cluster.peers import unit_patterns
+from session_cluster.hooks import steps as hooks
+from session_cluster.provision import firewall, hosts, network
+from session_cluster.provision.metrics import metrics_script
 from session_cluster.rollout import steps as rollout
+from session_cluster.runs import begin
 
-run = run_of(inventory, work="deploy")
-cluster = run.cluster
-member = cluster.member(host.name)
+run, member = begin("deploy")
+cluster, artifact = run.cluster, run.decision.artifact
+roles = cluster.roles(member)
 
 locking.take(run, member)
 rollout.print_new_plan(run, member)
+
+# Prepare the hosts. Visitors stay on the running release.
 hosts.check(run, member)
-needrestart.exclude_services(run, member)
+needrestart.exclude_services(run, member, unit_patterns(cluster, member))
 hosts.install_packages(run, member)
 firewall.let_in(run, member)
 network.check_connections(run, member)
-
-if member in cluster.lb:
+if "lb" in roles:
     acme.forget(run, member)
     self_signed.make_certificate(run, member)
+if "redis" in roles:
+    redis.apply(run.redis, member)
+if "app" in roles:
+    app.apply(run, member, artifact, run.settings.uses_redis)
+    follow_redis(run.redis, member)
 
-if cluster.deploys_redis(member):
-    redis.apply(run, member)
-
-if member in cluster.app:
-    app.apply(run, member)
-
+# Start the release in a slot of each server, check it, and have nginx send the visitors there.
 hooks.run_command_before_roll(run, member)
 rollout.apply(run, member)
-app.archive_classes(run, member)
 
-if cluster.deploys_redis(member):
-    redis.leave(run, member)
-
-if member in cluster.lb:
-    virtual_ip.apply(run, member)
-    acme.ask(run, member)
-
+# Finish what needs the running site, and remove what only the previous release needed.
+if "app" in roles:
+    app.archive_classes(run, member, artifact)
+if "redis" in roles:
+    redis.leave(run.redis, member)
+if "lb" in roles:
+    visit = partial(network.unanswered_at_virtual_ip, run)
+    virtual_ip.apply(run, member, cluster.every_lb, visit)
+    acme.request(run, member)
 firewall.shut_out(run, member)
-baseline.bring_to_baseline(run, member)
-monitoring.apply(run, member)
+baseline.apply(run, member)
+monitoring.apply(run, member, metrics_script(cluster, member))
+
 locking.release(run, member)
 network.show_site_at_end(run)

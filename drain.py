@@ -4,14 +4,11 @@ pyinfra -y INVENTORY drain.py
 pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # stop these slots instead
 """
 
-from pyinfra import host, inventory
-
-from roles.engine import locking
-from roles.run.run import run_of
+from roles.engine.steps import locking
 from session_cluster.rollout import steps as rollout
+from session_cluster.runs import begin
 
-run = run_of(inventory, work="drain")
-member = run.cluster.member(host.name)
+run, member = begin("drain")
 
 locking.take(run, member)
 rollout.print_new_plan(run, member)

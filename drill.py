@@ -3,14 +3,11 @@
 pyinfra -y INVENTORY drill.py [--data drill_confirm=APP_NAME]
 """
 
-from pyinfra import host, inventory
+from roles.engine.steps import locking
+from session_cluster.drill import steps as drill
+from session_cluster.runs import begin
 
-from roles.drill import steps as drill
-from roles.engine import locking
-from roles.run.run import run_of
-
-run = run_of(inventory, work="drill")
-member = run.cluster.member(host.name)
+run, member = begin("drill")
 
 drill.refuse_unconfirmed(run)
 locking.take(run, member)

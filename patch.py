@@ -3,15 +3,12 @@
 pyinfra -y INVENTORY patch.py [--data patch_updates=security] [--data patch_window=02:00-04:00]
 """
 
-from pyinfra import host, inventory
-
-from roles.engine import locking
-from roles.run.run import run_of
+from roles.engine.steps import locking
 from session_cluster.patch import steps as patching
 from session_cluster.rollout import steps as rollout
+from session_cluster.runs import begin
 
-run = run_of(inventory, work="patch")
-member = run.cluster.member(host.name)
+run, member = begin("patch")
 
 locking.take(run, member)
 rollout.prepare(run, member)

@@ -3,19 +3,15 @@
 pyinfra -y INVENTORY rollback.py [--data release=ID]
 """
 
-from pyinfra import host, inventory
-
 from roles.app import copying
 from roles.app import steps as app
-from roles.engine import locking
-from roles.firewall import steps as firewall
-from roles.hooks import steps as hooks
-from roles.hosts import steps as hosts
-from roles.run.run import run_of
+from roles.engine.steps import locking
+from session_cluster.hooks import steps as hooks
+from session_cluster.provision import firewall, hosts
 from session_cluster.rollout import steps as rollout
+from session_cluster.runs import begin
 
-run = run_of(inventory, work="rollback")
-member = run.cluster.member(host.name)
+run, member = begin("rollback")
 
 locking.take(run, member)
 rollout.print_new_plan(run, member)
@@ -25,7 +21,7 @@ firewall.let_in(run, member)
 
 if member in run.cluster.app:
     app.prepare(run, member)
-    copying.apply(run, member)
+    copying.apply(run, member, run.cluster.app, lambda: run.decision.kept_revision)
 
 hooks.run_command_before_roll(run, member)
 rollout.apply(run, member)

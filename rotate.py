@@ -3,29 +3,26 @@
 pyinfra -y INVENTORY rotate.py
 """
 
-from pyinfra import host, inventory
-
-from roles.engine import locking
-from roles.hooks import steps as hooks
-from roles.hosts import steps as hosts
+from roles.engine.steps import locking
 from roles.redis import password_rotation
-from roles.run.run import run_of
+from session_cluster.hooks import steps as hooks
+from session_cluster.provision import hosts
 from session_cluster.rollout import steps as rollout
+from session_cluster.runs import begin
 
-run = run_of(inventory, work="rotation")
-member = run.cluster.member(host.name)
+run, member = begin("rotation")
 
 locking.take(run, member)
 rollout.print_new_plan(run, member)
 hosts.check(run, member)
 
 if member in run.cluster.redis:
-    password_rotation.renew_passwords(run, member)
+    password_rotation.renew_passwords(run.redis, member)
 
 hooks.run_command_before_roll(run, member)
 rollout.apply(run, member)
 
 if member in run.cluster.redis:
-    password_rotation.forget_passwords(run, member)
+    password_rotation.forget_passwords(run.redis, member)
 
 locking.release(run, member)

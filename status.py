@@ -5,7 +5,7 @@ pyinfra INVENTORY status.py [--json]
 
 from pyinfra import inventory
 
-from roles.cli.showing import show_status
-from roles.run.run import run_of
+from session_cluster.runs import run_of
+from session_cluster.status.showing import show_status
 
 show_status(run_of(inventory, work="status"))

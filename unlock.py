@@ -5,7 +5,7 @@ pyinfra -y INVENTORY unlock.py
 
 from pyinfra import inventory
 
-from roles.engine import unlocking
-from roles.run.inventory import cluster_of
+from roles.engine.steps import unlocking
+from session_cluster.run.inventory import cluster_of
 
 unlocking.apply(cluster_of(inventory).settings.app_name)

@@ -10,7 +10,7 @@ from bench.report import table, write_json
 from bench.suite import PARTS
 from lab.phases import Phases
 from lab.topology import PROJECT
-from roles.errors import RefusedError
+from roles.engine.errors import RefusedError
 
 INTERRUPTED = 130
 

@@ -10,7 +10,7 @@ from bench.repeating import repeat
 from bench.site import Site, fresh_hosts, removed_afterwards
 from lab.phases import Phases
 from lab.topology import SUITES, Topology
-from roles.app.settings import Profile
+from roles.site import Profile
 
 FOUR = Topology("session-bench-ansible", SUITES[0], {"lb": 1, "app": 2, "redis": 1}, python=True)
 # One Redis host: the playbook doesn't support Sentinel.

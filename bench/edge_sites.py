@@ -10,13 +10,13 @@ from typing import Any
 from bench.floors import as_root
 from bench.measure import measure_together
 from bench.site import Site
-from roles.cluster import Cluster
 from roles.engine.member import Member
 from roles.lb.backends import Backend
 from roles.lb.nginx_features import FIRST_TO_FINISH_ANSWERS, FIRST_TO_SAY_HTTP2, HostNginx
 from roles.lb.site import SiteState, render_site
-from roles.lb.upstream import render_upstream
-from roles.paths import Paths
+from roles.lb.upstream import ProxiedApp, render_upstream
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.paths import Paths
 
 TUTORIALS_PORT, OTHERWISE_PORT, TLS_PORT, UNUSED_PORT, ALONE_PORT = 8081, 8082, 8443, 8083, 8084
 TUTORIALS = "bench-tutorials"
@@ -125,8 +125,10 @@ def _kit_files(
         for number, server in enumerate(servers or cluster.app)
     ]
     return {
-        paths.upstream_file: render_upstream(settings, backends),
-        paths.site_link: render_site(other, lb, nginx, state),
+        paths.upstream_file: render_upstream(
+            settings, backends, ProxiedApp(settings.actuator.site)
+        ),
+        paths.site_link: render_site(other.settings, (), nginx, state),
     }
 
 

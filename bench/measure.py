@@ -13,7 +13,7 @@ from tempfile import NamedTemporaryFile, TemporaryFile
 from typing import IO
 
 from lab.topology import PROJECT
-from roles.errors import RefusedError
+from roles.engine.errors import RefusedError
 
 LAST_LINES = 25
 PEAK = Path(__file__).with_name("peak.py")

@@ -3,7 +3,7 @@
 import httpx
 
 from bench.measure import MeasurementError
-from roles.visits.walk import new_picture
+from session_cluster.visits.walk import new_picture
 
 
 def cookie_with_picture(base: str, size: int) -> str:

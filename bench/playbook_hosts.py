@@ -5,13 +5,13 @@ from dataclasses import asdict
 from pathlib import Path, PurePosixPath
 
 from bench.end_state import EndState
-from roles.app.settings import Profile
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
-from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.hosts.packages import packages
 from roles.lb.files import lb_paths
-from roles.paths import Paths
+from roles.site import Profile
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.packages import packages
+from session_cluster.cluster.paths import Paths
 
 Variables = dict[str, object]
 
@@ -25,7 +25,12 @@ def placed_paths(cluster: Cluster, member: Member) -> list[str]:
         wants = "/etc/systemd/system/nginx.service.wants"
         result += [wants, f"{wants}/{PurePosixPath(paths.hold_unit_file).name}"]
         result += [_folder(paths.error_pages), paths.error_pages, _folder(Paths.nginx_unit_options)]
-        result += [*lb_paths(cluster), Paths.nginx_conf, Paths.nginx_shutdown_file, paths.site_link]
+        result += [
+            *lb_paths(cluster.settings),
+            Paths.nginx_conf,
+            Paths.nginx_shutdown_file,
+            paths.site_link,
+        ]
     if member in cluster.app:
         result += [paths.home, paths.releases, paths.configuration, Paths.sysctl_of_apps]
         result += [paths.environment_file, paths.properties_file, paths.unit_file, paths.current]

@@ -13,8 +13,8 @@ from lab.hosts import remove_hosts
 from lab.inventory import lab_groups
 from lab.lifecycle import bring_down, bring_up
 from lab.topology import SUITES, Topology, read_topology
-from roles.app.settings import Profile
-from verify.target import Target, open_target
+from roles.site import Profile
+from session_cluster.verify.target import Target, open_target
 
 
 @dataclass(frozen=True)

@@ -16,9 +16,9 @@ from evidence.measuring import measure
 from evidence.rendering import render
 from lab.command_line import run
 from lab.phases import Phases
-from roles.errors import RefusedError
-from verify.report import read_verification
-from verify.target import open_target
+from roles.engine.errors import RefusedError
+from session_cluster.verify.report import read_verification
+from session_cluster.verify.target import open_target
 
 RESULTS = Path(__file__).parent / "results"
 

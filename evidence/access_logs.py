@@ -7,10 +7,10 @@ from dataclasses import replace
 from evidence.visit import Event, Visit
 from lab.ledger.entries import Entry
 from lab.ledger.judgement import Verdict
-from roles.cluster import Cluster
-from roles.errors import RefusedError
-from verify.access_log import LogEntry, parse_log
-from verify.target import Target
+from roles.engine.errors import RefusedError
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.verify.access_log import LogEntry, parse_log
+from session_cluster.verify.target import Target
 
 # Read from the end of each load balancer's log: a day of a small site, minutes of a busy one.
 NEWEST_LINES = 20_000

@@ -7,7 +7,7 @@ from typing import Any
 
 from evidence.sizes import Sized, too_large
 from evidence.visit import Event, Visit
-from verify.report import Verification
+from session_cluster.verify.report import Verification
 
 # Events without a known disturbance of the site.
 CALM = (Event.NETWORKS, Event.OFFICE, Event.LOGS)

@@ -2,7 +2,7 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
-from verify.target import Target
+from session_cluster.verify.target import Target
 
 # Each host has only some of these.
 PACKAGES = "nginx 'openjdk-*-jre-headless' redis-server"

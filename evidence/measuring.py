@@ -16,8 +16,8 @@ from evidence.visit import Event, Phase, Visit
 from lab.commands import BIN, LAB_INVENTORY, lab_environment
 from lab.ledger.traffic import Traffic
 from lab.phases import Phases
-from roles.app.settings import Profile
-from verify.target import Target
+from roles.site import Profile
+from session_cluster.verify.target import Target
 
 LAB = "session-evidence"
 CALM_SECONDS = 20

@@ -12,8 +12,8 @@ from bench.site import Site
 from evidence.sizes import Sized
 from lab.lab import Lab
 from lab.story import ask_redis
-from roles.visits.sessions import session_keys
-from roles.visits.walk import new_picture
+from session_cluster.visits.sessions import session_keys
+from session_cluster.visits.walk import new_picture
 
 SIZES = (1000, 100_000, 1_000_000, 5_000_000)
 # Each round measures every size, so that a temporarily busy machine affects all of them.

@@ -4,7 +4,7 @@ Override one with `--data key=value`, or in a group_data file named after your i
 (inventory/production.py reads group_data/production.py).
 """
 
-from roles.connection.transport import prompt_transport
+from roles.engine.ssh.transport import prompt_transport
 
 # How the site keeps its sessions. "clustered": round robin, sessions in Redis. "sticky": nginx
 # ip_hash, sessions in each server's memory. "local": round robin with sessions in memory, which
@@ -39,12 +39,12 @@ sentinel_port = 26379
 redis_down_after_ms = 3000
 
 # Whether the app connects to Redis with TLS, and the TLS port of the kit's own Redis, which creates
-# and renews its certificate (docs/redis-tls.md). With redis_address the port is redis_port.
+# and renews its certificate (docs/tls.md). With redis_address the port is redis_port.
 redis_tls = False
 redis_tls_port = 6380
 
 # Your own certificate and key for Redis instead: PEM files on this machine. The certificate must be
-# valid for the host's address and include its chain up to the authority, which the app will trust.
+# valid for the host's address and include its chain up to the CA, which the app will trust.
 redis_tls_certificate = ""
 redis_tls_key = ""
 
@@ -83,13 +83,13 @@ without = ""
 # server leaves the rotation, and its failure stops the run (a database migration). after_deploy
 # runs at the end of a run that changed something or failed (a notification). Both get the release,
 # the profile, the hosts and the outcome as SESSION_CLUSTER_* variables, and may take hook_timeout
-# seconds each: docs/hooks.md.
+# seconds each: docs/releases.md.
 before_roll = ""
 after_deploy = ""
 hook_timeout = 600
 
 # Whether to harden sshd and the kernel of every host, based on dev-sec's rules. This disables
-# password logins, agent forwarding and X11 forwarding; docs/baseline.md has the list. A host
+# password logins, agent forwarding and X11 forwarding; docs/firewall.md has the list. A host
 # reverts the change by itself if the kit can't open a new connection to it.
 baseline = False
 

@@ -65,7 +65,7 @@ linger: str | None = None
 # In "clustered", a release is rehearsed with copies of this many live sessions before it gets
 # visitors; 0 is no rehearsal. It continues if at most rehearsal_tolerance of them can't be read: a
 # number, or a share such as "1%". Each copy requests rehearsal_path, which must not change
-# anything; "" is the journey's last page. See docs/rehearsal.md.
+# anything; "" is the journey's last page. See docs/sessions.md.
 rehearsal_sessions = 200
 rehearsal_tolerance: int | str = 0
 rehearsal_path = ""

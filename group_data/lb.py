@@ -6,7 +6,7 @@
 server_names: list[str] = []
 
 # An unused address in the load balancers' network, such as "192.0.2.10". One load balancer holds
-# it, and another takes over within seconds if that one fails (keepalived; docs/virtual-address.md).
+# it, and another takes over within seconds if that one fails (keepalived; docs/nginx.md).
 # Point DNS at it. "" is none: for clouds, where addresses can't move like this, and for sites with
 # another load balancer in front.
 virtual_ip = ""
@@ -17,7 +17,7 @@ http_port = 80
 https_port = 443
 
 # HTTPS at the load balancers: "off"; "self_signed", with browser warnings; "files", your own
-# certificate and key; "acme", an authority such as Let's Encrypt. docs/tls.md explains renewal. All
+# certificate and key; "acme", a CA such as Let's Encrypt. docs/tls.md explains renewal. All
 # but "off" need server_names.
 tls = "off"
 
@@ -26,7 +26,7 @@ tls = "off"
 tls_certificate = ""
 tls_key = ""
 
-# For "acme": the authority's directory URL ("" is Let's Encrypt), and an e-mail address for its
+# For "acme": the CA's directory URL ("" is Let's Encrypt), and an e-mail address for its
 # notices (Let's Encrypt no longer sends any).
 acme_directory = ""
 acme_email = ""

@@ -3,7 +3,7 @@
 Put your settings into group_data/production.py, one per line. docs/settings.md lists them. Then
 compare the hosts' SSH keys once, deploy and verify:
 
-    python -m verify.host_keys inventory/production.py
+    python -m session_cluster.verify.host_keys inventory/production.py
     pyinfra -y inventory/production.py deploy.py
     pytest tests/verify --inventory inventory/production.py
 """
@@ -24,7 +24,7 @@ app = [
 ]
 # Needed for the sessions of `clustered`, and for caches and locks in Redis. Leave it empty for an
 # external Redis (redis_address). With three hosts, the site survives the loss of one:
-# docs/redis-hosts.md.
+# docs/redis.md.
 redis = [
     ("sessions1", {**_ssh, "ssh_hostname": "203.0.113.13", "address": "10.0.0.13"}),
 ]

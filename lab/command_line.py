@@ -4,7 +4,7 @@ import sys
 
 import click
 
-from roles.errors import RefusedError
+from roles.engine.errors import RefusedError
 
 
 def run(command: click.Command) -> None:

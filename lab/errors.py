@@ -1,6 +1,6 @@
 """Errors that a user of the lab can fix."""
 
-from roles.errors import RefusedError
+from roles.engine.errors import RefusedError
 
 
 class LabError(RefusedError):

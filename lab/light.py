@@ -7,7 +7,7 @@ from zipfile import ZipFile, ZipInfo
 
 from lab.image import ensure_image_upon
 from lab.topology import Topology
-from roles.hosts.packages import APP_PACKAGES, REDIS_CLIENT_PACKAGES, TIME_PACKAGES
+from session_cluster.cluster.packages import APP_PACKAGES, REDIS_CLIENT_PACKAGES, TIME_PACKAGES
 
 STAND_IN = Path(__file__).parent / "light_app" / "java"
 # Outside the search path, so that a host does not mistake it for its own `java`.

@@ -1,35 +1,14 @@
-"""The kit's modules: one folder per subject, and an engine that knows none of them.
+"""What a host can be or have. No role imports a workflow; see docs/architecture.md.
 
-Subjects:
-lb               nginx: sites, upstreams, affinity, limits
-app              the app server: the JAR, its environment, slots, revisions and Java
-redis            Redis and its users; sentinel/ for failover, tls/ for encryption
-certificates     TLS certificates of the load balancers: self-signed, your own, or from an authority
-firewall, virtual_ip, baseline (hardening of sshd and the kernel)
-hosts            every host: preflight checks, packages, status
-network          which hosts reach each other, and whether this machine reaches the site
-rehearsal        tests a release with copies of live sessions
-visits           the journey and the test visitor
-hooks            the operator's own commands
-monitoring       metrics for node_exporter
-reports          the report of each run
-backups, retiring, patching, drill
+lb, app, redis          nginx, the app's two slots, and Redis with Sentinel and TLS
+certificates            self-signed, supplied by the operator, or from an ACME CA
+firewall, virtual_ip, baseline (hardening), monitoring
+system, network         every host's packages, resources and addresses
+site.py                 the settings that several roles share
+engine                  scripts, steps, the lock and SSH; it knows no role
 
-Assembled from the subjects:
-settings, paths, survey, cluster
-run              the current run: surveys of its hosts, and decisions
-
-Shared:
-engine           runs scripts and steps on hosts, under the deploy lock
-connection       SSH
-configuration    reads and validates inventories and settings
-cli              the command line and its output
-templates, errors
-
-The rollout and `patch`, which span the subjects, are in session_cluster/.
-
-Each subject has the same files, as far as it needs them: settings, facts (what hosts report),
-paths, plan (decisions), files (rendered files), steps (operations) and scripts/.
+Each role has the same files, as far as it needs them: settings, facts (what hosts report), paths,
+plan (decisions), files (rendered files), steps (operations) and scripts/.
 """
 
 import sys

@@ -1,5 +1,5 @@
-"""A name of earlier versions: a group_data/all.py copied from one of them imports it."""
+"""The released name of this import, which a copy of group_data/all.py may have."""
 
-from roles.connection.transport import prompt_transport
+from roles.engine.ssh.transport import prompt_transport
 
 __all__ = ["prompt_transport"]

@@ -1,10 +1,4 @@
-"""The command `session-cluster`, and deploy_site() for your own pyinfra deploys."""
-
-from pathlib import Path
-
-_HERE = Path(__file__).parent
-# Contains deploy.py, config.py and roles/: in the installed package, or in a checkout next to it.
-KIT = _HERE / "kit" if (_HERE / "kit").is_dir() else _HERE.parent
+"""The command `session-cluster`, and the workflows that span roles; see docs/architecture.md."""
 
 
 def deploy_site() -> None:
@@ -14,7 +8,8 @@ def deploy_site() -> None:
     """
     from pyinfra import local
 
-    from roles.cli.invocation import refuse_unsafe_inclusion
+    from roles.engine.folders import KIT
+    from session_cluster.startup.invocation import refuse_unsafe_inclusion
 
     refuse_unsafe_inclusion()
     local.include(str(KIT / "deploy.py"))

@@ -8,13 +8,14 @@ from functools import partial
 
 import click
 
-from session_cluster import KIT
+from roles.engine.folders import KIT
 from session_cluster.check.command import check
+from session_cluster.cli.manual import docs, settings
+from session_cluster.cli.monitoring import prometheus, show_status
+from session_cluster.cli.pyinfra_runs import run_command, run_pyinfra, run_script, show_logs
+from session_cluster.cli.schedule import schedule
 from session_cluster.init.command import init
-from session_cluster.kit_modules import kit_modules
-from session_cluster.monitoring import prometheus, show_status
-from session_cluster.pyinfra_runs import run_command, run_pyinfra, run_script, show_logs
-from session_cluster.schedule import schedule
+from session_cluster.startup.refusals import showing_refusals
 
 # Each script has a command with its name.
 SCRIPTS = {
@@ -69,10 +70,10 @@ class PassedOn(click.Command):
 
 def _show_version(ctx: click.Context, _: click.Parameter, is_given: bool) -> None:
     if is_given:
-        with kit_modules():
+        with showing_refusals():
             from pyinfra.version import __version__
 
-            from roles.version import VERSION
+            from roles.engine.version import VERSION
         click.echo(f"session-cluster {VERSION}, with pyinfra {__version__}")
         ctx.exit()
 
@@ -159,37 +160,21 @@ def verify(arguments: Sequence[str], data: Sequence[str]) -> None:
         raise click.ClickException("Name an inventory: session-cluster verify production.py.")
     options = [each for each in arguments if each != inventory]
     given = [f"--inventory={inventory}", *(f"--data={item}" for item in data)]
-    with kit_modules():
+    with showing_refusals():
         # Warnings are for those who work on the kit.
         sys.exit(pytest.main(["-q", "-W", "ignore", str(KIT / "tests/verify"), *given, *options]))
 
 
-@cli.command()
-def settings() -> None:
-    """List all settings, with their defaults."""
-    for group in ("all", "app", "lb", "redis"):
-        click.echo((KIT / "group_data" / f"{group}.py").read_text(encoding="utf-8"))
-
-
-@cli.command()
-@click.argument("page", required=False)
-def docs(page: str | None) -> None:
-    """Show a page of the manual, or list all pages."""
-    pages = {file.stem: file for file in sorted((KIT / "docs").glob("*.md"))}
-    if page is None:
-        click.echo("\n".join(pages))
-    elif (name := page.removeprefix("docs/").removesuffix(".md")) in pages:
-        click.echo_via_pager(pages[name].read_text(encoding="utf-8"))
-    else:
-        raise click.ClickException(f"There is no page {page}: choose from {', '.join(pages)}.")
+cli.add_command(settings)
+cli.add_command(docs)
 
 
 @cli.command("host-keys", add_help_option=False, context_settings={"ignore_unknown_options": True})
 @click.argument("arguments", nargs=-1, type=click.UNPROCESSED)
 def host_keys(arguments: Sequence[str]) -> None:
     """Compare the hosts' SSH keys with known_hosts, and add new ones."""
-    with kit_modules():
-        from verify.host_keys import main as compare
+    with showing_refusals():
+        from session_cluster.verify.host_keys import main as compare
 
         compare(arguments, prog_name="session-cluster host-keys")
 

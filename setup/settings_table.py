@@ -12,7 +12,7 @@ import tokenize
 from collections.abc import Iterator
 from pathlib import Path
 
-from roles.settings import Settings
+from session_cluster.cluster.settings import Settings
 
 PROJECT = Path(__file__).parent.parent
 PAGE = PROJECT / "docs/settings.md"

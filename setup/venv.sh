@@ -21,7 +21,7 @@ echo "Installing the pinned Python packages of $requirements …"
 rm -rf "$folder"
 python3 -m venv "$folder"
 pip=("$folder/bin/pip" install --quiet --disable-pip-version-check --require-hashes)
-"${pip[@]}" -r requirements-uv.txt
+"${pip[@]}" -r setup/requirements/uv.txt
 
 with_uv() { # several times faster than pip, but ignores an index from pip's configuration
     case "$("$folder/bin/pip" config list)" in *index*) return 1 ;; esac

@@ -15,7 +15,7 @@ from lab.ledger.line import line_to
 from lab.ledger.stay import Stay, StayOverError
 from lab.ledger.visitor import Visitor
 from roles.engine.member import Member
-from verify.target import Target
+from session_cluster.verify.target import Target
 
 MEGABYTE = 2**20
 # The multipart data around the file also counts towards the site's upload limit.

@@ -7,8 +7,8 @@ from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 
 from lab.ledger.entries import Entry
 from roles.engine.member import Member
-from verify.access_log import log_lines, parse_log
-from verify.target import Target
+from session_cluster.verify.access_log import log_lines, parse_log
+from session_cluster.verify.target import Target
 
 LOG_SECONDS = 5
 

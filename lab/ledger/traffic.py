@@ -19,8 +19,8 @@ from lab.ledger.kinds import KINDS, RARE, Kind
 from lab.ledger.serving import with_servers
 from lab.ledger.stay import Stay
 from lab.ledger.totals import Totals, add_up
-from roles.configuration.control_environment import journey_secrets
-from verify.target import Target
+from session_cluster.cluster.secrets import journey_secrets
+from session_cluster.verify.target import Target
 
 VISITORS = 40
 MOST_SECONDS = 900.0

@@ -1,4 +1,4 @@
-"""Turn a request and its reply into an entry of the ledger."""
+"""HostPatch a request and its reply into an entry of the ledger."""
 
 from dataclasses import dataclass
 

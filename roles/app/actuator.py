@@ -7,8 +7,8 @@ from typing import Annotated, Any
 
 from pydantic import StringConstraints
 
-from roles.app.spring import asked_values
-from roles.errors import RefusedError
+from roles.app.spring import configured_values
+from roles.engine.errors import RefusedError
 
 CONTEXT_PATH = "server.servlet.context-path"
 SERVLET_PATH = "spring.mvc.servlet.path"
@@ -55,7 +55,7 @@ class Actuator:
         }
 
 
-def path_beside_the_site(url: str) -> str | None:
+def path_on_site_port(url: str) -> str | None:
     """Return the path of an Actuator URL from an environment; None if it has its own port."""
     return url[url.index("/") :] if url.startswith(":") and "/" in url else None
 
@@ -95,7 +95,7 @@ def find_actuator(
 
 
 def _configured(properties: Properties, name: str) -> Any:
-    return next(reversed(asked_values(name, *properties)), None)
+    return next(reversed(configured_values(name, *properties)), None)
 
 
 def _port(readiness_port: int | None, configured: object) -> int | None:

@@ -18,7 +18,7 @@ from roles.app.classes import (
     sets_up_redis,
 )
 from roles.app.jar_properties import Document, read_documents
-from roles.errors import RefusedError
+from roles.engine.errors import RefusedError
 
 MANIFEST = "META-INF/MANIFEST.MF"
 # What zipfile raises for files that are not ZIP archives, or are damaged.

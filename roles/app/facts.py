@@ -4,8 +4,9 @@ from dataclasses import dataclass
 from typing import cast
 
 from roles.app.paths import SLOTS
-from roles.app.settings import Profile
 from roles.engine.facts import Found, all_of, by_name, fact, facts, flag, number, read_facts, text
+from roles.site import Profile
+from roles.system.facts import SystemFacts
 
 
 @dataclass(frozen=True)
@@ -68,7 +69,7 @@ def _slots(found: Found) -> tuple[SlotFacts, ...]:
 
 
 @dataclass(frozen=True)
-class AppFacts:
+class AppFacts(SystemFacts):
     """Facts about an app server; None stands for what doesn't exist yet."""
 
     app_user: str | None = text()

@@ -6,12 +6,12 @@ from hashlib import sha256
 import yaml
 
 from roles.app.artifact import Artifact
-from roles.app.environment import app_environment
+from roles.app.environment import Peers, app_environment
+from roles.app.paths import AppPaths
+from roles.app.settings import AppSettings
 from roles.app.spring import shutdown_seconds, stop_seconds
-from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.paths import Paths
-from roles.templates import render
+from roles.engine.templates import render
 
 # Sandbox options for the app and for the code that release.sh runs.
 COMMON_SANDBOX = (
@@ -43,7 +43,7 @@ COMMON_SANDBOX = (
 SANDBOX = (*COMMON_SANDBOX, "RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX")
 
 
-def unpacking_sandbox(paths: Paths) -> tuple[str, ...]:
+def unpacking_sandbox(paths: AppPaths) -> tuple[str, ...]:
     """Return the sandbox for code that release.sh runs from a JAR: no network and no secrets."""
     return (
         *COMMON_SANDBOX,
@@ -55,19 +55,18 @@ def unpacking_sandbox(paths: Paths) -> tuple[str, ...]:
 
 
 def render_environment(
-    cluster: Cluster,
+    settings: AppSettings,
     member: Member,
-    redis_password: str | None,
+    peers: Peers,
     secrets: Mapping[str, str],
     artifact: Artifact | None = None,
-    redis_authority: str = "",
 ) -> str:
     """Render an app server's environment file, with the app's secrets and the Redis password."""
-    environment = app_environment(cluster, member, redis_password, artifact, redis_authority)
+    environment = app_environment(settings, member, peers, artifact)
     return render(
         "app/etc/app.env.j2",
-        session_profile=cluster.settings.session_profile,
-        **cluster.settings.actuator.urls,
+        session_profile=settings.session_profile,
+        **settings.actuator.urls,
         environment={**environment, **secrets},
     )
 
@@ -85,18 +84,17 @@ Quoting.add_representer(
 )
 
 
-def render_properties(cluster: Cluster) -> str:
+def render_properties(settings: AppSettings) -> str:
     """Render spring_properties as YAML."""
     # Quoted, because Spring's YAML parser takes more strings for numbers than this one.
     properties = yaml.dump(
-        cluster.settings.spring_properties, Dumper=Quoting, sort_keys=True, width=float("inf")
+        settings.spring_properties, Dumper=Quoting, sort_keys=True, width=float("inf")
     )
     return f"# Made by the deploy.\n{properties}"
 
 
-def render_unit(cluster: Cluster, java: str, release: str, jar: str) -> str:
+def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str:
     """Render a slot's systemd unit; `java` is a path, `jar` a file of the release."""
-    settings = cluster.settings
     paths = settings.paths
     properties = (settings.spring_properties, settings.app_environment)
     return render(

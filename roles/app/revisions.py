@@ -2,23 +2,22 @@
 
 from collections.abc import Collection, Mapping, Sequence
 
-from roles.app.facts import Revision
-from roles.app.settings import Profile
-from roles.errors import RefusedError
-from roles.survey import HostSurvey
+from roles.app.facts import AppFacts, Revision
+from roles.engine.errors import RefusedError
+from roles.site import Profile
 
 
-def revision_to_go_back_to(surveys: Mapping[str, HostSurvey], named: str) -> Revision:
+def revision_to_go_back_to(all_facts: Mapping[str, AppFacts], named: str) -> Revision:
     """Return the revision before the newest one that runs, or the `named` release or revision.
 
-    `surveys` has the app servers' surveys. Revisions that were rolled back are skipped, so that
+    `all_facts` has the app servers' facts. Revisions that were rolled back are skipped, so that
     an interrupted rollback continues with the same target. New and reinstalled servers don't count.
     Raises RefusedError if there is no such revision.
     """
-    kept = {revision.name: revision for survey in surveys.values() for revision in survey.revisions}
-    order = [name for name in _history(surveys.values()) if name in kept]
-    found = _named(kept, order, named) if named else _before(kept, order, surveys.values())
-    if not any(has_kept(survey, found.name) for survey in surveys.values()):
+    kept = {revision.name: revision for facts in all_facts.values() for revision in facts.revisions}
+    order = [name for name in _history(all_facts.values()) if name in kept]
+    found = _named(kept, order, named) if named else _before(kept, order, all_facts.values())
+    if not any(has_kept(facts, found.name) for facts in all_facts.values()):
         raise RefusedError(
             f"The rollback would restore {found.name}, which is no longer complete on any app "
             "server. Deploy its JAR instead (--data app_jar=…)."
@@ -26,14 +25,14 @@ def revision_to_go_back_to(surveys: Mapping[str, HostSurvey], named: str) -> Rev
     return found
 
 
-def revision_to_stay_with(surveys: Mapping[str, HostSurvey], profile: Profile) -> Revision:
+def revision_to_stay_with(all_facts: Mapping[str, AppFacts], profile: Profile) -> Revision:
     """Return the first app server's revision, for a run in which each server keeps its own.
 
     Raises RefusedError if a server has no healthy revision, or one with another session profile.
     """
     running = []
-    for name, survey in surveys.items():
-        found = [each for each in survey.revisions if each.name == survey.revision]
+    for name, facts in all_facts.items():
+        found = [each for each in facts.revisions if each.name == facts.revision]
         if not found:
             raise RefusedError(f"{name} has no healthy revision yet: deploy first.")
         if found[0].profile != profile:
@@ -45,19 +44,19 @@ def revision_to_stay_with(surveys: Mapping[str, HostSurvey], profile: Profile) -
     return running[0]
 
 
-def _history(surveys: Collection[HostSurvey]) -> Sequence[str]:
+def _history(all_facts: Collection[AppFacts]) -> Sequence[str]:
     # A server that was away for long may have a long history without the current revisions.
-    running = [survey.revision for survey in surveys]
+    running = [facts.revision for facts in all_facts]
     return max(
-        (survey.history for survey in surveys),
+        (facts.history for facts in all_facts),
         key=lambda history: (sum(name in history for name in running), len(history)),
     )
 
 
-def has_kept(survey: HostSurvey, name: str) -> bool:
+def has_kept(facts: AppFacts, name: str) -> bool:
     """Return whether an app server has the revision and its complete release."""
-    kept = {revision.name: revision.release for revision in survey.revisions}
-    return kept.get(name) in survey.installed
+    kept = {revision.name: revision.release for revision in facts.revisions}
+    return kept.get(name) in facts.installed
 
 
 def _named(kept: Mapping[str, Revision], order: Sequence[str], named: str) -> Revision:
@@ -71,11 +70,11 @@ def _named(kept: Mapping[str, Revision], order: Sequence[str], named: str) -> Re
 
 
 def _before(
-    kept: Mapping[str, Revision], order: Sequence[str], surveys: Collection[HostSurvey]
+    kept: Mapping[str, Revision], order: Sequence[str], all_facts: Collection[AppFacts]
 ) -> Revision:
-    running = {survey.revision for survey in surveys if survey.revision in order}
-    left = {name for survey in surveys for name in survey.rolled_back}
-    draining = [survey.slot("draining") for survey in surveys]
+    running = {facts.revision for facts in all_facts if facts.revision in order}
+    left = {name for facts in all_facts for name in facts.rolled_back}
+    draining = [facts.slot("draining") for facts in all_facts]
     if running.isdisjoint(left) and any(s.revision in left and not s.until for s in draining):
         # A rollback was interrupted after its cutover.
         return kept[max(filter(None, running), key=order.index)]

@@ -1,10 +1,9 @@
 """The files that both slots of an app server share, and the variables of its scripts."""
 
-from roles.app.paths import AppPaths
-from roles.app.rollout_settings import RolloutSettings
-from roles.engine.lock import SILENCE_SECONDS
+from roles.app.settings import AppSettings
 from roles.engine.scripts import script_text
-from roles.templates import TEMPLATES, render
+from roles.engine.steps.lock import SILENCE_SECONDS
+from roles.engine.templates import TEMPLATES, render
 
 # Settings change more often than releases, so `keep_releases` doesn't limit the revisions.
 MOST_REVISIONS = 50
@@ -12,7 +11,7 @@ MOST_REVISIONS = 50
 LEAST_MB = 48
 
 
-def slot_variables(settings: RolloutSettings, url_address: str) -> dict[str, str]:
+def slot_variables(settings: AppSettings, url_address: str) -> dict[str, str]:
     return {
         "url_address": url_address,
         "readiness": settings.actuator.urls["readiness"],
@@ -21,9 +20,9 @@ def slot_variables(settings: RolloutSettings, url_address: str) -> dict[str, str
     }
 
 
-def shared_files(settings: RolloutSettings, url_address: str) -> dict[str, str]:
+def shared_files(settings: AppSettings, url_address: str) -> dict[str, str]:
     """Return each file's text by its path, in the order of their checksum in facts.sh."""
-    paths = AppPaths(settings.app_name)
+    paths = settings.paths
     limits = {
         "session_seconds": str(settings.session_timeout_seconds),
         "silence_seconds": str(SILENCE_SECONDS),

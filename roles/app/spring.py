@@ -107,13 +107,13 @@ def owned_property(properties: Mapping[str, Any], setting: str) -> str | None:
     return None
 
 
-def asked_values(name: str, *settings: Mapping[str, Any]) -> list[Any]:
+def configured_values(name: str, *settings: Mapping[str, Any]) -> list[Any]:
     """Return the values that an operator sets for a property in any spelling; the last one wins."""
     properties = (pair for each in settings for pair in flattened(each))
     return [value for key, value in properties if canonical(key) == canonical(name)]
 
 
-def asked_names(settings: Iterable[Mapping[str, Any]]) -> frozenset[str]:
+def configured_names(settings: Iterable[Mapping[str, Any]]) -> frozenset[str]:
     """Return the canonical names of the properties that an operator sets."""
     return frozenset(canonical(name) for each in settings for name, _ in flattened(each))
 
@@ -137,7 +137,7 @@ def properties_error(value: object, path: str = "spring_properties") -> str | No
 
 def shutdown_error(*settings: Mapping[str, Any]) -> str | None:
     """Report a shutdown time limit that is not in seconds; None if all are."""
-    for value in asked_values(SHUTDOWN_PHASE, *settings):
+    for value in configured_values(SHUTDOWN_PHASE, *settings):
         if not SECONDS.fullmatch(str(value)):
             return (
                 f"spring.lifecycle.timeout-per-shutdown-phase is {value!r}: expected a number of "
@@ -148,7 +148,7 @@ def shutdown_error(*settings: Mapping[str, Any]) -> str | None:
 
 def shutdown_seconds(*settings: Mapping[str, Any]) -> int:
     """Return the time limit of a shutdown phase: the operator's, or else the kit's."""
-    values = asked_values(SHUTDOWN_PHASE, *settings)
+    values = configured_values(SHUTDOWN_PHASE, *settings)
     return int(str(values[-1]).removesuffix("s")) if values else SHUTDOWN_SECONDS
 
 

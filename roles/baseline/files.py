@@ -3,7 +3,7 @@
 from hashlib import sha256
 
 from roles.baseline.paths import BaselinePaths
-from roles.templates import render
+from roles.engine.templates import render
 
 
 def baseline_files() -> dict[str, str]:
@@ -15,7 +15,7 @@ def baseline_files() -> dict[str, str]:
 
 
 def baseline_sum() -> str:
-    """Return the files' checksum, as survey.sh computes it."""
+    """Return the files' checksum, as facts.sh computes it."""
     return sha256("".join(baseline_files().values()).encode()).hexdigest()
 
 

@@ -4,9 +4,14 @@ from pyinfra.api.command import FunctionCommand
 from pyinfra.api.host import Host
 from pyinfra.api.state import State
 
+from roles.baseline.facts import BaselineFacts
 from roles.baseline.files import baseline_files, baseline_sum
 from roles.baseline.paths import BaselinePaths
-from roles.engine.changes import (
+from roles.baseline.settings import BaselineSettings
+from roles.engine.installed_files import InstalledFile, plain
+from roles.engine.member import Member
+from roles.engine.scripts import BUSY_TIMEOUT
+from roles.engine.steps.changes import (
     TRIAL_SECONDS,
     Commands,
     change,
@@ -16,17 +21,15 @@ from roles.engine.changes import (
     step,
     trial_place,
 )
-from roles.engine.member import Member
-from roles.engine.placed_files import PlacedFile, plain
-from roles.engine.scripts import BUSY_TIMEOUT
-from roles.run.run import Run
+from roles.engine.steps.run import RoleRun
 
 BASELINE_TRIAL = trial_place("baseline")
 # It may wait for another run's step, and for another app's trial.
 BASELINE_TIMEOUT = BUSY_TIMEOUT + 2 * TRIAL_SECONDS
+BaselineRun = RoleRun[BaselineSettings, BaselineFacts]
 
 
-def _variables(run: Run, action: str) -> dict[str, str]:
+def _variables(action: str) -> dict[str, str]:
     texts = baseline_files()
     return {
         "action": action,
@@ -37,25 +40,25 @@ def _variables(run: Run, action: str) -> dict[str, str]:
     }
 
 
-def _try(state: State, host: Host, run: Run) -> bool:
-    tried = change(run, host, "baseline", _variables(run, "try"), BASELINE_TIMEOUT)
+def _try(state: State, host: Host, run: BaselineRun) -> bool:
+    tried = change(run, host, "baseline", _variables("try"), BASELINE_TIMEOUT)
     return show(host, confirm(run, host, BASELINE_TRIAL) if tried.succeeded else tried)
 
 
 @step("Apply or remove the hardening of sshd and the kernel")
-def bring_to_baseline(run: Run, member: Member) -> Commands:
+def apply(run: BaselineRun, member: Member) -> Commands:
     """Apply the hardening settings if configured; otherwise remove them."""
-    found = run.readings.survey(member).baseline
-    if run.cluster.settings.baseline:
+    found = run.facts(member).baseline
+    if run.settings.baseline:
         if found != baseline_sum():
             yield FunctionCommand(_try, (run,), {})
     elif found:
-        variables = _variables(run, "leave")
+        variables = _variables("leave")
         yield FunctionCommand(run_step, (run, "baseline", variables, BASELINE_TIMEOUT), {})
 
 
-def placed_files(run: Run) -> list[PlacedFile]:
+def installed_files(run: BaselineRun) -> list[InstalledFile]:
     """Return the hardening files of a host, or none if `baseline` is off."""
-    if not run.cluster.settings.baseline:
+    if not run.settings.baseline:
         return []
-    return [PlacedFile(path, text, plain) for path, text in baseline_files().items()]
+    return [InstalledFile(path, text, plain) for path, text in baseline_files().items()]

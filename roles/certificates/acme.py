@@ -1,6 +1,6 @@
-"""Certificates from an authority such as Let's Encrypt: each load balancer requests its own.
+"""Certificates from a CA such as Let's Encrypt: each load balancer requests its own.
 
-The authority may send its challenge to any load balancer, so nginx must run already: it forwards
+The CA may send its challenge to any load balancer, so nginx must run already: it forwards
 challenges that it can't answer to the others. Until then it uses a self-signed certificate.
 """
 
@@ -10,22 +10,22 @@ from hashlib import sha256
 
 from pyinfra.api.command import FunctionCommand
 
+from roles.certificates.paths import CertificatePaths
 from roles.certificates.plan import is_renewed, needs_acme_certificate
-from roles.engine.changes import Commands, run_step, step
+from roles.certificates.self_signed import CertificateRun
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT, script_file
-from roles.paths import Paths
-from roles.run.run import Run
-from roles.templates import render
+from roles.engine.steps.changes import Commands, run_step, step
+from roles.engine.templates import render
 
 # How long the hook waits for a deploy that is changing nginx's files, in seconds.
 HOOK_BUSY_TIMEOUT = 300
-# Time limits for the authority, and for checking one name, in seconds.
+# Time limits for the CA, and for checking one name, in seconds.
 ASK_TIMEOUT = 300
 NAME_TIMEOUT = 60
 
 
-def render_renewal_hook(paths: Paths) -> str:
+def render_renewal_hook(paths: CertificatePaths) -> str:
     """Return certbot's hook that makes nginx load renewed certificates."""
     return render(
         "letsencrypt/renewal-hooks/deploy/session-cluster.j2",
@@ -34,15 +34,15 @@ def render_renewal_hook(paths: Paths) -> str:
     )
 
 
-def render_renewal_retry(paths: Paths) -> str:
+def render_renewal_retry(paths: CertificatePaths) -> str:
     """Return the systemd options that run the hook again if it failed."""
     return render(
         "letsencrypt/systemd/system/certbot.service.d/session-cluster.conf.j2", **paths.variables
     )
 
 
-def hook_sum(paths: Paths) -> str:
-    """Return the checksum of both files, as survey.sh computes it."""
+def hook_sum(paths: CertificatePaths) -> str:
+    """Return the checksum of both files, as facts.sh computes it."""
     return sha256(f"{render_renewal_hook(paths)}{render_renewal_retry(paths)}".encode()).hexdigest()
 
 
@@ -50,21 +50,21 @@ def _encoded(text: str) -> str:
     return b64encode(text.encode()).decode()
 
 
-@step("Request the site's certificate from the authority")
-def ask(run: Run, member: Member) -> Commands:
+@step("Request the site's certificate from the CA")
+def request(run: CertificateRun, member: Member) -> Commands:
     """Request a load balancer's certificate and enable its renewal, if necessary."""
-    settings, paths = run.cluster.settings, run.paths
+    settings, paths = run.settings, run.settings.paths
     if settings.tls != "acme":
         return
-    survey = run.readings.survey(member)
-    asks = needs_acme_certificate(run.cluster, survey, datetime.now(UTC))
-    if not asks and is_renewed(survey, hook_sum(paths)):
+    facts = run.facts(member)
+    asks = needs_acme_certificate(settings, facts, datetime.now(UTC))
+    if not asks and is_renewed(facts, hook_sum(paths)):
         return
-    moves = survey.acme is not None and survey.acme.directory != settings.authority
+    moves = facts.acme is not None and facts.acme.directory != settings.acme_url
     variables = {
         "asks": "yes" if asks else "",
         "moves": "yes" if moves else "",
-        "directory": settings.authority,
+        "directory": settings.acme_url,
         "email": settings.acme_email,
         "names": " ".join(settings.server_names),
         "renewal_hook_text": _encoded(render_renewal_hook(paths)),
@@ -75,8 +75,8 @@ def ask(run: Run, member: Member) -> Commands:
     yield FunctionCommand(run_step, (run, "acme", variables, timeout), {})
 
 
-@step("Stop renewing the authority's certificate")
-def forget(run: Run, member: Member) -> Commands:
+@step("Stop renewing the CA's certificate")
+def forget(run: CertificateRun, member: Member) -> Commands:
     """Stop renewing a certificate that is no longer configured."""
-    if run.cluster.settings.tls != "acme" and run.readings.survey(member).acme:
+    if run.settings.tls != "acme" and run.facts(member).acme:
         yield FunctionCommand(run_step, (run, "acme_leave", {}, BUSY_TIMEOUT), {})

@@ -7,7 +7,7 @@ from roles.engine.facts import Found, content, facts, number, text
 
 @dataclass(frozen=True)
 class FoundAcme:
-    """The authority of a load balancer's certificate, and whether the certificate is renewed.
+    """The CA of a load balancer's certificate, and whether the certificate is renewed.
 
     `hook` is the checksum of the hook that loads renewed certificates; None if there is none.
     """

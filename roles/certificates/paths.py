@@ -11,6 +11,8 @@ class CertificatePaths(EnginePaths):
     ticket_key = "/etc/nginx/session-cluster/tickets.key"
     # The key, the certificate and its chain.
     certificate_file = AppPath("/etc/nginx/session-cluster/{app}.pem")
+    # Contains the lock that prevents several apps from changing nginx at once.
+    nginx_state = "/var/lib/session-cluster/nginx"
 
     # The operator may use certbot for other certificates too.
     letsencrypt = "/etc/letsencrypt"

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_public_key,
 )
 
-from roles.configuration.text_files import decoded
+from roles.engine.text_files import decoded
 
 BLOCK = re.compile(r"-----BEGIN ([A-Z0-9 ]+)-----.+?-----END \1-----", re.DOTALL)
 
@@ -46,7 +46,7 @@ def key_in(content: bytes) -> bytes:
 def chain_in(content: bytes, key: bytes) -> bytes:
     """Return the certificate that belongs to a key, followed by its chain of issuers.
 
-    If there is no issuer, the file's other authorities follow, so that the check of the chain
+    If there is no issuer, the file's other CAs follow, so that the check of the chain
     reports them.
     """
     blocks = _blocks(content, "CERTIFICATE")
@@ -56,7 +56,7 @@ def chain_in(content: bytes, key: bytes) -> bytes:
         return b"".join(blocks) or content
     wanted = public_key_of(key)
     own = next((each for each in rest if _public_key(each) == wanted), rest[0])
-    chain, rest = [own], [each for each in rest if each != own and _is_authority(each)]
+    chain, rest = [own], [each for each in rest if each != own and _is_ca(each)]
     while after := next((each for each in rest if has_issued(each, chain[-1])), None):
         chain.append(after)
         rest.remove(after)
@@ -101,7 +101,7 @@ def _public_key(certificate: x509.Certificate) -> bytes:
     return certificate.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
 
 
-def _is_authority(certificate: x509.Certificate) -> bool:
+def _is_ca(certificate: x509.Certificate) -> bool:
     try:
         return certificate.extensions.get_extension_for_class(x509.BasicConstraints).value.ca
     except x509.ExtensionNotFound:

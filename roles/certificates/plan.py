@@ -3,98 +3,99 @@
 from datetime import datetime, timedelta
 
 from roles.certificates.certificate import Certificate, certificate_error, covers, read_certificate
+from roles.certificates.facts import CertificateFacts
 from roles.certificates.pem import public_key
-from roles.cluster import Cluster
-from roles.engine.member import Member
-from roles.lb.settings import Tls
-from roles.survey import HostSurvey
+from roles.certificates.settings import CertificateSettings, Tls
 
 # Status reports a certificate with less time left: its renewal should have happened by then.
 ENDS_SOON = timedelta(days=14)
 # Certificates that the kit creates are replaced when less time is left.
 MADE_ANEW_BEFORE = timedelta(days=30)
-# Certificates from an authority are renewed in the last third of their lifetime, as certbot does.
+# Certificates from a CA are renewed in the last third of their lifetime, as certbot does.
 RENEWED_IN_THE_LAST = 3
 
 
-def found_certificate(survey: HostSurvey) -> Certificate | None:
+def found_certificate(facts: CertificateFacts) -> Certificate | None:
     """Return the certificate of a load balancer; None if it has none."""
-    return read_certificate(survey.certificate) if survey.certificate else None
+    return read_certificate(facts.certificate) if facts.certificate else None
 
 
-def shows_another(survey: HostSurvey) -> bool:
+def shows_another(facts: CertificateFacts) -> bool:
     """Return whether nginx serves another certificate than its file contains."""
-    shown = read_certificate(survey.shown_certificate or b"")
-    found = found_certificate(survey)
+    shown = read_certificate(facts.shown_certificate or b"")
+    found = found_certificate(facts)
     return shown is not None and found is not None and shown != found
 
 
-def shown_or_found(survey: HostSurvey) -> Certificate | None:
+def shown_or_found(facts: CertificateFacts) -> Certificate | None:
     """Return the certificate that nginx serves, or else the one in its file."""
-    return read_certificate(survey.shown_certificate or b"") or found_certificate(survey)
+    return read_certificate(facts.shown_certificate or b"") or found_certificate(facts)
 
 
 def certificate_on_host_error(
-    cluster: Cluster, member: Member, survey: HostSurvey, now: datetime
+    settings: CertificateSettings, facts: CertificateFacts, now: datetime
 ) -> str | None:
     """Report what is wrong with a certificate that the operator has put on a load balancer."""
-    settings = cluster.settings
-    if member not in cluster.lb or not settings.has_certificate_on_hosts:
+    if not settings.has_certificate_on_hosts:
         return None
     file = settings.tls_certificate
-    if survey.certificate is None:
+    if facts.certificate is None:
         return f"tls_certificate is {file!r}, but that file does not exist there: create it."
-    key = public_key(survey.certificate_key) if survey.certificate_key else None
+    key = public_key(facts.certificate_key) if facts.certificate_key else None
     what = f"the certificate of {file!r} (tls_certificate)"
-    return certificate_error(what, survey.certificate, key, settings.server_names, now)
+    return certificate_error(what, facts.certificate, key, settings.server_names, now)
 
 
-def certificate_drift(survey: HostSurvey, tls: Tls, now: datetime) -> list[str]:
+def certificate_drift(facts: CertificateFacts, tls: Tls, now: datetime) -> list[str]:
     """Report problems with the certificate that a load balancer uses."""
-    certificate = shown_or_found(survey)
+    certificate = shown_or_found(facts)
     if certificate is None or tls == "off":
         return []
     drift = []
-    if shows_another(survey):
+    if shows_another(facts):
         drift.append("nginx has not loaded its new certificate: deploy again")
     if certificate.ends <= now:
         drift.append("its certificate has ended")
     elif certificate.ends_soon(now, ENDS_SOON):
         drift.append(f"its certificate ends on {certificate.ends:%Y-%m-%d}")
     if tls == "acme" and certificate.is_self_signed:
-        drift.append("no authority has given it a certificate yet")
-    elif tls == "acme" and not (survey.acme and survey.acme.renews):
+        drift.append("no CA has issued its certificate yet")
+    elif tls == "acme" and not (facts.acme and facts.acme.renews):
         drift.append("its certificate is not renewed (certbot.timer)")
     return drift
 
 
-def needs_self_signed(cluster: Cluster, survey: HostSurvey, now: datetime) -> bool:
+def needs_self_signed(
+    settings: CertificateSettings, facts: CertificateFacts, now: datetime
+) -> bool:
     """Return whether a load balancer must create a self-signed certificate.
 
-    With certificates from an authority, it needs one only until it gets the first of these.
+    With certificates from a CA, it needs one only until it gets the first of these.
     """
-    found = found_certificate(survey)
+    found = found_certificate(facts)
     if found is None:
-        return cluster.settings.tls in ("self_signed", "acme")
-    if cluster.settings.tls != "self_signed":
+        return settings.tls in ("self_signed", "acme")
+    if settings.tls != "self_signed":
         return False
-    fits = all(covers(found.names, name) for name in cluster.settings.server_names)
+    fits = all(covers(found.names, name) for name in settings.server_names)
     return not fits or not found.is_self_signed or found.ends - now < MADE_ANEW_BEFORE
 
 
-def needs_acme_certificate(cluster: Cluster, survey: HostSurvey, now: datetime) -> bool:
-    """Return whether a load balancer must request a certificate from the authority.
+def needs_acme_certificate(
+    settings: CertificateSettings, facts: CertificateFacts, now: datetime
+) -> bool:
+    """Return whether a load balancer must request a certificate from the CA.
 
-    It needs none if it has one from that authority, for exactly these names, that lasts.
+    It needs none if it has one from that CA, for exactly these names, that lasts.
     """
-    found = found_certificate(survey)
-    if found is None or found.is_self_signed or survey.acme is None:
+    found = found_certificate(facts)
+    if found is None or found.is_self_signed or facts.acme is None:
         return True
     ends_soon = found.ends - now < (found.ends - found.begins) / RENEWED_IN_THE_LAST
-    others = set(found.names) != set(cluster.settings.server_names)
-    return ends_soon or others or survey.acme.directory != cluster.settings.authority
+    others = set(found.names) != set(settings.server_names)
+    return ends_soon or others or facts.acme.directory != settings.acme_url
 
 
-def is_renewed(survey: HostSurvey, hook: str) -> bool:
+def is_renewed(facts: CertificateFacts, hook: str) -> bool:
     """Return whether certbot renews the certificate and nginx loads it; `hook` is a checksum."""
-    return survey.acme is not None and survey.acme.renews and survey.acme.hook == hook
+    return facts.acme is not None and facts.acme.renews and facts.acme.hook == hook

@@ -6,15 +6,18 @@ from ipaddress import ip_address
 
 from pyinfra.api.command import FunctionCommand
 
+from roles.certificates.facts import CertificateFacts
 from roles.certificates.plan import needs_self_signed
-from roles.engine.changes import Commands, run_step, step
+from roles.certificates.settings import CertificateSettings
 from roles.engine.member import Member
-from roles.run.run import Run
+from roles.engine.steps.changes import Commands, run_step, step
+from roles.engine.steps.run import RoleRun
 
 # The longest lifetime that browsers accept (CA/Browser Forum's rule until March 2026, which some of
 # them apply to self-signed certificates too).
 DAYS = 397
 TIMEOUT = 60
+CertificateRun = RoleRun[CertificateSettings, CertificateFacts]
 
 
 def alternatives(names: Iterable[str]) -> str:
@@ -31,11 +34,11 @@ def _is_address(name: str) -> bool:
 
 
 @step("Create a self-signed certificate")
-def make_certificate(run: Run, member: Member) -> Commands:
+def make_certificate(run: CertificateRun, member: Member) -> Commands:
     """Create a self-signed certificate on a load balancer that needs one."""
-    if needs_self_signed(run.cluster, run.readings.survey(member), datetime.now(UTC)):
+    if needs_self_signed(run.settings, run.facts(member), datetime.now(UTC)):
         variables = {
-            "alternatives": alternatives(run.cluster.settings.server_names),
+            "alternatives": alternatives(run.settings.server_names),
             "days": str(DAYS),
         }
         yield FunctionCommand(run_step, (run, "certificates", variables, TIMEOUT), {})

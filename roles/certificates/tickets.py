@@ -1,10 +1,12 @@
 """The session ticket key: all load balancers share it, so that any can resume a TLS session."""
 
+from collections.abc import Sequence
 from functools import cache
 from hashlib import sha256
 from secrets import token_bytes
 
-from roles.run.run import Run
+from roles.certificates.self_signed import CertificateRun
+from roles.engine.member import Member
 
 # The key's name, an HMAC key and an AES-256 key (nginx's ssl_session_ticket_key).
 KEY_BYTES = 80
@@ -13,28 +15,28 @@ OLDEST_SECONDS = 7 * 24 * 3600
 
 
 @cache
-def _new_key(run: Run) -> bytes:
+def _new_key(run: CertificateRun) -> bytes:
     return token_bytes(KEY_BYTES)
 
 
-def ticket_sum(run: Run) -> str:
+def ticket_sum(run: CertificateRun, lbs: Sequence[Member]) -> str:
     """Return the checksum of the key that every load balancer should have; "" without TLS."""
-    if not run.cluster.settings.uses_tls:
+    if not run.settings.uses_tls:
         return ""
-    if key := given_ticket_key(run):
+    if key := new_ticket_key(run, lbs):
         return sha256(key).hexdigest()
-    return run.readings.survey(run.cluster.lb[0]).tickets or ""
+    return run.facts(lbs[0]).tickets or ""
 
 
-def given_ticket_key(run: Run) -> bytes | None:
+def new_ticket_key(run: CertificateRun, lbs: Sequence[Member]) -> bytes | None:
     """Return a new key if load balancers have none, different ones or an old one; else None.
 
     An existing key never leaves its host. It is replaced regularly because it can decrypt recorded
     TLS 1.2 connections; visitors then need one full handshake.
     """
-    if not run.cluster.settings.uses_tls:
+    if not run.settings.uses_tls:
         return None
-    surveys = [run.readings.survey(lb) for lb in run.cluster.lb]
-    found = {survey.tickets for survey in surveys}
-    age = max(survey.tickets_age or 0 for survey in surveys)
+    all_facts = [run.facts(lb) for lb in lbs]
+    found = {facts.tickets for facts in all_facts}
+    age = max(facts.tickets_age or 0 for facts in all_facts)
     return _new_key(run) if None in found or len(found) > 1 or age > OLDEST_SECONDS else None

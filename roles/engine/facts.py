@@ -1,6 +1,6 @@
-"""Reads the output of a host's survey: a line `name value` for each fact.
+"""Reads the facts of a host: a line `name value` for each.
 
-The facts of a subject are a dataclass. Each field defines how it is read, by default from the lines
+The facts of a role are a dataclass. Each field defines how it is read, by default from the lines
 with its own name.
 """
 
@@ -50,8 +50,8 @@ def text(default: str | None = None, name: str = "") -> Any:
     return fact(lambda values: (values[0] if values else "") or default, name)
 
 
-def number(default: int | None = None) -> Any:
-    return fact(lambda values: int(values[0]) if values and values[0].isdecimal() else default)
+def number(default: int | None = None, name: str = "") -> Any:
+    return fact(lambda found: int(found[0]) if found and found[0].isdecimal() else default, name)
 
 
 def flag(name: str = "", word: str = "yes") -> Any:
@@ -60,7 +60,7 @@ def flag(name: str = "", word: str = "yes") -> Any:
 
 
 def content(name: str = "") -> Any:
-    """Declare bytes, which the survey prints in base64; None if there are none."""
+    """Declare bytes, which the host prints in base64; None if there are none."""
     return fact(lambda values: b64decode(values[0]) if values else None, name)
 
 

@@ -1,4 +1,4 @@
-"""Paths on the hosts. Each subject has its own; `roles.paths.Paths` has them all.
+"""Paths on the hosts. Each role has its own.
 
 Scripts use the same names: `$lock_file` is `paths.lock_file`.
 """

@@ -1,6 +1,6 @@
 """pyinfra's internals that the kit replaces or relies on, because pyinfra has no hooks for them.
 
-Written for pyinfra 3.10. tests/unit/engine/test_pyinfra_internals.py fails if pyinfra changes them.
+Written for pyinfra 3.10. tests/unit/roles/engine/test_pyinfra_internals.py fails if pyinfra changes them.
 """
 
 import importlib

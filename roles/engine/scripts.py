@@ -15,7 +15,8 @@ from pyinfra.api.arguments import CONNECTOR_ARGUMENT_KEYS, ConnectorArguments, p
 from pyinfra.api.command import StringCommand
 from pyinfra.api.host import Host
 
-ROLES = Path(__file__).parent.parent
+from roles.engine.folders import PACKAGES
+
 # Seconds that a script waits for the last step of a run whose control machine died.
 BUSY_TIMEOUT = 300
 # Scripts that run at once over a host's connection: sshd allows ten sessions, a hardened one fewer,
@@ -61,18 +62,22 @@ def script_text(script: str, variables: Mapping[str, str]) -> str:
 
 @cache
 def _scripts() -> Mapping[str, Path]:
-    return {path.name: path for path in ROLES.glob("**/scripts/*.*")}
+    return {path.name: path for folder in PACKAGES for path in folder.glob("**/scripts/*.*")}
 
 
 def script_file(name: str) -> Path:
-    """Find a script in its subject's folder."""
+    """Find a script by its file name."""
     return _scripts()[name]
 
 
 @cache
 def _read(path: Path) -> str:
     text = path.read_text(encoding="utf-8")
-    return PART.sub(lambda part: _read(ROLES / part[1]), text)
+    return PART.sub(lambda part: _read(_part(part[1])), text)
+
+
+def _part(name: str) -> Path:
+    return next(folder / name for folder in PACKAGES if (folder / name).exists())
 
 
 @cache
@@ -90,7 +95,7 @@ def _sessions(host: Host) -> BoundedSemaphore:
 def run_script(
     host: Host, script: str, variables: Mapping[str, str], timeout: int | None = None
 ) -> ScriptResult:
-    """Run a subject's script as root on a host.
+    """Run a script as root on a host.
 
     `timeout` is in seconds, without the wait for a free session. The output is never logged: some
     of it is secret.

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from roles.engine.facts import all_of, by_name, flag, part, text
+from roles.engine.facts import all_of, by_name, flag, number, part, text
 
 
 @dataclass(frozen=True)
@@ -13,7 +13,7 @@ class FoundFirewall:
     `rules` are the app's own; `files` is the checksum of the files that all apps share, None
     without the kit's firewall. `is_loaded` tells whether the kernel has them, now and after a
     reboot. `another` is a command that shows a firewall that isn't the kit's. `open_ports` has the
-    process that listens to other hosts on each port; `beside` tells for each other app on the host
+    process that listens to other hosts on each port; `other_apps` tells for each other app
     whether it uses the firewall ("asks"), has rules only ("allows") or neither ("unknown").
     """
 
@@ -22,14 +22,16 @@ class FoundFirewall:
     is_loaded: bool = flag("firewall_loaded")
     another: str | None = text(name="other_firewall")
     open_ports: Mapping[str, str] = by_name("open_port")
-    beside: Mapping[str, str] = by_name()
+    other_apps: Mapping[str, str] = by_name("other_app")
     ssh_ports: tuple[int, ...] = all_of("ssh_port", int)
+    # The port of the app's active slot, which an earlier setting may have chosen.
+    app_port: int | None = number(name="port")
     ssh_from: str | None = text()
 
     @property
     def is_used_by_others(self) -> bool:
         """Return whether another app on the host uses the firewall."""
-        return "asks" in self.beside.values()
+        return "asks" in self.other_apps.values()
 
 
 @dataclass(frozen=True)

@@ -1,20 +1,19 @@
 """The nftables rules of a host."""
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from hashlib import sha256
 from ipaddress import IPv4Network, IPv6Network, collapse_addresses, ip_network
 
-from roles.cluster import Cluster
-from roles.engine.member import Member
+from roles.engine.templates import render
 from roles.firewall.paths import FirewallPaths
-from roles.templates import render
+from roles.firewall.plan import Service
+from roles.firewall.settings import FirewallSettings
 
 # The first line of the rules of an app that enables the firewall; scripts look for it. The rules of
 # other apps on the host apply too.
 ASKS = "# Asked for by "
 # With a firewall, the kernel can track at least this many connections, which take up to 80 MB.
 CONNECTIONS = 262_144
-VRRP = "meta l4proto 112"
 
 
 def _sources(networks: Iterable[str]) -> Iterator[str]:
@@ -29,30 +28,6 @@ def _sources(networks: Iterable[str]) -> Iterator[str]:
             yield f"{family} saddr {{ {', '.join(found)} }} "
 
 
-def _cluster_connections(
-    cluster: Cluster, member: Member
-) -> Iterator[tuple[str, str, Collection[str]]]:
-    """Yield the connections that the member's roles accept: setting, protocol and sources."""
-    lbs = [lb.address for lb in cluster.every_lb]
-    redis_clients = [each.address for each in (*cluster.every_app, *cluster.every_redis)]
-    # A port that is missing here raises an error instead of being open to everyone.
-    sources: dict[str, Collection[str]] = {
-        "http_port": (),
-        "https_port": (),
-        "app_port": lbs,
-        "second_port": lbs,
-        "redis_port": redis_clients,
-        "redis_tls_port": redis_clients,
-        "sentinel_port": redis_clients,
-    }
-    for setting, port in cluster.ports(member).items():
-        # The deploy connects to Actuator's own port from the host itself.
-        if setting != "readiness_port":
-            yield setting, f"tcp dport {port}", sources[setting]
-    if member in cluster.lb and len(lbs) > 1:
-        yield "VRRP", VRRP, lbs
-
-
 def _protocol_match(port: str) -> str:
     """Return the nftables match for a key of `firewall_open`, such as 9100/tcp or ip/112."""
     first, second = port.split("/")
@@ -60,12 +35,11 @@ def _protocol_match(port: str) -> str:
 
 
 def render_rules(
-    cluster: Cluster, member: Member, ssh_ports: Sequence[int], asks: bool
+    settings: FirewallSettings, services: Sequence[Service], ssh_ports: Sequence[int], asks: bool
 ) -> list[str]:
     """Return the app's rules for a host; the first line tells whether it enables the firewall."""
-    settings = cluster.settings
     allowed = [
-        *_cluster_connections(cluster, member),
+        *((s.name, _protocol_match(s.port), s.sources) for s in services if s.sources is not None),
         *(("ssh_allow", f"tcp dport {port}", settings.ssh_allow) for port in ssh_ports),
         *(
             ("firewall_open", _protocol_match(port), networks)
@@ -105,5 +79,5 @@ def shared_firewall_files() -> dict[str, str]:
 
 
 def firewall_sum() -> str:
-    """Return the checksum of the shared files, as survey.sh computes it."""
+    """Return the checksum of the shared files, as facts.sh computes it."""
     return sha256("".join(shared_firewall_files().values()).encode()).hexdigest()

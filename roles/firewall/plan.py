@@ -1,52 +1,73 @@
 """Decides whether a host gets the kit's firewall."""
 
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
 from ipaddress import ip_address, ip_network
 
-from roles.cluster import Cluster
-from roles.engine.member import Member
-from roles.firewall.settings import PROTOCOLS, as_written
-from roles.survey import HostSurvey
+from roles.firewall.facts import FirewallFacts
+from roles.firewall.settings import FirewallSettings, as_written
 
 
-def asks_for_firewall(cluster: Cluster, member: Member, survey: HostSurvey) -> bool:
+@dataclass(frozen=True)
+class Service:
+    """A port of the cluster on a host, such as 80/tcp, or a protocol, such as ip/112.
+
+    Without `sources`, anyone may connect; with None, only the host itself.
+    """
+
+    name: str
+    port: str
+    sources: Collection[str] | None
+    runs: bool = True
+
+
+def asks_for_firewall(
+    settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
+) -> bool:
     """Return whether the app enables the firewall on a host; "auto" keeps an existing one.
 
     Services that are added to the host later must be allowed in `firewall_open`.
     """
-    mode = cluster.settings.firewall
-    return mode == "on" or (mode == "auto" and no_firewall_reason(cluster, member, survey) is None)
+    mode = settings.firewall
+    return mode == "on" or (
+        mode == "auto" and no_firewall_reason(settings, services, facts) is None
+    )
 
 
-def has_firewall(cluster: Cluster, member: Member, survey: HostSurvey) -> bool:
+def has_firewall(
+    settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
+) -> bool:
     """Return whether a host has a firewall after the run: one app that enables it is enough."""
-    return survey.firewall.is_used_by_others or asks_for_firewall(cluster, member, survey)
+    return facts.firewall.is_used_by_others or asks_for_firewall(settings, services, facts)
 
 
-def blocked_services(cluster: Cluster, member: Member, survey: HostSurvey) -> list[str]:
+def blocked_services(
+    settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
+) -> list[str]:
     """Return the services on a host that the firewall would block."""
-    allowed = {f"{port}/tcp" for port in (*cluster.ports(member).values(), survey.port)}
-    allowed |= cluster.settings.firewall_open.keys()
-    if cluster.settings.virtual_ip and member in cluster.lb:
-        allowed.add(f"ip/{PROTOCOLS['vrrp']}")
+    allowed = {each.port for each in services if each.runs}
+    allowed |= {f"{facts.firewall.app_port}/tcp", *settings.firewall_open}
     return [
         f"{process} at {as_written(port)}"
-        for port, process in survey.firewall.open_ports.items()
+        for port, process in facts.firewall.open_ports.items()
         if port not in allowed
     ]
 
 
-def no_firewall_reason(cluster: Cluster, member: Member, survey: HostSurvey) -> str | None:
+def no_firewall_reason(
+    settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
+) -> str | None:
     """Report why "auto" enables no firewall on a host, and what to do; None if it does."""
-    found = survey.firewall
+    found = facts.firewall
     if found.files is not None:
         return None
     if found.another:
         return (
             f"another firewall is active ({found.another}): allow the cluster's connections there"
         )
-    if services := blocked_services(cluster, member, survey):
-        return f"it would block {' and '.join(services)}: add what is needed to firewall_open"
-    unknown = [app for app, word in found.beside.items() if word == "unknown"]
+    if blocked := blocked_services(settings, services, facts):
+        return f"it would block {' and '.join(blocked)}: add what is needed to firewall_open"
+    unknown = [app for app, word in found.other_apps.items() if word == "unknown"]
     if unknown:
         return (
             f"{' and '.join(unknown)} on the same host has no firewall rules yet: deploy it again, "
@@ -55,10 +76,12 @@ def no_firewall_reason(cluster: Cluster, member: Member, survey: HostSurvey) -> 
     return None
 
 
-def lockout_error(cluster: Cluster, member: Member, survey: HostSurvey) -> str | None:
+def lockout_error(
+    settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
+) -> str | None:
     """Report that the firewall would block SSH from this machine; None if not, or if unknown."""
-    allowed, origin = cluster.settings.ssh_allow, survey.firewall.ssh_from
-    if not (allowed and origin and asks_for_firewall(cluster, member, survey)):
+    allowed, origin = settings.ssh_allow, facts.firewall.ssh_from
+    if not (allowed and origin and asks_for_firewall(settings, services, facts)):
         return None
     address = ip_address(origin.partition("%")[0])
     if any(address in ip_network(network) for network in allowed):

@@ -6,8 +6,8 @@ from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, BeforeValidator
 
-from roles.configuration.setting_errors import ACCEPTED
-from roles.configuration.setting_types import Network, SubjectSettings
+from roles.engine.setting_types import Network, RoleSettings
+from roles.firewall.paths import FirewallPaths
 
 FirewallMode = Literal["auto", "on", "off"]
 PORT = re.compile(r"([1-9][0-9]{0,4})(?:/(tcp|udp))?")
@@ -24,6 +24,7 @@ PROTOCOLS = {
     "sit": 41,
     "vrrp": 112,
 }
+ACCEPTED_PORTS = 'ports or protocols with networks, such as {"9100": ["10.0.0.5"], "esp": []}'
 PROTOCOL = re.compile(r"ip/([1-9][0-9]{0,2})")
 
 
@@ -35,7 +36,7 @@ def _open_port(value: str) -> str:
         return value
     found = PORT.fullmatch(value)
     if found is None or int(found[1]) > 65535:
-        raise ValueError(ACCEPTED["firewall_open"])
+        raise ValueError(ACCEPTED_PORTS)
     return f"{found[1]}/{found[2] or 'tcp'}"
 
 
@@ -58,9 +59,13 @@ OpenPorts = Annotated[
 ]
 
 
-class FirewallSettings(SubjectSettings):
+class FirewallSettings(RoleSettings):
     """Connections that the firewall allows in addition to the cluster's own."""
 
     firewall: FirewallMode
     firewall_open: OpenPorts
     ssh_allow: list[Network]
+
+    @property
+    def paths(self) -> FirewallPaths:
+        return FirewallPaths(self.app_name)

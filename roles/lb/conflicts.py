@@ -2,56 +2,50 @@
 
 from collections.abc import Iterator
 
-from roles.cluster import Cluster
-from roles.engine.member import Member
 from roles.lb.existing_sites import NginxSite
+from roles.lb.facts import LbFacts
 from roles.lb.paths import LbPaths, nginx_default_file
+from roles.lb.settings import LbSettings
 from roles.lb.upstream import is_upstream
-from roles.settings import Settings
-from roles.survey import HostSurvey
 
 
-def nginx_clash(cluster: Cluster, member: Member, survey: HostSurvey) -> str | None:
+def nginx_clash(settings: LbSettings, facts: LbFacts) -> str | None:
     """Report an existing nginx file that conflicts with the app's site, and what to do."""
-    if member not in cluster.lb:
-        return None
-    return next(_clashes(cluster, survey), None)
+    return next(_clashes(settings, facts), None)
 
 
-def ports_without_default(cluster: Cluster, survey: HostSurvey) -> list[int]:
+def ports_without_default(settings: LbSettings, facts: LbFacts) -> list[int]:
     """Return the ports of a site with names that have no default server."""
-    if not cluster.settings.server_names:
+    if not settings.server_names:
         return []
-    others = [
-        site for port in cluster.settings.listen_ports for site in _others(cluster, survey, port)
-    ]
+    others = [site for port in settings.listen_ports for site in _others(settings, facts, port)]
     taken = {port for site in others for port in site.default_at}
-    return [port for port in cluster.settings.listen_ports if port not in taken]
+    return [port for port in settings.listen_ports if port not in taken]
 
 
-def unused_defaults(cluster: Cluster, survey: HostSurvey) -> list[str]:
+def unused_defaults(settings: LbSettings, facts: LbFacts) -> list[str]:
     """Return the kit's default server for HTTPS if neither this site nor another one needs it."""
-    port = cluster.settings.https_port
-    is_used = port in cluster.settings.listen_ports or _others(cluster, survey, port)
+    port = settings.https_port
+    is_used = port in settings.listen_ports or _others(settings, facts, port)
     return [] if is_used else [nginx_default_file(port)]
 
 
-def _others(cluster: Cluster, survey: HostSurvey, port: int) -> list[NginxSite]:
+def _others(settings: LbSettings, facts: LbFacts, port: int) -> list[NginxSite]:
     """Return the sites on a port that are neither the app's nor the kit's default server."""
-    paths = cluster.settings.paths
+    paths = settings.paths
     own = {paths.site_link, paths.site_file, paths.upstream_file, nginx_default_file(port)}
-    if survey.debians_site:
+    if facts.debians_site:
         own.add(LbPaths.default_site_link)
-    return [site for site in survey.nginx_sites if site.file not in own and port in site.ports]
+    return [site for site in facts.nginx_sites if site.file not in own and port in site.ports]
 
 
-def _clashes(cluster: Cluster, survey: HostSurvey) -> Iterator[str]:
-    settings, paths = cluster.settings, cluster.settings.paths
+def _clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
+    paths = settings.paths
     for port, tls in settings.listen_ports.items():
-        for site in _others(cluster, survey, port):
+        for site in _others(settings, facts, port):
             yield from _clashes_at(settings, site, port, tls)
     own = {paths.upstream_file, paths.site_link, paths.site_file}
-    for upstream in survey.nginx_upstreams:
+    for upstream in facts.nginx_upstreams:
         if upstream.file not in own and is_upstream(settings.app_name, upstream.name):
             yield (
                 f"{upstream.file} has an nginx upstream {upstream.name}, which the app's files "
@@ -59,7 +53,7 @@ def _clashes(cluster: Cluster, survey: HostSurvey) -> Iterator[str]:
             )
 
 
-def _clashes_at(settings: Settings, site: NginxSite, port: int, tls: bool) -> Iterator[str]:
+def _clashes_at(settings: LbSettings, site: NginxSite, port: int, tls: bool) -> Iterator[str]:
     elsewhere = f"or choose another {'https_port' if tls else 'http_port'}."
     claimed = sorted(set(site.names).intersection(settings.server_names))
     if claimed:

@@ -4,7 +4,8 @@ from collections.abc import Iterator
 from os.path import expanduser
 from pathlib import Path
 
-from roles.lb.settings import ON_THE_HOST, LbSettings
+from roles.certificates.settings import ON_THE_HOST
+from roles.lb.settings import LbSettings
 
 
 def edge_contradiction(settings: LbSettings) -> str | None:

@@ -4,9 +4,11 @@ from base64 import b64decode
 from dataclasses import dataclass
 from typing import Any
 
+from roles.certificates.facts import CertificateFacts
 from roles.engine.facts import all_of, fact, flag, number, text
 from roles.lb.backends import Backend
 from roles.lb.existing_sites import NginxSite, NginxUpstream, read_nginx
+from roles.system.facts import SystemFacts
 
 
 @dataclass(frozen=True)
@@ -33,7 +35,7 @@ def _in_nginx(kind: type[NginxSite] | type[NginxUpstream]) -> Any:
 
 
 @dataclass(frozen=True)
-class LbFacts:
+class LbFacts(SystemFacts, CertificateFacts):
     """nginx, the app's site and its upstream; None if there is none yet."""
 
     nginx_version: str | None = text()
@@ -45,7 +47,7 @@ class LbFacts:
     debians_site: bool = flag()
 
     # The checksums of the current files, and of those that nginx last loaded.
-    lb_placed: str | None = text()
+    lb_installed: str | None = text()
     lb_loaded: str | None = text()
     balancing: str | None = text()
     upstream: tuple[FoundServer, ...] = all_of(read=_server)
@@ -56,8 +58,8 @@ class LbFacts:
     site_enabled: bool = flag()
     maintenance: bool = flag()
     # Sites of the kit's first version have no connection limits and trust every X-Forwarded-For.
-    limits_nobody: bool = flag()
-    believes_anybody: bool = flag()
+    lacks_limits: bool = flag()
+    trusts_any_proxy: bool = flag()
 
     @property
     def sends_to(self) -> frozenset[str]:

@@ -1,20 +1,20 @@
 """Renders all files of a load balancer."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 from hashlib import sha256
 
-from roles.cluster import Cluster
-from roles.engine.lock import SILENCE_SECONDS
 from roles.engine.member import Member
+from roles.engine.steps.lock import SILENCE_SECONDS
+from roles.engine.templates import TEMPLATES, render
 from roles.lb.nginx_features import HostNginx
 from roles.lb.paths import LbPaths, nginx_default_file
+from roles.lb.settings import LbSettings
 from roles.lb.site import ERROR_PAGES, SiteState, error_page, render_default, render_site
-from roles.templates import TEMPLATES, render
 
 
-def lb_paths(cluster: Cluster) -> list[str]:
+def lb_paths(settings: LbSettings) -> list[str]:
     """Return the paths of a load balancer's files, in the order of their checksum."""
-    settings, paths = cluster.settings, cluster.settings.paths
+    paths = settings.paths
     pages = [f"{paths.error_pages}/{status}.html" for status in ERROR_PAGES]
     defaults = [nginx_default_file(port) for port in settings.listen_ports]
     services = [LbPaths.nginx_unit_options, paths.hold_unit_file, paths.hold_script]
@@ -22,8 +22,8 @@ def lb_paths(cluster: Cluster) -> list[str]:
 
 
 def lb_files(
-    cluster: Cluster,
-    lb: Member,
+    settings: LbSettings,
+    peers: Sequence[Member],
     nginx: HostNginx,
     upstream: str,
     site: SiteState,
@@ -33,7 +33,6 @@ def lb_files(
 
     `default_ports` are the ports that need the kit's default server.
     """
-    settings = cluster.settings
     pages = [error_page(status, settings.error_pages) for status in ERROR_PAGES]
     defaults = [
         render_default(settings, nginx, port) if port in default_ports else None
@@ -41,7 +40,7 @@ def lb_files(
     ]
     texts = [
         upstream,
-        render_site(cluster, lb, nginx, site),
+        render_site(settings, peers, nginx, site),
         *pages,
         *defaults,
         render("nginx/systemd/system/nginx.service.d/session-cluster.conf"),
@@ -53,10 +52,10 @@ def lb_files(
         ),
         (TEMPLATES / "nginx/hold.pl").read_text(encoding="utf-8"),
     ]
-    return dict(zip(lb_paths(cluster), texts, strict=True))
+    return dict(zip(lb_paths(settings), texts, strict=True))
 
 
 def lb_fingerprint(texts: Iterable[str | None], nginx: HostNginx) -> str:
-    """Return the checksum of nginx's files and worker limits, as survey.sh computes it."""
+    """Return the checksum of nginx's files and worker limits, as facts.sh computes it."""
     size = f"{nginx.connections} {nginx.open_files}\n"
     return sha256("".join([*(text or "" for text in texts), size]).encode()).hexdigest()

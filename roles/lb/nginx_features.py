@@ -1,15 +1,9 @@
-"""nginx's features and limits on a host, derived from its survey."""
+"""nginx's features and limits on a host, derived from its facts."""
 
 from dataclasses import dataclass
 
-from roles.survey import HostSurvey
+from roles.lb.facts import LbFacts
 
-# Fits a header of 16 KB with the rest of its line.
-HEADER_BUFFER_KB = 20
-# The number of these buffers for a request's headers.
-HEADER_BUFFERS = 2
-# The most that Tomcat gets: the visitor's headers, and those that nginx adds.
-MOST_REQUEST_HEADERS_KB = HEADER_BUFFERS * HEADER_BUFFER_KB + 4
 # Earlier versions may end a worker at a reload before its responses are complete (ticket #2367).
 FIRST_TO_FINISH_ANSWERS = (1, 23, 1)
 # Earlier versions enable HTTP/2 in `listen`, which is deprecated from this one on.
@@ -39,16 +33,16 @@ class HostNginx:
     open_files: int
 
 
-def host_nginx(survey: HostSurvey) -> HostNginx:
+def host_nginx(facts: LbFacts) -> HostNginx:
     """Return nginx's properties for a host; higher limits that it already has are kept."""
-    connections = max(_fitting_connections(survey), survey.worker_connections or 0)
+    connections = max(_fitting_connections(facts), facts.worker_connections or 0)
     needed = FILES_A_CONNECTION * connections + FURTHER_FILES
     return HostNginx(
-        ipv6=survey.ipv6,
-        buffers_answers=_is_at_least(FIRST_TO_FINISH_ANSWERS, survey.nginx_version),
-        says_http2=_is_at_least(FIRST_TO_SAY_HTTP2, survey.nginx_version),
+        ipv6=facts.ipv6,
+        buffers_answers=_is_at_least(FIRST_TO_FINISH_ANSWERS, facts.nginx_version),
+        says_http2=_is_at_least(FIRST_TO_SAY_HTTP2, facts.nginx_version),
         connections=connections,
-        open_files=max(needed, survey.worker_rlimit_nofile or 0),
+        open_files=max(needed, facts.worker_rlimit_nofile or 0),
     )
 
 
@@ -57,10 +51,10 @@ def _is_at_least(first: tuple[int, ...], version: str | None) -> bool:
     return version is None or tuple(map(int, version.split("."))) >= first
 
 
-def _fitting_connections(survey: HostSurvey) -> int:
+def _fitting_connections(facts: LbFacts) -> int:
     """Return the connections of each worker; nginx has one worker per processor."""
-    by_memory = survey.memory_mb * CONNECTIONS_A_MEGABYTE // survey.processors
-    by_files = (survey.open_files_limit - FURTHER_FILES) // FILES_A_CONNECTION
+    by_memory = facts.memory_mb * CONNECTIONS_A_MEGABYTE // facts.processors
+    by_files = (facts.open_files_limit - FURTHER_FILES) // FILES_A_CONNECTION
     within = max(FEWEST_CONNECTIONS, min(by_memory, by_files, MOST_CONNECTIONS))
     # Round down to a power of two, so that small changes of the available memory have no effect.
     return int(2 ** (within.bit_length() - 1))

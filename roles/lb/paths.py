@@ -1,9 +1,10 @@
 """Paths on a load balancer."""
 
-from roles.engine.paths import AppPath, EnginePaths
+from roles.certificates.paths import CertificatePaths
+from roles.engine.paths import AppPath
 
 
-class LbPaths(EnginePaths):
+class LbPaths(CertificatePaths):
     """nginx's files: the app's, and those that all sites share."""
 
     site_file = AppPath("/etc/nginx/sites-available/{app}")
@@ -29,8 +30,6 @@ class LbPaths(EnginePaths):
     # The default servers for unknown host names; * is the port.
     nginx_default_files = "/etc/nginx/conf.d/session-cluster-default-*.conf"
     nginx_unit_options = "/etc/systemd/system/nginx.service.d/session-cluster.conf"
-    # Contains the lock that prevents several apps from changing nginx at once.
-    nginx_state = "/var/lib/session-cluster/nginx"
 
 
 def nginx_default_file(port: int) -> str:

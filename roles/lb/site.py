@@ -1,23 +1,21 @@
 """The app's nginx site, its error pages, and the default server for unknown host names."""
 
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from os.path import expanduser
 from pathlib import Path
 from typing import cast
 
-from roles.app.environment import FORM_ALLOWANCE_MB
-from roles.certificates.given import TLS_CIPHERS
 from roles.certificates.paths import CertificatePaths
-from roles.cluster import Cluster
-from roles.configuration.text_files import decoded
+from roles.certificates.supplied import TLS_CIPHERS
 from roles.engine.member import Member
-from roles.lb.nginx_features import HEADER_BUFFER_KB, HEADER_BUFFERS, HostNginx
-from roles.lb.settings import PageStatus
+from roles.engine.templates import TEMPLATES, render
+from roles.engine.text_files import decoded
+from roles.lb.nginx_features import HostNginx
+from roles.lb.settings import LbSettings, PageStatus
 from roles.lb.upstream import variable_name
-from roles.settings import Settings
-from roles.templates import TEMPLATES, render
+from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS
 
 # The Retry-After header of error pages.
 RETRY_AFTER_SECONDS = 60
@@ -30,7 +28,7 @@ ANY_HOST = r"[\w.-]+|\[[0-9A-Fa-f:.]+\]"
 
 
 def listens(
-    settings: Settings, nginx: HostNginx, port: int, *, is_default: bool, tls: bool
+    settings: LbSettings, nginx: HostNginx, port: int, *, is_default: bool, tls: bool
 ) -> list[str]:
     """Return the values of `listen` for a port, one for each IP version of the host."""
     options = {
@@ -44,7 +42,7 @@ def listens(
     return [" ".join([address, *enabled]) for address in addresses]
 
 
-def render_default(settings: Settings, nginx: HostNginx, port: int) -> str:
+def render_default(settings: LbSettings, nginx: HostNginx, port: int) -> str:
     """Return the default server of a port, for requests with unknown host names.
 
     All apps that share the port render the same text.
@@ -90,12 +88,13 @@ class SiteState:
     ticket_sum: str = ""
 
 
-def render_site(cluster: Cluster, lb: Member, nginx: HostNginx, state: SiteState) -> str:
-    """Return the nginx site of a load balancer."""
-    settings = cluster.settings
+def render_site(
+    settings: LbSettings, peers: Sequence[Member], nginx: HostNginx, state: SiteState
+) -> str:
+    """Return the nginx site of a load balancer; `peers` are the others."""
     paths = settings.paths
     certificate, key = settings.certificate_files(paths.certificate_file)
-    others = [other.url_address for other in cluster.lb if other != lb]
+    others = [peer.url_address for peer in peers]
 
     def site_listens(port: int, tls: bool) -> list[str]:
         return listens(settings, nginx, port, is_default=not settings.server_names, tls=tls)

@@ -1,12 +1,12 @@
 """nginx's upstreams: the app servers and the balancing method."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
 
-from roles.app.environment import asked_of_cookie
+from roles.engine.templates import render
 from roles.lb.backends import ID_LENGTH, Backend, balancing_of
-from roles.settings import Settings
-from roles.templates import render
+from roles.lb.settings import LbSettings
 
 # The default name in the Servlet specification (7.1.1).
 SESSION_COOKIE = "JSESSIONID"
@@ -16,13 +16,27 @@ SPRING_COOKIE = "SESSION"
 ONCE = "-once"
 
 
+@dataclass(frozen=True)
+class ProxiedApp:
+    """What nginx must know about the app behind it."""
+
+    # Its context path, without the last slash.
+    path: str = ""
+    # The name of the session cookie, if the app's properties have one.
+    cookie: str | None = None
+    # After a swap, visitors may have the cookies of both profiles.
+    has_swapped: bool = False
+    # Actuator's paths, which visitors must not reach.
+    actuators: Collection[str] = ()
+
+
 def is_upstream(app_name: str, name: str) -> bool:
     """Return whether an nginx upstream's name is one of the app's."""
     own = rf"{re.escape(app_name)}(-(at|without)-[0-9a-f]+|-by-address)?({ONCE})?"
     return bool(re.fullmatch(rf"{own}|{re.escape(app_name)}-acme", name))
 
 
-def variable_name(settings: Settings) -> str:
+def variable_name(settings: LbSettings) -> str:
     """Return the prefix of the app's nginx variables."""
     return settings.app_name.replace("-", "_")
 
@@ -34,12 +48,10 @@ def _oldest(backends: Sequence[Backend], server: Backend) -> Backend:
     return min(own, key=lambda each: (len(each.id) == ID_LENGTH, each == server), default=server)
 
 
-def render_upstream(
-    settings: Settings, backends: Sequence[Backend], has_swapped: bool = False
-) -> str:
-    """Return nginx's upstreams. After a swap, visitors may have the cookies of both profiles."""
+def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: ProxiedApp) -> str:
+    """Return nginx's upstreams."""
     servers = [each for each in backends if each.state in ("active", "out")]
-    cookie = settings.session_cookie or asked_of_cookie(settings, "name")
+    cookie = settings.session_cookie or app.cookie
     # If all are held, new visitors wait too.
     first = min(servers, key=lambda each: (not each.in_rotation, not each.held_by))
     return render(
@@ -57,6 +69,6 @@ def render_upstream(
         oldest=[_oldest(backends, server) for server in servers],
         memory_cookie=cookie or SESSION_COOKIE,
         redis_cookie=cookie or SPRING_COOKIE,
-        has_two_cookies=has_swapped and not cookie,
-        cookie_path=settings.actuator.site,
+        has_two_cookies=app.has_swapped and not cookie,
+        cookie_path=app.path,
     )

@@ -1,11 +1,11 @@
 """The app's environment variables for Redis: address, login and time-outs."""
 
-from roles.cluster import Cluster
 from roles.redis.access import redis_places
-from roles.redis.sentinel.files import failover_timeout_ms, sentinel_environment
-from roles.settings import Settings
+from roles.redis.group import RedisGroup
+from roles.redis.sentinel_files import failover_timeout_ms, sentinel_environment
+from roles.redis.settings import RedisSettings
 
-# Spring's name for the authority of the kit's own Redis.
+# Spring's name for the CA of the kit's own Redis.
 BUNDLE = "sessioncluster"
 TRUSTED = f"SPRING_SSL_BUNDLE_PEM_{BUNDLE.upper()}_TRUSTSTORE_CERTIFICATE"
 # An app reads everything from Redis over one connection, which one thread decrypts. Lettuce offers
@@ -27,51 +27,51 @@ CONNECT_TIMEOUT, CONNECT_TIMEOUT_OF_SEVERAL = 1300, 600
 CONNECT_TIMEOUT_OF_TLS = 2500
 
 
-def redis_environment(cluster: Cluster, password: str, authority: str = "") -> dict[str, str]:
+def redis_environment(group: RedisGroup, password: str, ca: str = "") -> dict[str, str]:
     """Return the variables with which the app finds its Redis, logs in and separates its keys.
 
-    `authority` is that of the kit's own Redis if it uses TLS; "" if there is none yet.
+    `ca` is that of the kit's own Redis if it uses TLS; "" if there is none yet.
     """
-    settings = cluster.settings
+    settings = group.settings
     return {
         # Spring Boot 3.x reads the first name, 4.x the second.
         "SPRING_SESSION_REDIS_NAMESPACE": settings.session_namespace,
         "SPRING_SESSION_DATA_REDIS_NAMESPACE": settings.session_namespace,
-        **redis_place(cluster, password),
+        **redis_place(group, password),
         # Overrides what is built into the JAR.
         "SPRING_DATA_REDIS_DATABASE": "0",
-        **redis_speech(settings.redis_tls, authority),
+        **redis_tls_variables(settings.redis_tls, ca),
         **_redis_login(settings, password),
     }
 
 
-def redis_place(cluster: Cluster, password: str) -> dict[str, str]:
+def redis_place(group: RedisGroup, password: str) -> dict[str, str]:
     """Return the address of the app's Redis, or of its Sentinels."""
-    settings = cluster.settings
-    if cluster.replicates:
-        return sentinel_environment(settings.app_name, password, redis_places(cluster))
+    settings = group.settings
+    if group.replicates:
+        return sentinel_environment(settings.app_name, password, redis_places(group))
     return {
-        "SPRING_DATA_REDIS_HOST": settings.redis_address or cluster.every_redis[0].address,
+        "SPRING_DATA_REDIS_HOST": settings.redis_address or group.every[0].address,
         "SPRING_DATA_REDIS_PORT": str(settings.redis_app_port),
     }
 
 
-def redis_speech(tls: bool, authority: str) -> dict[str, str]:
-    """Return whether the app uses TLS with Redis, and the authority that it trusts there, if any.
+def redis_tls_variables(tls: bool, ca: str) -> dict[str, str]:
+    """Return whether the app uses TLS with Redis, and the CA that it trusts there, if any.
 
-    Without one, it trusts the same authorities as its Java.
+    Without one, it trusts the same CAs as its Java.
     """
-    if not authority:
+    if not ca:
         return {"SPRING_DATA_REDIS_SSL_ENABLED": "true" if tls else "false"}
     return {
         "SPRING_DATA_REDIS_SSL_ENABLED": "true",
         "SPRING_DATA_REDIS_SSL_BUNDLE": BUNDLE,
-        TRUSTED: authority,
+        TRUSTED: ca,
         CIPHERS: QUICK_CIPHER,
     }
 
 
-def _redis_login(settings: Settings, password: str) -> dict[str, str]:
+def _redis_login(settings: RedisSettings, password: str) -> dict[str, str]:
     login = {
         "SPRING_DATA_REDIS_USERNAME": settings.redis_user,
         "SPRING_DATA_REDIS_PASSWORD": password,
@@ -82,12 +82,12 @@ def _redis_login(settings: Settings, password: str) -> dict[str, str]:
     return login | {"SPRING_DATA_REDIS_USERNAME": settings.app_name}
 
 
-def redis_defaults(cluster: Cluster) -> dict[str, str]:
+def redis_defaults(group: RedisGroup) -> dict[str, str]:
     """Return the app's time-outs for Redis, and keep it from configuring the kit's Redis."""
-    settings = cluster.settings
+    settings = group.settings
     response, connection = TIMEOUT, CONNECT_TIMEOUT
-    if cluster.replicates:
-        response, connection = failover_timeout_ms(cluster), CONNECT_TIMEOUT_OF_SEVERAL
+    if group.replicates:
+        response, connection = failover_timeout_ms(group), CONNECT_TIMEOUT_OF_SEVERAL
     if settings.redis_tls:
         connection = CONNECT_TIMEOUT_OF_TLS
     return {

@@ -4,15 +4,15 @@ from hashlib import sha256
 
 from pyinfra.api.command import FunctionCommand
 
-from roles.engine.changes import Commands, run_step, step
+from roles.engine.installed_files import encoded
 from roles.engine.member import Member
-from roles.paths import Paths
-from roles.redis.tls.files import encoded
-from roles.run.run import Run
-from roles.templates import render
+from roles.engine.steps.changes import Commands, run_step, step
+from roles.engine.templates import render
+from roles.redis.paths import RedisPaths
+from roles.redis.run import RedisRun
 
 
-def eviction_files(paths: Paths) -> dict[str, str]:
+def eviction_files(paths: RedisPaths) -> dict[str, str]:
     """Return the service's files by path."""
     templates = {
         paths.redis_room_script: "redis/keep-room.sh",
@@ -23,9 +23,9 @@ def eviction_files(paths: Paths) -> dict[str, str]:
 
 
 @step("Install the service that evicts cache entries from Redis")
-def keep_room(run: Run, member: Member) -> Commands:
-    texts = eviction_files(run.paths)
+def keep_room(redis: RedisRun, member: Member) -> Commands:
+    texts = eviction_files(redis.paths)
     # As hosts compute it (redis/scripts/parts/facts.sh).
     checksum = sha256("".join(texts.values()).encode()).hexdigest()
-    if run.readings.survey(member).redis_room != checksum:
-        yield FunctionCommand(run_step, (run, "redis_room", {"texts": encoded(texts)}), {})
+    if redis.facts(member).redis_room != checksum:
+        yield FunctionCommand(run_step, (redis.run, "redis_room", {"texts": encoded(texts)}), {})

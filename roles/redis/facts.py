@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Literal, cast
 
 from roles.engine.facts import Found, all_of, facts, flag, number, text
+from roles.system.facts import SystemFacts
 
 
 @dataclass(frozen=True)
@@ -33,13 +34,13 @@ class FoundRedis:
 class FoundRedisTls:
     """TLS on a Redis host: the checksum of its files, and what the app needs.
 
-    `speaks` is "tls", or "both" during a rolling restart; "" if the app uses no TLS, and anything
-    else after an interrupted change. `chain` is the certificate, followed by the authority's.
+    `protocols` is "tls", or "both" during a rollout; "" if the app uses no TLS, and anything else
+    after an interrupted change. `chain` is the certificate, followed by the CA's.
     `renews` is whether the host creates and renews it.
     """
 
     files: str
-    speaks: str
+    protocols: str
     renews: bool
     port: int | None
     chain: bytes
@@ -77,11 +78,11 @@ def _found_redis(found: Found) -> FoundRedis | None:
 def _tls(found: Found) -> FoundRedisTls | None:
     if not (tls := _first(found, "redis_tls")):
         return None
-    files, _, speaks = tls.partition(" ")
+    files, _, protocols = tls.partition(" ")
     port, chain = _first(found, "redis_tls_listens"), _first(found, "redis_certificate")
     return FoundRedisTls(
         files,
-        speaks,
+        protocols,
         _first(found, "redis_tls_renews") == "yes",
         int(port) if port.isdecimal() else None,
         b64decode(chain),
@@ -100,7 +101,7 @@ def _first(found: Found, name: str) -> str:
 
 
 @dataclass(frozen=True)
-class RedisFacts:
+class RedisFacts(SystemFacts):
     """The Redis of a host; None if there is none yet."""
 
     # The kernel's vm.overcommit_memory, if the kit has set it.
@@ -123,3 +124,8 @@ class RedisFacts:
     redis_tls: FoundRedisTls | None = facts(_tls)
     found_redis: FoundRedis | None = facts(_found_redis)
     sessions_in_redis: int | None = number()
+    # The primary's address according to the host's Sentinel; "-" if it names none.
+    sentinel_primary: str | None = text()
+    sentinel_listens: int | None = number()
+    # On an app server, the checksum of the service that follows a failover.
+    follower: str | None = text()

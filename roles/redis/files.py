@@ -2,12 +2,11 @@
 
 from math import ceil
 
-from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.redis.sentinel.order import PRIORITY
-from roles.redis.settings import SEPARATOR
-from roles.settings import Settings
-from roles.templates import render
+from roles.engine.templates import render
+from roles.redis.group import RedisGroup
+from roles.redis.primary import PRIORITY
+from roles.redis.settings import SEPARATOR, RedisSettings
 
 # Commands that read and write keys; key patterns restrict them to the app's own. Commands that list
 # keys are excluded: they show the IDs of other apps' sessions, with which these could be hijacked.
@@ -25,7 +24,7 @@ CACHE_COMMANDS = ("+keys", "+scan", "+eval", "+evalsha", "+script|load", "+scrip
 CONFIGURING_COMMAND = "+config|get"
 
 
-def redis_rights(settings: Settings, sets_up: bool = False) -> str:
+def redis_rights(settings: RedisSettings, sets_up: bool = False) -> str:
     """Return the rights of the app's Redis user, for both of Spring Session's repositories.
 
     They include what caches and locks need if the app has more keys than its sessions, and what an
@@ -56,7 +55,7 @@ def _lock_channel(prefix: str) -> str:
 
 
 def render_redis(
-    cluster: Cluster, member: Member, maxmemory_mb: int, priority: int = PRIORITY
+    group: RedisGroup, member: Member, maxmemory_mb: int, priority: int = PRIORITY
 ) -> str:
     """Render the settings of a host's Redis, with its memory limit.
 
@@ -64,14 +63,14 @@ def render_redis(
     """
     return render(
         "redis/session-cluster.conf.j2",
-        **cluster.settings.paths.variables,
+        **group.settings.paths.variables,
         address=member.address,
-        port=cluster.settings.redis_port,
+        port=group.settings.redis_port,
         maxmemory_mb=maxmemory_mb,
         priority=priority,
-        replicates=cluster.replicates,
-        replicas_to_write=cluster.redis_majority - 1,
-        max_lag_seconds=ceil(cluster.settings.redis_down_after_ms / 1000),
+        replicates=group.replicates,
+        replicas_to_write=group.majority - 1,
+        max_lag_seconds=ceil(group.settings.redis_down_after_ms / 1000),
     )
 
 
@@ -80,14 +79,14 @@ def render_redis_seed() -> str:
     return render("redis/redis.conf.j2")
 
 
-def render_redis_unit_options(cluster: Cluster) -> str:
+def render_redis_unit_options(group: RedisGroup) -> str:
     """Render the systemd drop-in for Redis: restarts on a late network, and the kit's settings.
 
     With several hosts, it also makes another one the primary before Redis stops.
     """
     return render(
-        "redis/systemd/system/redis-server.service.d/session-cluster.conf.j2",
-        **cluster.settings.paths.variables,
-        replicates=cluster.replicates,
-        restart_seconds=ceil(2 * cluster.settings.redis_down_after_ms / 1000),
+        "redis/systemd/system/server.service.d/session-cluster.conf.j2",
+        **group.settings.paths.variables,
+        replicates=group.replicates,
+        restart_seconds=ceil(2 * group.settings.redis_down_after_ms / 1000),
     )

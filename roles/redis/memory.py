@@ -1,8 +1,8 @@
 """Redis's memory limit, and whether a host has enough memory for its roles."""
 
-from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.survey import HostSurvey
+from roles.redis.facts import RedisFacts
+from roles.redis.group import RedisGroup
 
 # In percent: Redis's default; next to an app, what stays free, and what Redis gets at least.
 DEFAULT_PERCENT, SPARE_PERCENT, LEAST_PERCENT = 60, 10, 10
@@ -27,39 +27,39 @@ def redis_memory_mb(memory_mb: int, percent: int, found_mb: int | None) -> int:
 
 
 def redis_share_mb(
-    cluster: Cluster, member: Member, memory_mb: int, found_mb: int | None = None
+    group: RedisGroup, member: Member, memory_mb: int, found_mb: int | None = None
 ) -> int:
     """Return Redis's memory limit, as configured or as it fits next to an app.
 
     By default, a higher current limit stays: lowering it would delete sessions at once.
     """
-    configured = cluster.settings.redis_memory_percent
+    configured = group.settings.redis_memory_percent
     if configured is not None:
         return redis_memory_mb(memory_mb, configured, found_mb)
     percent = DEFAULT_PERCENT
-    if member in cluster.every_app:
-        left = 100 - SPARE_PERCENT - cluster.settings.app_heap_percent
+    if member in group.every_client:
+        left = 100 - SPARE_PERCENT - group.settings.app_heap_percent
         percent = max(LEAST_PERCENT, min(percent, left))
     wanted = redis_memory_mb(memory_mb, percent, found_mb)
     most = redis_memory_mb(memory_mb, DEFAULT_PERCENT, found_mb)
     return min(max(wanted, found_mb or 0), most)
 
 
-def memory_error(cluster: Cluster, member: Member, survey: HostSurvey) -> str | None:
+def memory_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
     """Report too little memory for Redis, or for Redis and the app; None if there is enough."""
-    if not cluster.deploys_redis(member):
+    if not group.deploys(member):
         return None
-    if survey.memory_mb < REDIS_MEMORY_MB:
+    if facts.memory_mb < REDIS_MEMORY_MB:
         return (
-            f"it reports {survey.memory_mb} MB of memory: Redis needs a host with at least "
+            f"it reports {facts.memory_mb} MB of memory: Redis needs a host with at least "
             f"{REDIS_MEMORY_MB} MB."
         )
-    heap, redis = cluster.settings.app_heap_percent, cluster.settings.redis_memory_percent
-    if member not in cluster.app or redis is None or heap + redis <= 100:
+    heap, redis = group.settings.app_heap_percent, group.settings.redis_memory_percent
+    if member not in group.clients or redis is None or heap + redis <= 100:
         return None
-    heap_mb, redis_mb = _share_mb(survey.memory_mb, heap), _share_mb(survey.memory_mb, redis)
+    heap_mb, redis_mb = _share_mb(facts.memory_mb, heap), _share_mb(facts.memory_mb, redis)
     return (
         f"app_heap_percent={heap} gives the app {heap_mb} MB and redis_memory_percent={redis} "
-        f"gives Redis {redis_mb} MB, but it has {survey.memory_mb} MB. Lower them to less than 100 "
+        f"gives Redis {redis_mb} MB, but it has {facts.memory_mb} MB. Lower them to less than 100 "
         "in total, or give Redis its own host."
     )

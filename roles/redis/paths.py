@@ -4,11 +4,13 @@ from roles.engine.paths import AppPath, EnginePaths
 
 
 class RedisPaths(EnginePaths):
-    """Redis's files, which all apps share, and the app's password."""
+    """The files of Redis and Sentinel, which all apps share, and the app's password."""
 
     # Debian's names: the package and the service, the programs and the user.
     redis_server = "redis-server"
     redis_cli = "redis-cli"
+    # The package of the client alone.
+    redis_tools = "redis-tools"
     redis_check = "redis-check-rdb"
     redis_account = "redis"
 
@@ -37,3 +39,43 @@ class RedisPaths(EnginePaths):
     redis_room_command = "/etc/redis/keep-room.lua"
     redis_room_unit_file = "/etc/systemd/system/session-cluster-redis-room.service"
     redis_room_files = f"{redis_room_script} {redis_room_command} {redis_room_unit_file}"
+
+    # Debian's name of its package and service.
+    sentinel_service = "redis-sentinel"
+    # The Redis user with which the Redis hosts and Sentinels log in to each other.
+    sentinel_user = "redis-sentinel"
+    # Sentinel's name for the Redis hosts of a cluster.
+    redis_group = "sessions"
+    sentinel_log = "/var/log/redis/redis-sentinel.log"
+    sentinel_conf = "/etc/redis/sentinel.conf"
+    sentinel_users_file = "/etc/redis/sentinel.acl"
+    sentinel_password_file = "/etc/redis/sentinel.password"
+    sentinel_unit_options_file = "/etc/systemd/system/redis-sentinel.service.d/session-cluster.conf"
+    # Sentinel runs the first after a failover, and the second when it loses or regains a host.
+    # Redis's unit runs the third before Redis stops.
+    sentinel_script_file = "/etc/redis/demoted.sh"
+    alone_script_file = "/etc/redis/alone.sh"
+    handover_script_file = "/etc/redis/hand-over.sh"
+
+    # Closes the app's connections to a demoted primary.
+    follower_script_file = AppPath("/etc/{app}/follow-redis.sh")
+    follower_unit = AppPath("session-cluster-{app}-redis.service")
+    follower_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-redis.service")
+
+    # TLS, in a folder of root's.
+    redis_tls = "/var/lib/session-cluster/redis/tls"
+    # Read after all other settings, so it overrides them.
+    redis_tls_settings = "/var/lib/session-cluster/redis/tls/redis.conf"
+    # Exists if Redis accepts only TLS.
+    redis_only_tls = "/var/lib/session-cluster/redis/tls/only-tls.conf"
+    # Each file also contains its key.
+    redis_certificate = "/var/lib/session-cluster/redis/tls/redis.pem"
+    redis_ca = "/var/lib/session-cluster/redis/tls/authority.pem"
+    redis_renewal = "session-cluster-redis-certificate"
+    redis_renewal_script = "/var/lib/session-cluster/redis/tls/renew-certificate.sh"
+    redis_renewal_service = "/etc/systemd/system/session-cluster-redis-certificate.service"
+    redis_renewal_timer = "/etc/systemd/system/session-cluster-redis-certificate.timer"
+    # In the order of their checksum.
+    redis_tls_files = " ".join(
+        (redis_tls_settings, redis_renewal_script, redis_renewal_service, redis_renewal_timer)
+    )

@@ -4,22 +4,22 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Annotated
 
-from pydantic import StringConstraints
+from pydantic import Field, StringConstraints
 
-from roles.app.settings import SessionSettings
-from roles.configuration.setting_types import (
+from roles.engine.errors import RefusedError
+from roles.engine.setting_types import (
     FilePath,
     KeyPrefix,
     Milliseconds,
     Percent,
     UnprivilegedPort,
 )
-from roles.errors import RefusedError
-from roles.redis.sentinel.settings import SentinelSettings
+from roles.redis.paths import RedisPaths
+from roles.site import SiteSettings
 
 # Separates the parts of a key, by convention.
 SEPARATOR = ":"
-# Characters that systemd's EnvironmentFile, Spring and redis-cli all read unchanged.
+# Characters that systemd's EnvironmentFile, Spring and Redis's client all read unchanged.
 PLAIN = re.compile(r"[!#-\[\]-_a-~]+")
 
 
@@ -52,7 +52,7 @@ def external_redis_error(address: str, login: Mapping[str, object]) -> str | Non
     return None
 
 
-def given_password(variable: str, environment: Mapping[str, str]) -> str:
+def supplied_password(variable: str, environment: Mapping[str, str]) -> str:
     """Read an external Redis's password from this machine's environment; "" if it needs none.
 
     Raises RefusedError if the variable is missing or invalid, and never shows its value.
@@ -73,7 +73,7 @@ def given_password(variable: str, environment: Mapping[str, str]) -> str:
     return password
 
 
-class RedisSettings(SentinelSettings, SessionSettings):
+class RedisSettings(SiteSettings):
     """Redis and the app's keys."""
 
     redis_key_prefixes: list[KeyPrefix]
@@ -89,6 +89,12 @@ class RedisSettings(SentinelSettings, SessionSettings):
     adopt_redis: bool = False
     redis_timeout_ms: Milliseconds | None
     redis_connect_timeout_ms: Milliseconds | None
+    sentinel_port: UnprivilegedPort
+    redis_down_after_ms: Annotated[int, Field(ge=1000, le=60_000)]
+
+    @property
+    def paths(self) -> RedisPaths:
+        return RedisPaths(self.app_name)
 
     @property
     def uses_redis(self) -> bool:

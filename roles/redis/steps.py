@@ -11,66 +11,62 @@ from pyinfra.api.state import State, StateStage
 from pyinfra.context import host
 from pyinfra.operations import files
 
-from roles.engine.changes import Commands, change, refuse, run_step, show, step, under_lock
+from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
-from roles.errors import RefusedError
+from roles.engine.steps.changes import Commands, change, refuse, run_step, show, step, under_lock
+from roles.redis import tls_steps as redis_tls
 from roles.redis.cache_eviction import keep_room
 from roles.redis.password_rotation import forget_passwords, renew_passwords
-from roles.redis.preflight import replaced_at_once
+from roles.redis.primary import announced_mixture
 from roles.redis.restart import read_restart, restart_sentences, several_restart
-from roles.redis.sentinel.order import announced_mixture
-from roles.redis.sentinel.secrets import shared_secrets
-from roles.redis.sentinel.steps import leave_sentinel
-from roles.redis.tls import steps as redis_tls
-from roles.redis.variables import RedisAction, redis_variables, sets_up_redis
-from roles.run.run import Run
+from roles.redis.run import RedisRun
+from roles.redis.sentinel_steps import leave_sentinel, shared_secrets
+from roles.redis.variables import RedisAction, redis_variables
 
 # Redis forks to rewrite its file; without this, the fork fails if half the memory is in use.
 OVERCOMMITS = 1
 # In seconds, in addition to the wait for other runs: for a full copy of the primary and a failover.
-TURN_TIMEOUT = 300
+HOST_TIMEOUT = 300
 
 
-def _check(run: Run, member: Member, turns_before: int = 0) -> ScriptResult:
-    """Check what a host's Redis needs, once per stage and turn.
+def _check(redis: RedisRun, member: Member, earlier_visits: int = 0) -> ScriptResult:
+    """Check what a host's Redis needs, once per stage and visit.
 
     The first call checks all hosts at the same time.
     """
-    for each in run.cluster.redis:
-        _start_check(run, each, run.stage, 0)
-    result: ScriptResult = _start_check(run, member, run.stage, turns_before).get()
+    for each in redis.group.members:
+        _start_check(redis, each, redis.run.stage, 0)
+    result: ScriptResult = _start_check(redis, member, redis.run.stage, earlier_visits).get()
     return result
 
 
 @cache
 def _start_check(
-    run: Run, member: Member, stage: StateStage, turns_before: int
+    redis: RedisRun, member: Member, stage: StateStage, earlier_visits: int
 ) -> "Greenlet[..., ScriptResult]":
-    variables = redis_variables(run, member, RedisAction.CHECK)
-    return spawn(run.ask, member, "redis", variables, timeout=30)
+    variables = redis_variables(redis, member, RedisAction.CHECK)
+    return spawn(redis.run.ask, member, "redis", variables, timeout=30)
 
 
-def _is_due(run: Run, member: Member, turns_before: int) -> bool:
-    if not _check(run, member, turns_before).succeeded:
+def _is_due(redis: RedisRun, member: Member, earlier_visits: int) -> bool:
+    if not _check(redis, member, earlier_visits).succeeded:
         return True
-    if turns_before or not run.cluster.replicates:
+    if earlier_visits or not redis.group.replicates:
         return False
-    primary = run.readings.survey(run.readings.redis_primary())
-    return run.readings.survey(member).redis_secrets != primary.redis_secrets
+    primary = redis.facts(redis.primary())
+    return redis.facts(member).redis_secrets != primary.redis_secrets
 
 
-def announced_restart(run: Run) -> list[str]:
+def announced_restart(redis: RedisRun) -> list[str]:
     """Return sentences about the restarts of Redis in this run; nothing if there are none."""
-    if run.work != "deploy":
-        return []
     restarts = {
         member.name: restart
-        for member in run.cluster.redis
-        if run.cluster.deploys_redis(member)
-        if (restart := read_restart(_check(run, member).lines))
+        for member in redis.group.members
+        if redis.group.deploys(member)
+        if (restart := read_restart(_check(redis, member).lines))
     }
-    if restarts and run.cluster.replicates and _has_replica(run):
+    if restarts and redis.group.replicates and _has_replica(redis):
         return [several_restart(restarts)]
     return [
         sentence
@@ -79,84 +75,82 @@ def announced_restart(run: Run) -> list[str]:
     ]
 
 
-def announced_versions(run: Run) -> list[str]:
-    """Report different versions on several Redis hosts, or that all hosts are replaced."""
-    cluster = run.cluster
-    surveys = {each: run.readings.survey(each) for each in cluster.members}
-    several = {each.name: surveys[each] for each in cluster.redis if cluster.replicates}
-    return [*announced_mixture(several), *replaced_at_once(cluster, surveys)]
+def announced_versions(redis: RedisRun) -> list[str]:
+    """Report different versions on several Redis hosts."""
+    several = redis.group.members if redis.group.replicates else ()
+    return announced_mixture({each.name: redis.facts(each) for each in several})
 
 
-def _has_replica(run: Run) -> bool:
-    found = [run.readings.survey(member).redis_replication for member in run.cluster.redis]
+def _has_replica(redis: RedisRun) -> bool:
+    found = [redis.facts(member).redis_replication for member in redis.group.members]
     return any(each and not each.leads for each in found)
 
 
-def _take_turn(state: State, host: Host, run: Run, member: Member) -> bool:
+def _configure(state: State, host: Host, redis: RedisRun, member: Member) -> bool:
     try:
-        secrets = shared_secrets(run, member)
+        secrets = shared_secrets(redis, member)
     except RefusedError as error:
         return refuse(state, host, str(error))
-    variables = redis_variables(run, member, RedisAction.APPLY) | secrets
-    return show(host, change(run, host, "redis", variables, BUSY_TIMEOUT + TURN_TIMEOUT))
+    variables = redis_variables(redis, member, RedisAction.APPLY) | secrets
+    return show(host, change(redis.run, host, "redis", variables, BUSY_TIMEOUT + HOST_TIMEOUT))
 
 
 @operation()
-def configure(run: Run, member: Member, turn: int) -> Commands:
-    """Configure the Redis host of this turn and its users, and wait until it responds to them."""
-    turns = run.readings.redis_turns()
-    if turn >= len(turns) or turns[turn] != member.name:
+def configure(redis: RedisRun, member: Member, position: int) -> Commands:
+    """Configure the Redis host at this position of the order, and wait until it responds."""
+    order = redis.order()
+    if position >= len(order) or order[position] != member.name:
         return
-    if _is_due(run, member, turns[:turn].count(member.name)):
-        yield FunctionCommand(_take_turn, (run, member), {})
+    if _is_due(redis, member, order[:position].count(member.name)):
+        yield FunctionCommand(_configure, (redis, member), {})
 
 
-def apply(run: Run, member: Member) -> None:
+def apply(redis: RedisRun, member: Member) -> None:
     """Set up Redis on the hosts of the group redis, one after the other."""
-    renew_passwords(run, member)
+    renew_passwords(redis, member)
     under_lock(
         name="Allow Redis to fork when memory is low",
-        run=run,
-        is_due=lambda: run.readings.survey(member).overcommits != OVERCOMMITS,
+        run=redis.run,
+        is_due=lambda: redis.facts(member).overcommits != OVERCOMMITS,
         prepare=files.put,
         src=StringIO(f"vm.overcommit_memory = {OVERCOMMITS}\n"),
-        dest=run.paths.sysctl_of_redis,
+        dest=redis.paths.sysctl_of_redis,
         mode="644",
     )
     # A new replica needs TLS to reach the primary; a single Redis is switched while it runs.
-    if run.cluster.replicates:
-        redis_tls.apply(run, member)
-    hosts = len(run.cluster.redis)
-    # The primary of several hosts may have a second turn.
-    turns = hosts + 1 if hosts > 1 else 1
-    for turn in host.loop(range(turns)):
-        which = f", host {turn + 1} of at most {turns}" if hosts > 1 else ""
+    if redis.group.replicates:
+        redis_tls.apply(redis, member)
+    hosts = len(redis.group.members)
+    # The primary of several hosts may be configured twice.
+    positions = hosts + 1 if hosts > 1 else 1
+    for position in host.loop(range(positions)):
+        which = f", host {position + 1} of at most {positions}" if hosts > 1 else ""
         configure(
             name=f"Configure Redis and wait until it answers{which}",
-            run=run,
+            redis=redis,
             member=member,
-            turn=turn,
+            position=position,
         )
-    if not run.cluster.replicates:
-        redis_tls.apply(run, member)
-    keep_room(run, member)
+    if not redis.group.replicates:
+        redis_tls.apply(redis, member)
+    keep_room(redis, member)
 
 
-def _remove_rights(state: State, host: Host, run: Run, member: Member) -> bool:
-    variables = redis_variables(run, member, RedisAction.APPLY, is_last=True)
+def _remove_rights(state: State, host: Host, redis: RedisRun, member: Member) -> bool:
+    variables = redis_variables(redis, member, RedisAction.APPLY, is_last=True)
     # The host already has its passwords and the other apps' users, so this needs no secrets.
-    return run_step(state, host, run, "redis", variables, BUSY_TIMEOUT + TURN_TIMEOUT)
+    return run_step(state, host, redis.run, "redis", variables, BUSY_TIMEOUT + HOST_TIMEOUT)
 
 
 @step("Remove unused rights of the app's Redis user")
-def remove_rights(run: Run, member: Member) -> Commands:
-    if sets_up_redis(run) and not sets_up_redis(run, is_last=True):
-        yield FunctionCommand(_remove_rights, (run, member), {})
+def remove_rights(redis: RedisRun, member: Member) -> Commands:
+    if redis.is_set_up_by_app(False) and not redis.is_set_up_by_app(True):
+        yield FunctionCommand(_remove_rights, (redis, member), {})
 
 
-def leave(run: Run, member: Member) -> None:
-    """Remove what the Redis hosts no longer need after the rolling restart."""
-    remove_rights(run, member)
-    forget_passwords(run, member)
-    leave_sentinel(run, member)
-    redis_tls.leave(run, member)
+def leave(redis: RedisRun, member: Member) -> None:
+    """Remove what the Redis hosts no longer need after the rollout."""
+    remove_rights(redis, member)
+    forget_passwords(redis, member)
+    leave_sentinel(redis, member)
+    redis_tls.leave(redis, member)

@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 
 from roles.engine.facts import all_of, flag, part, text
+from roles.network.facts import NetworkFacts
 
 
 @dataclass(frozen=True)
@@ -36,7 +37,7 @@ class FoundKeepalived:
 
 
 @dataclass(frozen=True)
-class VirtualIpFacts:
+class VirtualIpFacts(NetworkFacts):
     """A host's keepalived."""
 
     keepalived: FoundKeepalived = part(FoundKeepalived)

@@ -1,11 +1,11 @@
 """keepalived's files on a load balancer."""
 
+from collections.abc import Sequence
 from hashlib import sha256
 from ipaddress import ip_address
 
-from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.templates import TEMPLATES, render
+from roles.engine.templates import TEMPLATES, render
 from roles.virtual_ip.paths import VirtualIpPaths, keepalived_file
 from roles.virtual_ip.plan import Links, router_id
 
@@ -13,12 +13,13 @@ from roles.virtual_ip.plan import Links, router_id
 FIRST_PRIORITY = 200
 
 
-def keepalived_files(cluster: Cluster, lb: Member, links: Links) -> dict[str, str]:
+def keepalived_files(
+    address: str, lbs: Sequence[Member], lb: Member, links: Links
+) -> dict[str, str]:
     """Return each file's text by its path."""
-    address = cluster.settings.virtual_ip
     # Without peers, keepalived would use multicast, which reaches other routers on the network.
     loopback = "127.0.0.1" if ip_address(address).version == 4 else "::1"
-    peers = [other.address for other in cluster.every_lb if other != lb]
+    peers = [other.address for other in lbs if other != lb]
     return {
         VirtualIpPaths.keepalived_conf: _text("keepalived.conf"),
         VirtualIpPaths.keepalived_check: _text("session-cluster/nginx-answers.sh"),
@@ -32,7 +33,7 @@ def keepalived_files(cluster: Cluster, lb: Member, links: Links) -> dict[str, st
             check=VirtualIpPaths.keepalived_check,
             let_go=VirtualIpPaths.keepalived_let_go,
             router=router_id(address),
-            priority=FIRST_PRIORITY - cluster.every_lb.index(lb),
+            priority=FIRST_PRIORITY - lbs.index(lb),
             interface=links.own,
             address_interface=links.to_visitors,
             own=lb.address,
@@ -46,5 +47,5 @@ def _text(template: str) -> str:
 
 
 def keepalived_sum(text: str) -> str:
-    """Return a file's checksum, as survey.sh computes it."""
+    """Return a file's checksum, as facts.sh computes it."""
     return sha256(text.encode()).hexdigest()

@@ -4,33 +4,34 @@ The new holder passes packets of connections that it doesn't know to the old one
 address, without announcing it, until these connections have ended.
 """
 
+from collections.abc import Sequence
 from ipaddress import ip_address
 
-from roles.engine.changes import command, required
+from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.errors import RefusedError
-from roles.run.run import Run
+from roles.engine.steps.changes import command, required
 from roles.virtual_ip.plan import has_virtual_ip
+from roles.virtual_ip.steps import VirtualIpRun
 
 # For the steps before and after the drain.
 SPARE_SECONDS = 60
 
 
-def move_address(run: Run, member: Member) -> None:
+def move_address(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> None:
     """Stop a load balancer's keepalived, so that it has no visitors; raises RefusedError."""
-    settings, survey = run.cluster.settings, run.readings.survey(member)
-    if not has_virtual_ip(survey, settings.virtual_ip):
+    settings, facts = run.settings, run.facts(member)
+    if not has_virtual_ip(facts, settings.virtual_ip):
         command(run, member, "systemctl stop keepalived")
         return
     address = ip_address(settings.virtual_ip)
-    in_network = (each.network.ip for each in survey.addresses if address in each.network.network)
+    in_network = (each.network.ip for each in facts.addresses if address in each.network.network)
     variables = {
         "virtual_ip": settings.virtual_ip,
         "family": "ip6" if address.version == 6 else "ip",
         "old_holder": str(next((each for each in in_network if each != address), member.address)),
     }
     seconds = str(settings.drain_timeout + SPARE_SECONDS)
-    others = [each for each in run.cluster.lb if each != member]
+    others = [each for each in lbs if each != member]
     for other in others:
         required(run, other, "pass_back", {**variables, "seconds": seconds})
     drain = {"drain_timeout": str(settings.drain_timeout)}
@@ -38,7 +39,7 @@ def move_address(run: Run, member: Member) -> None:
         run.host(member).log(line)
     for other in others:
         run.forget(other)
-    if not any(has_virtual_ip(run.readings.survey(each), settings.virtual_ip) for each in others):
+    if not any(has_virtual_ip(run.facts(each), settings.virtual_ip) for each in others):
         command(run, member, "systemctl start keepalived")
         raise RefusedError(
             f"No load balancer took the virtual address, so {member.name} keeps it: see "

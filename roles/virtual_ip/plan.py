@@ -4,9 +4,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from ipaddress import ip_address
 
-from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.survey import HostSurvey
+from roles.virtual_ip.facts import VirtualIpFacts
 from roles.virtual_ip.paths import VirtualIpPaths
 
 # VRRP's router IDs are 1 to 255.
@@ -26,9 +25,9 @@ def router_id(address: str) -> int:
     return int(ip_address(address)) % ROUTERS + 1
 
 
-def find_links(virtual_ip: str, member: Member, survey: HostSurvey) -> Links | str:
+def find_links(virtual_ip: str, member: Member, facts: VirtualIpFacts) -> Links | str:
     """Return both interfaces, or report which one is missing and what to do."""
-    own = [each.interface for each in survey.addresses if str(each.network.ip) == member.address]
+    own = [each.interface for each in facts.addresses if str(each.network.ip) == member.address]
     if not own:
         return (
             f"none of its interfaces has {member.address}, which keepalived needs: set `address` "
@@ -37,11 +36,11 @@ def find_links(virtual_ip: str, member: Member, survey: HostSurvey) -> Links | s
     wanted = ip_address(virtual_ip)
     near = [
         each.interface
-        for each in survey.addresses
+        for each in facts.addresses
         if wanted in each.network.network and each.network.ip != wanted
     ]
     if not near:
-        networks = ", ".join(str(each.network) for each in survey.addresses)
+        networks = ", ".join(str(each.network) for each in facts.addresses)
         return (
             f"virtual_ip {virtual_ip} is in none of its networks ({networks}): choose a free "
             "address in a network that all load balancers share."
@@ -49,31 +48,29 @@ def find_links(virtual_ip: str, member: Member, survey: HostSurvey) -> Links | s
     return Links(own[0], own[0] if own[0] in near else near[0])
 
 
-def has_virtual_ip(survey: HostSurvey, virtual_ip: str) -> bool:
+def has_virtual_ip(facts: VirtualIpFacts, virtual_ip: str) -> bool:
     """Return whether a host currently has the address."""
-    return bool(virtual_ip) and any(str(each.network.ip) == virtual_ip for each in survey.addresses)
+    return bool(virtual_ip) and any(str(each.network.ip) == virtual_ip for each in facts.addresses)
 
 
-def holders(cluster: Cluster, surveys: Mapping[str, HostSurvey]) -> list[str]:
+def holders(address: str, all_facts: Mapping[str, VirtualIpFacts]) -> list[str]:
     """Return the names of the load balancers that have the virtual address; it should be one."""
-    address = cluster.settings.virtual_ip
-    return [name for name, survey in surveys.items() if has_virtual_ip(survey, address)]
+    return [name for name, facts in all_facts.items() if has_virtual_ip(facts, address)]
 
 
-def virtual_address_error(cluster: Cluster, member: Member, survey: HostSurvey) -> str | None:
+def virtual_address_error(address: str, member: Member, facts: VirtualIpFacts) -> str | None:
     """Report why a load balancer can't have the virtual address, and what to do; None if it can."""
-    address = cluster.settings.virtual_ip
-    if not address or member not in cluster.lb:
+    if not address:
         return None
-    links = find_links(address, member, survey)
+    links = find_links(address, member, facts)
     if isinstance(links, str):
         return links
-    if survey.keepalived.conf == "others":
+    if facts.keepalived.conf == "others":
         return (
             f"{VirtualIpPaths.keepalived_conf} is not the kit's and is left unchanged: add "
             f"`include {VirtualIpPaths.keepalived_folder}/*.conf` at its end, and deploy again."
         )
-    for other in survey.keepalived.addresses:
+    for other in facts.keepalived.addresses:
         same_version = ip_address(other.address).version == ip_address(address).version
         if other.address != address and same_version and other.router == router_id(address):
             return (
@@ -83,17 +80,14 @@ def virtual_address_error(cluster: Cluster, member: Member, survey: HostSurvey) 
     return None
 
 
-def address_in_use(cluster: Cluster, surveys: Iterable[HostSurvey]) -> str | None:
-    """Report that a host other than the load balancers has the virtual address; None if not.
-
-    Nothing is reported if the run excludes a load balancer (`without`), which may have it.
-    """
-    address, found = cluster.settings.virtual_ip, list(surveys)
-    if not address or len(cluster.lb) < len(cluster.every_lb):
+def address_in_use(address: str, all_facts: Iterable[VirtualIpFacts]) -> str | None:
+    """Report that a host other than the load balancers has the virtual address; None if not."""
+    found = list(all_facts)
+    if not address:
         return None
-    if any(has_virtual_ip(survey, address) for survey in found):
+    if any(has_virtual_ip(facts, address) for facts in found):
         return None
-    answers = next((survey.keepalived.answers for survey in found if survey.keepalived.answers), "")
+    answers = next((facts.keepalived.answers for facts in found if facts.keepalived.answers), "")
     if not answers:
         return None
     return (

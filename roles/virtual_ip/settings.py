@@ -1,7 +1,28 @@
-"""Checks a virtual address against the inventory."""
+"""The virtual address, and its check against the inventory."""
 
 from collections.abc import Collection, Mapping
 from ipaddress import ip_address
+from typing import Annotated
+
+from pydantic import AfterValidator
+
+from roles.engine.addresses import address_of
+from roles.site import SiteSettings
+
+
+def _virtual_ip(value: str) -> str:
+    try:
+        return value and address_of(value)
+    except ValueError:
+        raise ValueError(
+            'the IP address of a host, such as "192.0.2.10", without a prefix length, or ""'
+        ) from None
+
+
+class VirtualIpSettings(SiteSettings):
+    """The address that moves between the load balancers."""
+
+    virtual_ip: Annotated[str, AfterValidator(_virtual_ip)]
 
 
 def virtual_ip_error(

@@ -5,7 +5,7 @@ new SSH connection and a request to the address succeed.
 """
 
 from base64 import b64encode
-from functools import partial
+from collections.abc import Callable, Sequence
 
 from pyinfra.api.command import FunctionCommand
 from pyinfra.api.host import Host
@@ -13,48 +13,55 @@ from pyinfra.api.operation import operation
 from pyinfra.api.state import State
 from pyinfra.context import host
 
-from roles.engine.changes import TRIAL_SECONDS, Commands, change, confirm, show
+from roles.engine.installed_files import InstalledFile, plain
 from roles.engine.member import Member
-from roles.engine.placed_files import PlacedFile, plain
 from roles.engine.scripts import BUSY_TIMEOUT
-from roles.run.run import Run
+from roles.engine.steps.changes import TRIAL_SECONDS, Commands, change, confirm, show
+from roles.engine.steps.run import RoleRun
+from roles.virtual_ip.facts import VirtualIpFacts
 from roles.virtual_ip.files import keepalived_files, keepalived_sum
 from roles.virtual_ip.paths import VirtualIpPaths
 from roles.virtual_ip.plan import find_links
+from roles.virtual_ip.settings import VirtualIpSettings
 
 # It may wait for a step of its own app, and for another app's step and trial.
 HOLD_TIMEOUT = 2 * BUSY_TIMEOUT + 2 * TRIAL_SECONDS
+VirtualIpRun = RoleRun[VirtualIpSettings, VirtualIpFacts]
+# Requests the site at the address, and returns the error.
+Visit = Callable[[], str | None]
 
 
-def _texts(run: Run, member: Member) -> dict[str, str]:
-    """Return keepalived's files for a load balancer; raises RefusedError without a survey."""
-    address, survey = run.cluster.settings.virtual_ip, run.readings.survey(member)
-    links = find_links(address, member, survey) if address else ""
+def _texts(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> dict[str, str]:
+    """Return keepalived's files for a load balancer; raises RefusedError without its facts."""
+    address, facts = run.settings.virtual_ip, run.facts(member)
+    links = find_links(address, member, facts) if address else ""
     if isinstance(links, str):
         return {}
-    texts = keepalived_files(run.cluster, member, links)
-    if survey.keepalived.conf == "joined":
+    texts = keepalived_files(address, lbs, member, links)
+    if facts.keepalived.conf == "joined":
         del texts[VirtualIpPaths.keepalived_conf]
     return texts
 
 
-def placed_files(run: Run, member: Member) -> list[PlacedFile]:
+def installed_files(
+    run: VirtualIpRun, member: Member, lbs: Sequence[Member]
+) -> list[InstalledFile]:
     """Return a load balancer's keepalived files after the run."""
-    return [PlacedFile(path, text, plain) for path, text in _texts(run, member).items()]
+    return [InstalledFile(path, text, plain) for path, text in _texts(run, member, lbs).items()]
 
 
-def _unused_addresses(run: Run, member: Member) -> list[str]:
+def _unused_addresses(run: VirtualIpRun, member: Member) -> list[str]:
     """Return the host's virtual addresses that no site uses after this run."""
-    settings = run.cluster.settings
+    settings = run.settings
     return [
         found.address
-        for found in run.readings.survey(member).keepalived.addresses
+        for found in run.facts(member).keepalived.addresses
         if found.address != settings.virtual_ip and set(found.apps) <= {settings.app_name}
     ]
 
 
-def _is_settled(run: Run, member: Member) -> bool:
-    found, texts = run.readings.survey(member).keepalived, _texts(run, member)
+def _is_current(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> bool:
+    found, texts = run.facts(member).keepalived, _texts(run, member, lbs)
     if not texts:
         return True
     wanted = {path: keepalived_sum(text) for path, text in texts.items()}
@@ -62,43 +69,44 @@ def _is_settled(run: Run, member: Member) -> bool:
     return found.runs and is_own and found.files == tuple(wanted.values())
 
 
-def _hold(state: State, host: Host, run: Run, member: Member) -> bool:
+def _hold(
+    state: State, host: Host, run: VirtualIpRun, member: Member, lbs: Sequence[Member], visit: Visit
+) -> bool:
     scripts = (VirtualIpPaths.keepalived_check, VirtualIpPaths.keepalived_let_go)
-    placed = [
+    file_lines = [
         f"{'0755' if path in scripts else '0644'} {path} {b64encode(text.encode()).decode()}\n"
-        for path, text in _texts(run, member).items()
+        for path, text in _texts(run, member, lbs).items()
     ]
     variables = {
-        "placed": "".join(placed),
+        "file_lines": "".join(file_lines),
         "left": " ".join(_unused_addresses(run, member)),
         "trial_seconds": str(TRIAL_SECONDS),
     }
     tried = change(run, host, "virtual_ip", variables, HOLD_TIMEOUT)
     if not tried.succeeded:
         return show(host, tried)
-    # Imported only here because the HTTP client loads slowly, and most runs don't need it.
-    from roles.virtual_ip.visit import unanswered
-
-    return show(host, confirm(run, host, VirtualIpPaths.virtual_ip_trial, partial(unanswered, run)))
+    return show(host, confirm(run, host, VirtualIpPaths.virtual_ip_trial, visit))
 
 
 @operation()
-def hold(run: Run, member: Member, newcomers: bool) -> Commands:
+def hold(
+    run: VirtualIpRun, member: Member, lbs: Sequence[Member], visit: Visit, newcomers: bool
+) -> Commands:
     """Configure the virtual address on a load balancer.
 
     Those that have it configured are updated before `newcomers`: a new one that gets no messages
     from its peers would take the address.
     """
-    known = run.cluster.settings.virtual_ip in {
-        found.address for found in run.readings.survey(member).keepalived.addresses
+    known = run.settings.virtual_ip in {
+        found.address for found in run.facts(member).keepalived.addresses
     }
     if known == newcomers:
         return
-    if _unused_addresses(run, member) or not _is_settled(run, member):
-        yield FunctionCommand(_hold, (run, member), {})
+    if _unused_addresses(run, member) or not _is_current(run, member, lbs):
+        yield FunctionCommand(_hold, (run, member, lbs, visit), {})
 
 
-def apply(run: Run, member: Member) -> None:
+def apply(run: VirtualIpRun, member: Member, lbs: Sequence[Member], visit: Visit) -> None:
     """Configure the virtual address on a load balancer, and keep it if the site answers there."""
     for newcomers in host.loop((False, True)):
         hold(
@@ -106,5 +114,7 @@ def apply(run: Run, member: Member) -> None:
             + (" (new load balancers)" if newcomers else ""),
             run=run,
             member=member,
+            lbs=lbs,
+            visit=visit,
             newcomers=newcomers,
         )

@@ -6,14 +6,14 @@ from time import perf_counter
 
 import httpx
 
-from roles.configuration.control_environment import journey_secrets
-from roles.settings import Settings
-from roles.visits.clients import LoadBalancer, SiteTransport, trusting
-from roles.visits.journey import StartPage
-from roles.visits.sessions import session_cookies
-from roles.visits.visitor import REQUEST_ID, Visitor, cookie_jar
-from roles.visits.walk import StepFailedError
 from session_cluster.check.processes import LOOPBACK
+from session_cluster.cluster.journey import StartPage
+from session_cluster.cluster.secrets import journey_secrets
+from session_cluster.cluster.settings import Settings
+from session_cluster.visits.clients import LoadBalancer, SiteTransport, trusting
+from session_cluster.visits.sessions import session_cookies
+from session_cluster.visits.visitor import REQUEST_ID, Visitor, cookie_jar
+from session_cluster.visits.walk import StepFailedError
 
 # The probe watches requests with this header (probe/Watcher.java).
 TAG = "X-Probe-Tag"

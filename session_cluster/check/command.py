@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 import click
 
-from session_cluster.kit_modules import kit_modules
+from session_cluster.startup.refusals import showing_refusals
 
 NOT_CHECKED = 2
 
@@ -36,7 +36,7 @@ def check(
     if not jar and not inventory:
         raise click.UsageError("Name the app: session-cluster check shop.jar")
     try:
-        with kit_modules():
+        with showing_refusals():
             from session_cluster.check.databases import refuse_site_database
             from session_cluster.check.settings import read_settings, without_app_overrides
             from session_cluster.check.stages import check_app

@@ -5,9 +5,9 @@ import re
 from roles.app.artifact import Artifact, read_artifact
 from roles.app.configuration import Configuration, Entry
 from roles.app.dependencies import has_library
-from roles.configuration.control_environment import app_secrets
-from roles.errors import RefusedError
-from roles.settings import Settings
+from roles.engine.errors import RefusedError
+from session_cluster.cluster.secrets import app_secrets
+from session_cluster.cluster.settings import Settings
 
 EMBEDDED_DATABASE = re.compile(
     r"jdbc:(h2|hsqldb|derby|sqlite|duckdb):(?!(\w+:)?//|tcp:|ssl:)|r2dbc:h2:(mem|file):"

@@ -12,9 +12,10 @@ from roles.app.artifact import read_artifact
 from roles.app.environment import app_environment
 from roles.app.files import render_properties
 from roles.app.log import root_cause
-from roles.cluster import Cluster
-from roles.configuration.control_environment import app_secrets
 from session_cluster.check.processes import LOOPBACK, program, running, unused_port, wait_until
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.peers import app_peers
+from session_cluster.cluster.secrets import app_secrets
 
 REPLY_SECONDS = 60
 # Options that name files of the servers, or ports that two instances can't share.
@@ -55,7 +56,8 @@ class Instance:
 
     def _environment(self, cluster: Cluster, redis_password: str) -> dict[str, str]:
         settings, properties = cluster.settings, self.folder / "application.yml"
-        properties.write_text(render_properties(cluster), encoding="utf-8")
+        properties.write_text(render_properties(settings), encoding="utf-8")
+        peers = app_peers(cluster, redis_password)
         actuator = {
             "MANAGEMENT_SERVER_PORT": str(unused_port()),
             "MANAGEMENT_SERVER_ADDRESS": LOOPBACK,
@@ -64,7 +66,7 @@ class Instance:
             "PATH": os.environ.get("PATH", os.defpath),
             "LANG": "C.UTF-8",
             **{f"{n.upper()}_DIRECTORY": str(self.disk / n) for n in ("state", "cache", "logs")},
-            **app_environment(cluster, cluster.app[0], redis_password, read_artifact(settings.jar)),
+            **app_environment(settings, cluster.app[0], peers, read_artifact(settings.jar)),
             **app_secrets(settings.app_secrets),
             **(actuator if settings.actuator.has_own_port else {}),
             "SERVER_PORT": str(self.port),

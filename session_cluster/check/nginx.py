@@ -11,12 +11,13 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from roles.cluster import Cluster
+from roles.app.environment import configured_cookie_value
 from roles.lb.backends import Backend
 from roles.lb.nginx_features import HostNginx
 from roles.lb.site import ERROR_PAGES, SiteState, error_page, render_site
-from roles.lb.upstream import render_upstream
+from roles.lb.upstream import ProxiedApp, render_upstream
 from session_cluster.check.processes import LOOPBACK, serving
+from session_cluster.cluster.cluster import Cluster
 
 # Relative paths start in the folder of this file.
 NGINX_CONF = """
@@ -67,9 +68,10 @@ def load_balancer(cluster: Cluster, folder: Path) -> AbstractContextManager[None
         for server, port in zip(cluster.app, (settings.app_port, settings.second_port), strict=True)
     ]
     # With ip_hash, all visitors from this machine would get the same server.
-    upstream = render_upstream(settings.model_copy(update={"sticky_by": "cookie"}), backends)
+    app = ProxiedApp(settings.actuator.site, configured_cookie_value(settings, "name"))
+    upstream = render_upstream(settings.model_copy(update={"sticky_by": "cookie"}), backends, app)
     site = (
-        render_site(cluster, cluster.lb[0], ANY_NGINX, SiteState(False, ()))
+        render_site(settings, (), ANY_NGINX, SiteState(False, ()))
         .replace("listen ", f"listen {LOOPBACK}:")
         .replace(f"{paths.nginx_secrets}/", "")
         .replace(paths.error_pages, "errors")

@@ -6,13 +6,13 @@ from collections.abc import Iterator
 
 from roles.app.artifact import Artifact
 from roles.app.dependencies import keeps_own_sessions, own_session_store, session_starters
-from roles.app.jar_checks import refuse_packaged_contradictions
-from roles.app.redis_use import cache_changes, factory_changes
-from roles.errors import RefusedError
-from roles.settings import Settings
-from roles.visits.journey import proves_sessions
+from roles.engine.errors import RefusedError
 from session_cluster.check.processes import PROGRAMS, program
 from session_cluster.check.report import Finding
+from session_cluster.cluster.journey import proves_sessions
+from session_cluster.cluster.settings import Settings
+from session_cluster.jar.checks import refuse_packaged_contradictions
+from session_cluster.jar.redis_use import cache_changes, factory_changes
 
 
 def refuse_unsafe_start(artifact: Artifact, settings: Settings) -> None:

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from tenacity import Retrying, retry_if_not_result, stop_after_delay, wait_fixed
 
-from roles.errors import RefusedError
+from roles.engine.errors import RefusedError
 
 LOOPBACK = "127.0.0.1"
 # Below the ports that the kernel assigns by itself, which another program could get in between.

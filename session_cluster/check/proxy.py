@@ -7,11 +7,11 @@ from secrets import token_bytes
 
 import httpx
 
-from roles.visits.visitor import keep_cookies
 from session_cluster.check.browser import Browser
 from session_cluster.check.instance import Instance
 from session_cluster.check.report import Finding
 from session_cluster.check.settings import SITE_NAME
+from session_cluster.visits.visitor import keep_cookies
 
 ORIGIN = re.compile(r"(http|ws)(s?)://([\w.-]+|\[::1\])(:\d+)?", re.IGNORECASE)
 # In attributes and scripts; other URLs are only text. A script may add the host to ws://.

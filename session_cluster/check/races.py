@@ -10,13 +10,13 @@ from contextlib import suppress
 
 import httpx
 
-from roles.visits.visitor import REQUEST_ID, keep_cookies
-from roles.visits.walk import Unique
 from session_cluster.check.attributes import Use, read_uses
 from session_cluster.check.browser import RESPONSE_SECONDS, TAG, Browser
 from session_cluster.check.instance import Instance
 from session_cluster.check.processes import wait_until
 from session_cluster.check.report import Finding
+from session_cluster.visits.visitor import REQUEST_ID, keep_cookies
+from session_cluster.visits.walk import Unique
 
 # The app can't change how Spring uses its own attributes.
 SPRING = ("org.springframework.", "SPRING_SECURITY_")

@@ -9,9 +9,10 @@ from pathlib import Path
 from secrets import token_hex
 
 from roles.redis.files import redis_rights
-from roles.settings import Settings
+from roles.redis.paths import RedisPaths
 from session_cluster.check.processes import LOOPBACK, program, serving, unused_port
 from session_cluster.check.report import Finding
+from session_cluster.cluster.settings import Settings
 
 
 @dataclass(frozen=True)
@@ -24,7 +25,7 @@ class LocalRedis:
 
     def ask(self, *command: str) -> str:
         return subprocess.run(
-            [program("redis-cli"), "-p", str(self.port), *command],
+            [program(RedisPaths.redis_cli), "-p", str(self.port), *command],
             env={"REDISCLI_AUTH": self.admin_password},
             capture_output=True,
             errors="replace",
@@ -69,5 +70,5 @@ def local_redis(settings: Settings, folder: Path, sets_up: bool = False) -> Iter
         f"user {settings.app_name} on >{redis.password} {rights}",
     ]
     (folder / "redis.conf").write_text("\n".join(lines))
-    with serving("redis-server", ["./redis.conf"], folder, redis.port):
+    with serving(RedisPaths.redis_server, ["./redis.conf"], folder, redis.port):
         yield redis

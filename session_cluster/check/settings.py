@@ -5,12 +5,13 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from roles.app.artifact import read_artifact
-from roles.app.settings import Profile, port_beside
-from roles.cluster import Cluster, build_cluster
-from roles.configuration.inventory_file import read_inventory
+from roles.app.settings import second_port_of
+from roles.engine.inventory_file import read_inventory
 from roles.engine.member import Member
-from roles.settings import Settings
+from roles.site import Profile
 from session_cluster.check.processes import LOOPBACK, is_unused, unused_port
+from session_cluster.cluster.cluster import Cluster, build_cluster
+from session_cluster.cluster.settings import Settings
 from session_cluster.init.app import is_fixed, own_places, own_profiles
 
 SITE_NAME = "site.example"
@@ -49,7 +50,7 @@ def local_cluster(settings: Settings, profile: Profile, redis_port: int) -> Clus
     uses_tls = settings.uses_tls or settings.trusted_proxies
     local = {
         "session_profile": profile,
-        "app_port": next(port for port in iter(unused_port, 0) if is_unused(port_beside(port))),
+        "app_port": next(port for port in iter(unused_port, 0) if is_unused(second_port_of(port))),
         "http_port": unused_port(),
         "https_port": unused_port(),
         "tls": "self_signed" if uses_tls else "off",

@@ -2,10 +2,10 @@
 
 from collections.abc import Iterator
 
-from roles.visits.sessions import session_keys
 from session_cluster.check.browser import Browser
 from session_cluster.check.redis import LocalRedis
 from session_cluster.check.report import Finding, SessionCost, size_text
+from session_cluster.visits.sessions import session_keys
 
 ATTRIBUTE = "sessionAttr:"
 # Redis sends a session twice per request, so 250 requests a second fill a link of 1 Gbit/s.

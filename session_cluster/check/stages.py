@@ -11,11 +11,7 @@ import click
 
 from roles.app.artifact import read_artifact
 from roles.app.dependencies import session_starters
-from roles.app.settings import Profile
-from roles.configuration.control_environment import app_secrets, journey_secrets
-from roles.settings import Settings
-from roles.visits.sessions import expects_session
-from roles.visits.walk import StepFailedError
+from roles.site import Profile
 from session_cluster.check import preflight, proxy, size
 from session_cluster.check.attributes import attribute_findings, read_uses
 from session_cluster.check.browser import Browser
@@ -27,7 +23,11 @@ from session_cluster.check.redis import LocalRedis, local_redis
 from session_cluster.check.report import FAILED, PASSED, STAGES, Finding, Report
 from session_cluster.check.settings import local_cluster
 from session_cluster.check.unpacking import unpack_with_probe
+from session_cluster.cluster.secrets import app_secrets, journey_secrets
+from session_cluster.cluster.settings import Settings
 from session_cluster.init.app import description
+from session_cluster.visits.sessions import expects_session
+from session_cluster.visits.walk import StepFailedError
 
 ALONE = STAGES[0]
 # The first two warm up both servers. The last one shows what each further visitor changes.

@@ -8,7 +8,7 @@ from zipfile import ZipFile
 
 from roles.app.artifact import MANIFEST, UNREADABLE, WAR, Artifact
 from roles.app.dependencies import boot_is_before, boot_version
-from roles.errors import RefusedError
+from roles.engine.errors import RefusedError
 from session_cluster.check.processes import program
 
 PROBE = "sessioncluster.probe.Probe"

@@ -7,14 +7,14 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from roles.configuration.inventory_file import read_inventory
-from roles.connection.ssh_login import SshLogin, ssh_folder
+from roles.engine.errors import RefusedError
 from roles.engine.facts import facts_in, number, read_facts
+from roles.engine.inventory_file import read_inventory
 from roles.engine.scripts import script_text
-from roles.errors import RefusedError
+from roles.engine.ssh.login import SshLogin, ssh_folder
 from roles.network.addresses import candidates
 from roles.network.facts import NetworkFacts
-from verify.target import connect_all, write_logins
+from session_cluster.verify.target import connect_all, write_logins
 
 
 @dataclass(frozen=True)

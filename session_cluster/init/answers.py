@@ -12,13 +12,13 @@ from pydantic import TypeAdapter, ValidationError
 
 from roles.app.actuator import CONTEXT_PATH
 from roles.app.artifact import BY_PRODUCT, Artifact, read_artifact
-from roles.cli.invocation import can_ask
-from roles.configuration.setting_errors import ACCEPTED
-from roles.configuration.setting_types import AppName, EnvironmentName
-from roles.errors import RefusedError
-from roles.lb.settings import ServerName
-from roles.visits.journey import Path as PagePath
+from roles.certificates.settings import ServerName
+from roles.engine.errors import RefusedError
+from roles.engine.setting_types import AppName, EnvironmentName
+from session_cluster.cluster.journey import Path as PagePath
+from session_cluster.cluster.setting_errors import ACCEPTED
 from session_cluster.init.app import suggested_name
+from session_cluster.startup.invocation import can_ask
 
 # Where Maven and Gradle put the app, and the current folder.
 BUILT = ("target/*.[jw]ar", "build/libs/*.[jw]ar", "*.[jw]ar")

@@ -10,8 +10,8 @@ from roles.app.dependencies import (
     boot_version,
     build_lines,
 )
-from roles.app.jar_checks import ACTIVE
 from roles.app.jar_properties import active_properties, effective, list_elements
+from session_cluster.jar.checks import ACTIVE
 
 # Properties in the JAR that move the health checks. The kit only reads them in its settings.
 PLACES = (CONTEXT_PATH, SERVLET_PATH, PORT, OWN_CONTEXT_PATH, BASE_PATH)

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import click
 
-from session_cluster.kit_modules import kit_modules
+from session_cluster.startup.refusals import showing_refusals
 
 # Takes a list with commas, and may be repeated.
 list_option = partial(
@@ -40,7 +40,7 @@ def init(inventory: str, add_host_keys: bool, **given: str | None) -> None:
 
     Asks for everything that has no option. Exits with 0 if the site can be deployed.
     """
-    with kit_modules():
+    with showing_refusals():
         from session_cluster.init.writing import write_site
 
         answers: Mapping[str, str | None] = given

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 
-from roles.version import VERSION
+from roles.engine.version import VERSION
 from session_cluster.init.hosts import Host
 
 

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from ipaddress import ip_address
 
-from roles.configuration.addresses import address_of
-from roles.connection.ssh_route import SSH_PORT, read_configuration, read_route
-from roles.errors import RefusedError
+from roles.engine.addresses import address_of
+from roles.engine.errors import RefusedError
+from roles.engine.ssh.route import SSH_PORT, read_configuration, read_route
 from session_cluster.init.answers import Answers
 
 DESTINATION = re.compile(

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import click
 
-from roles.network.connections import blocked_from, opening_advice
-from roles.network.site import connection_error
-from verify.target import Target, open_target
+from session_cluster.cluster.connections import blocked_from, opening_advice
+from session_cluster.verify.target import Target, open_target
+from session_cluster.visits.site import connection_error
 
 
 def host_errors(inventory: Path) -> Iterator[str]:

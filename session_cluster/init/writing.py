@@ -15,12 +15,10 @@ from roles.app.dependencies import (
     own_session_store,
     session_starters,
 )
-from roles.app.jar_checks import actuator_warnings, refuse_packaged_contradictions
-from roles.app.redis_use import redis_warnings
-from roles.cluster import GROUPS, Cluster, build_cluster
-from roles.configuration.inventory_file import read_inventory
-from roles.errors import RefusedError
-from roles.visits.journey import variables
+from roles.engine.errors import RefusedError
+from roles.engine.inventory_file import read_inventory
+from session_cluster.cluster.cluster import GROUPS, Cluster, build_cluster
+from session_cluster.cluster.journey import variables
 from session_cluster.init.addresses import find_addresses
 from session_cluster.init.answers import (
     Answers,
@@ -42,7 +40,9 @@ from session_cluster.init.app import (
 from session_cluster.init.files import Site, render_site
 from session_cluster.init.hosts import Hosts
 from session_cluster.init.readiness import deploy_error, host_errors
-from verify.host_keys import compare
+from session_cluster.jar.checks import actuator_warnings, refuse_packaged_contradictions
+from session_cluster.jar.redis_use import redis_warnings
+from session_cluster.verify.host_keys import compare
 
 
 def write_site(inventory: Path, given: Mapping[str, str | None], adds_keys: bool) -> bool:

@@ -1,4 +1,4 @@
-"""`patch`: finds the updates of all hosts, and gives each host a turn."""
+"""`patch`: finds the updates of all hosts, and patches one after the other."""
 
 from datetime import UTC, datetime
 from functools import cache, partial
@@ -10,16 +10,16 @@ from pyinfra.api.operation import operation
 from pyinfra.api.state import State
 from pyinfra.context import host
 
-from roles.engine.changes import Commands, refuse
+from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.once import Once
-from roles.engine.run import SESSIONS_LOST
-from roles.errors import RefusedError
-from roles.hosts.health import refuse_unsettled
-from roles.patching.facts import Updates
-from roles.patching.plan import patch_order, restart_error, sentences
-from roles.run.run import Run
-from session_cluster.patch.turn import Turn, find_updates
+from roles.engine.steps.changes import Commands, refuse
+from roles.engine.steps.once import Once
+from roles.engine.steps.run import SESSIONS_LOST
+from session_cluster.patch.facts import Updates
+from session_cluster.patch.host_patch import HostPatch, find_updates
+from session_cluster.patch.plan import patch_order, restart_error, sentences
+from session_cluster.run.run import Run
+from session_cluster.status.health import refuse_unhealthy
 
 
 def _plan(run: Run) -> dict[Member, Updates]:
@@ -27,14 +27,14 @@ def _plan(run: Run) -> dict[Member, Updates]:
     cluster = run.cluster
     finding = {each: Once(partial(find_updates, run, each)) for each in run.members}
     updates = {each: job.get() for each, job in finding.items()}
-    refuse_unsettled(run, [each for each in run.members if not updates[each].unfinished])
-    surveys = {each: run.readings.survey(each) for each in run.members}
-    order, lines = patch_order(cluster, surveys, updates), list[str]()
+    refuse_unhealthy(run, [each for each in run.members if not updates[each].unfinished])
+    all_facts = {each: run.facts(each) for each in run.members}
+    order, lines = patch_order(cluster, all_facts, updates), list[str]()
     for each in order:
         for role in filter(updates[each].interrupts, cluster.roles(each)):
-            if error := restart_error(cluster, surveys, each, role, updates[each]):
+            if error := restart_error(cluster, all_facts, each, role, updates[each]):
                 raise RefusedError(error)
-        lines += sentences(cluster, each, surveys[each], updates[each])
+        lines += sentences(cluster, each, all_facts[each], updates[each])
     for line in lines or ["All hosts are up to date."]:
         logger.info(f"    {line}", extra={SESSIONS_LOST: None})
     return {each: updates[each] for each in order}
@@ -45,14 +45,14 @@ def _plan_of(run: Run) -> Once[dict[Member, Updates]]:
     return Once(partial(_plan, run))
 
 
-def _take_turn(state: State, host: Host, run: Run, member: Member) -> bool:
+def _configure(state: State, host: Host, run: Run, member: Member) -> bool:
     plan = _plan_of(run).get()
     try:
-        if closed := run.cluster.settings.window_error(datetime.now(UTC)):
+        if closed := run.settings.window_error(datetime.now(UTC)):
             raise RefusedError(closed)
         # Decided now, because the audit log needs it even if this host stays down.
         _ = run.decision.revision
-        Turn(run, member, plan[member]).patch()
+        HostPatch(run, member, plan[member]).patch()
     except RefusedError as error:
         names = [each.name for each in plan]
         left = ", ".join(names[names.index(member.name) :])
@@ -63,7 +63,7 @@ def _take_turn(state: State, host: Host, run: Run, member: Member) -> bool:
 @operation()
 def patch_host(run: Run, member: Member, due: Member) -> Commands:
     if member == due:
-        yield FunctionCommand(_take_turn, (run, member), {})
+        yield FunctionCommand(_configure, (run, member), {})
 
 
 def apply(run: Run, member: Member) -> None:

@@ -2,10 +2,10 @@
 
 from collections.abc import Iterable, Iterator
 
-from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.run.run import Run
+from session_cluster.cluster.cluster import Cluster
 from session_cluster.rollout.site import Plan, Site, Slot, Step
+from session_cluster.run.run import Run
 
 METHODS = {
     "blue-green": "blue-green, next to what runs there",
@@ -43,7 +43,7 @@ def lost_sessions(plan: Plan) -> str:
 
 def rehearsed_slots(run: Run, site: Site, plan: Plan) -> list[Slot]:
     """Return the slots whose sessions in Redis the run hands over to another revision."""
-    if not run.cluster.settings.rehearsal_sessions or run.work not in ("deploy", "rollback"):
+    if not run.settings.rehearsal_sessions or run.work not in ("deploy", "rollback"):
         return []
     started = {slot.server: slot for slot in plan.slots("start") if slot.state == "active"}
     return [
@@ -59,7 +59,7 @@ def _change(run: Run, method: str, slots: list[Slot]) -> str:
     names, release = ", ".join(slot.server for slot in slots), run.decision.release
     if method == "first":
         return f"Starts {names} with release {release}."
-    how, facts = METHODS[method], [run.readings.survey(run.cluster.member(s.server)) for s in slots]
+    how, facts = METHODS[method], [run.facts(run.cluster.member(s.server)) for s in slots]
     if run.work == "rotation":
         return f"Restarts {names} with a new Redis password, {how}."
     if run.work == "rollback":
@@ -72,7 +72,7 @@ def _change(run: Run, method: str, slots: list[Slot]) -> str:
 
 
 def _servers(run: Run, site: Site, plan: Plan) -> Iterator[str]:
-    settings, profile = run.cluster.settings, run.decision.profile
+    settings, profile = run.settings, run.decision.profile
     yield from (_change(run, method, slots) for method, slots in plan.methods.items())
     if not plan.slots("accept"):
         yield "No app server is restarted."
@@ -80,7 +80,7 @@ def _servers(run: Run, site: Site, plan: Plan) -> Iterator[str]:
     for server in site.servers:
         if server.name in in_place and (reason := server.obstacle or server.drawback):
             yield f"{server.name} restarts in place: {reason}."
-    facts = {each.name: run.readings.survey(each) for each in run.cluster.app}
+    facts = {each.name: run.facts(each) for each in run.cluster.app}
     moved = [
         s
         for slots in plan.methods.values()
@@ -92,7 +92,7 @@ def _servers(run: Run, site: Site, plan: Plan) -> Iterator[str]:
         yield f"New port of the app on {names}: {port}."
     if left := {each.sessions or profile for each in facts.values()} - {profile}:
         yield f"The session profile changes from {_names(sorted(left))} to {profile}."
-    if settings.maintenance != any(run.readings.survey(lb).maintenance for lb in run.cluster.lb):
+    if settings.maintenance != any(run.facts(lb).maintenance for lb in run.cluster.lb):
         yield f"Maintenance mode {'starts before' if settings.maintenance else 'ends after'} that."
     if rehearsed_slots(run, site, plan):
         yield f"Rehearses with copies of up to {settings.rehearsal_sessions} live sessions first."
@@ -108,7 +108,7 @@ def _visitors(run: Run, plan: Plan) -> Iterator[str]:
         yield f"Requests for {_listed(plan.held)} wait for one restart, or two if it fails."
     draining = [slot for slot in plan.slots("drain") if str(slot) not in map(str, moving)]
     if saved := [slot for slot in draining if slot.unsaveable == 0]:
-        linger = run.cluster.settings.linger or run.cluster.settings.session_timeout
+        linger = run.settings.linger or run.settings.session_timeout
         yield (
             f"Visitors with a session on {_listed(saved)} keep their release for {linger}, then "
             "wait for one restart with the active one."
@@ -126,7 +126,7 @@ def sentences(run: Run, site: Site, plan: Plan) -> list[str]:
 def announced_left_behind(cluster: Cluster) -> list[str]:
     """Report the hosts that the run skips because of `without`, and the consequences."""
     servers, lbs = _left(cluster, cluster.every_app), _left(cluster, cluster.every_lb)
-    redis = _left(cluster, cluster.every_redis) if cluster.replicates else []
+    redis = _left(cluster, cluster.every_redis) if cluster.redis_group.replicates else []
     said = []
     if servers:
         said.append(
@@ -141,11 +141,11 @@ def announced_left_behind(cluster: Cluster) -> list[str]:
             "that are restarting. Keep visitors away from it (DNS, or the load balancer in front)."
         )
     if redis:
-        spare = len(cluster.redis) - cluster.redis_majority
+        spare = len(cluster.redis) - cluster.redis_group.majority
         more = f"{spare} more may fail" if spare else "if one more fails, Redis rejects writes"
         said.append(
             f"Skips {_names(redis)}. Redis hosts left: {len(cluster.redis)} of "
-            f"{len(cluster.every_redis)}, required: {cluster.redis_majority}; {more}."
+            f"{len(cluster.every_redis)}, required: {cluster.redis_group.majority}; {more}."
         )
     return said
 
@@ -162,7 +162,7 @@ def announced_departures(run: Run) -> list[str]:
     """Report servers that are no longer in the inventory, and how to clean them up."""
     members = {server.url_address for server in run.cluster.every_app}
     known = dict.fromkeys(
-        server.address for lb in run.cluster.lb for server in run.readings.survey(lb).upstream
+        server.address for lb in run.cluster.lb for server in run.facts(lb).upstream
     )
     removed = [address for address in known if address.rpartition(":")[0] not in members]
     if not removed:
@@ -170,5 +170,5 @@ def announced_departures(run: Run) -> list[str]:
     return [
         f"No longer in the inventory, and without new visitors: {_names(removed)}. The app "
         "and its secrets stay there until you remove them: session-cluster retire -y HOST --data "
-        f"app_name={run.cluster.settings.app_name}."
+        f"app_name={run.settings.app_name}."
     ]

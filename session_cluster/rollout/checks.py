@@ -5,12 +5,13 @@ from time import monotonic
 
 from gevent.pool import Group
 
-from roles.rehearsal.pages import Instance
-from roles.rehearsal.plan import Verdict
-from roles.rehearsal.steps import rehearse
-from roles.run.run import Run
-from roles.visits.health_checks import SESSIONS, Visits
+from session_cluster.rehearsal.pages import Instance
+from session_cluster.rehearsal.plan import Verdict
+from session_cluster.rehearsal.steps import rehearse
+from session_cluster.reports.record import record_of
 from session_cluster.rollout.site import Slot
+from session_cluster.run.run import Run
+from session_cluster.visits.health_checks import SESSIONS, Visits
 
 
 class Checks:
@@ -32,7 +33,7 @@ class Checks:
     def prepare(self, slot: Slot) -> None:
         """Get a session from the running release, if the next one must read it."""
         visits = self._prepared[slot] = self._visits(slot)
-        if self.run.readings.survey(visits.member).sessions == slot.store == "clustered":
+        if self.run.facts(visits.member).sessions == slot.store == "clustered":
             visits.write_probe()
 
     def forget(self) -> None:
@@ -56,7 +57,7 @@ class Checks:
         failures = {slot: failure for slot, failure in zip(slots, results, strict=True) if failure}
         # If an app allows one session per user, the visitors have logged each other out.
         for slot in list(failures) if len(slots) > 1 and not self._is_broken else []:
-            old = self.run.readings.survey(self.run.cluster.member(slot.server))
+            old = self.run.facts(self.run.cluster.member(slot.server))
             if old.port == slot.port and failures[slot].startswith(SESSIONS):
                 break
             self.prepare(slot)
@@ -74,7 +75,7 @@ class Checks:
             member, began = run.cluster.member(new.server), monotonic()
             running = Instance(run.cluster.member(old.server), old.port) if old else None
             self._verdict = rehearse(run, Instance(member, new.port), running)
-            run.note_check(member, "rehearsal", began, not self._verdict.error)
+            record_of(run).note_check(member.name, "rehearsal", began, not self._verdict.error)
             for line in self._verdict.lines:
                 run.host(member).log(line)
         if self._verdict.error:

@@ -4,12 +4,15 @@ from collections.abc import Mapping
 from dataclasses import replace
 from time import time
 
+from roles.app.actuator import path_on_site_port
+from roles.app.environment import configured_cookie_value
 from roles.app.facts import SlotFacts
 from roles.engine.member import Member
-from roles.run.run import Run
-from roles.settings import Settings
-from roles.survey import HostSurvey
+from roles.lb.upstream import ProxiedApp
+from session_cluster.cluster.facts import HostFacts
+from session_cluster.cluster.settings import Settings
 from session_cluster.rollout.site import Goal, Server, Site, Slot
+from session_cluster.run.run import Run
 
 # The most that a JVM is assumed to need for its start, until one has been measured.
 START_MB = 400
@@ -17,7 +20,7 @@ START_MB = 400
 RESERVE_MB = 128
 
 
-def objections(settings: Settings, facts: HostSurvey, store: str) -> tuple[str, str]:
+def objections(settings: Settings, facts: HostFacts, store: str) -> tuple[str, str]:
     """Return an obstacle and a drawback for a second JVM on a server; "" if there is none."""
     active, draining = facts.slot("active"), facts.slot("draining")
     owners = {each.port: each.app for each in facts.neighbours}
@@ -42,7 +45,7 @@ def objections(settings: Settings, facts: HostSurvey, store: str) -> tuple[str, 
 
 
 def _slot(run: Run, member: Member, found: SlotFacts, is_recovery: bool) -> Slot:
-    facts, desired = run.readings.survey(member), run.decision.revision_of(member)
+    facts, desired = run.facts(member), run.decision.revision_of(member)
     if is_recovery or run.work in ("drain", "patch"):
         revision = found.revision
     elif run.work != "rotation" and run.decision.is_desired(member, found):
@@ -72,7 +75,7 @@ def _slot(run: Run, member: Member, found: SlotFacts, is_recovery: bool) -> Slot
 
 def observe(run: Run, obstacles: Mapping[str, str], is_recovery: bool = False) -> Site:
     """Return the site; `obstacles` have shown during the run, and replace the expected ones."""
-    cluster, facts = run.cluster, run.readings.survey
+    cluster, facts = run.cluster, run.facts
 
     def server(member: Member) -> Server:
         if member not in cluster.app:
@@ -86,13 +89,27 @@ def observe(run: Run, obstacles: Mapping[str, str], is_recovery: bool = False) -
     lbs = [facts(lb) for lb in cluster.lb]
     loaded = [lb.backends for lb in lbs]
     if any(
-        lb.lb_placed != lb.lb_loaded or cluster.settings.maintenance > lb.maintenance for lb in lbs
+        lb.lb_installed != lb.lb_loaded or cluster.settings.maintenance > lb.maintenance
+        for lb in lbs
     ):
         # They need a reload before the first restart.
         loaded.append(())
     counts = [facts(member).sessions_in_redis for member in cluster.redis]
     in_redis = max((count for count in counts if count is not None), default=None)
     return Site(tuple(map(server, cluster.every_app)), tuple(loaded), int(time()), in_redis)
+
+
+def proxied_app(run: Run, is_final: bool) -> ProxiedApp:
+    """Return the app as nginx must know it; until `is_final`, also with its current paths."""
+    servers = [run.facts(server) for server in run.cluster.app]
+    urls = {run.decision.actuator, *(each.actuator or "" for each in servers if not is_final)}
+    stores = {run.decision.profile, *(kept.profile for each in servers for kept in each.revisions)}
+    return ProxiedApp(
+        run.settings.actuator.site,
+        configured_cookie_value(run.settings, "name"),
+        has_swapped=len(stores) > 1,
+        actuators={path for url in urls if (path := path_on_site_port(url))},
+    )
 
 
 def batch_and_kept(settings: Settings, servers: int) -> tuple[int, int]:
@@ -105,7 +122,7 @@ def batch_and_kept(settings: Settings, servers: int) -> tuple[int, int]:
 
 
 def goal_of(run: Run) -> Goal:
-    settings, decision = run.cluster.settings, run.decision
+    settings, decision = run.settings, run.decision
     ports = (settings.app_port, settings.second_port)[: 1 if settings.restarts == "in_place" else 2]
     batch, keep = batch_and_kept(settings, len(run.cluster.app))
     goal = Goal(run.lease.id, ports, batch=batch, keep=keep)
@@ -122,13 +139,9 @@ def goal_of(run: Run) -> Goal:
 def recovery_goal(run: Run, is_release_bad: bool) -> Goal:
     """Return the goal after a failure: a bad release leaves the servers that already have it."""
     goal, revisions = replace(goal_of(run), keep=1), {}
-    if (
-        is_release_bad
-        and run.work == "deploy"
-        and run.cluster.settings.rollback_on_failure == "fleet"
-    ):
+    if is_release_bad and run.work == "deploy" and run.settings.rollback_on_failure == "fleet":
         for member in run.cluster.app:
-            facts = run.readings.survey(member)
+            facts = run.facts(member)
             stores = {each.name: each.profile for each in facts.revisions}
             # Also if an interrupted run has updated it.
             if facts.moved and facts.revision == run.decision.revision and facts.previous in stores:

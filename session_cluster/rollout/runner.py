@@ -13,12 +13,12 @@ from pyinfra import logger
 from roles.engine.member import Member
 from roles.lb import steps as lb
 from roles.lb.backends import Backend
-from roles.run.run import Run
 from session_cluster.rollout.announcement import rehearsed_slots, step_title
-from session_cluster.rollout.observing import observe
+from session_cluster.rollout.observing import observe, proxied_app
 from session_cluster.rollout.planner import plan_rollout
 from session_cluster.rollout.site import AFTER_LINGER, Goal, Plan, Slot, Step
 from session_cluster.rollout.slot_actions import Problem, act
+from session_cluster.run.run import Run
 
 if TYPE_CHECKING:
     from session_cluster.rollout.checks import Checks
@@ -53,7 +53,7 @@ class Runner:
 
     def _plan(self) -> Plan:
         self.site = observe(self.run, self.obstacles, self.is_recovery)
-        facts = self.run.readings.survey
+        facts = self.run.facts
         self.loaded = {each: lb.loaded_fingerprint(facts(each)) for each in self.run.cluster.lb}
         self.restarted = set[str]()
         return plan_rollout(self.site, self.goal)
@@ -111,9 +111,7 @@ class Runner:
             for each in problems
             if each.obstacle is not None and bool(each.obstacle) == (each.host in blue_green)
         }
-        if self.run.cluster.settings.restarts != "auto" or len(found) < len(
-            {p.host for p in problems}
-        ):
+        if self.run.settings.restarts != "auto" or len(found) < len({p.host for p in problems}):
             return False
         for name, obstacle in found.items():
             drains = "drains its sessions instead: the release can't load them"
@@ -129,7 +127,7 @@ class Runner:
 
     def _carry_out(self, step: Step) -> list[Problem]:
         if step.action == "route":
-            settings = self.run.cluster.settings
+            settings = self.run.settings
             seconds = max(
                 settings.linger_seconds, LEAST_LINGER + settings.drain_timeout * step.drains
             )
@@ -148,7 +146,9 @@ class Runner:
 
     def routing(self, step: Step) -> lb.Routing:
         backends = [self._timed(each) for each in step.backends]
-        return lb.Routing(backends, step.drains, step.is_final and not self.is_recovery)
+        is_final = step.is_final and not self.is_recovery
+        app = proxied_app(self.run, is_final)
+        return lb.Routing(self.run.cluster.lb, backends, app, step.drains, is_final)
 
     def _outdated(self, step: Step) -> list[Member]:
         routing = self.routing(step)
@@ -200,4 +200,4 @@ class Runner:
 
 def read_again(run: Run) -> None:
     """Read the hosts that a rollout changes; one that can't be read keeps its last facts."""
-    Group().map(run.readings.refresh, {*run.cluster.app, *run.cluster.lb})
+    Group().map(run.refresh, {*run.cluster.app, *run.cluster.lb})

@@ -9,14 +9,14 @@ from roles.app.environment import render_lines
 from roles.app.log import log_summary, masked
 from roles.app.slots import MOST_REVISIONS, slot_variables
 from roles.app.spring import stop_seconds
-from roles.engine.changes import change
 from roles.engine.facts import Found, facts_in
 from roles.engine.scripts import BUSY_TIMEOUT
-from roles.redis.app_environment import redis_place, redis_speech
-from roles.reports.facts import Check
-from roles.run.run import Run
-from roles.visits.journey import variables as variables_of_journey
+from roles.engine.steps.changes import change
+from roles.redis.app_environment import redis_place, redis_tls_variables
+from session_cluster.cluster.journey import variables as variables_of_journey
+from session_cluster.reports.record import Check, record_of
 from session_cluster.rollout.site import Slot
+from session_cluster.run.run import Run
 
 
 @dataclass(frozen=True)
@@ -32,7 +32,7 @@ class Problem:
 
 def _secrets(run: Run) -> list[str]:
     """Return the secrets on this machine that an app might log."""
-    settings = run.cluster.settings
+    settings = run.settings
     names = [*settings.app_secrets, *variables_of_journey(settings.journey)]
     return [run.decision.redis_password() or "", *(os.environ.get(name, "") for name in names)]
 
@@ -41,8 +41,8 @@ def _redis_variables(run: Run) -> dict[str, str]:
     """Return today's password and address of Redis, for a revision that a server has kept."""
     cluster, password, place = run.cluster, run.decision.redis_password(), ""
     if cluster.redis and password is not None and not cluster.settings.redis_address:
-        speech = redis_speech(cluster.settings.redis_tls, run.decision.redis_authority())
-        place = render_lines({**redis_place(cluster, password), **speech})
+        tls = redis_tls_variables(cluster.settings.redis_tls, run.decision.redis_ca())
+        place = render_lines({**redis_place(cluster.redis_group, password), **tls})
     return {"redis_password": password or "", "redis_place": place}
 
 
@@ -54,8 +54,8 @@ def act(
     The action "log" returns the last `seconds` of the slot's log as a problem. With
     `can_drain`, a start fails if it can't load the slot's sessions.
     """
-    settings, member = run.cluster.settings, run.cluster.member(slot.server)
-    found = next(each for each in run.readings.survey(member).slots if each.name == slot.name)
+    settings, member = run.settings, run.cluster.member(slot.server)
+    found = next(each for each in run.facts(member).slots if each.name == slot.name)
     texts = dict.fromkeys(("environment", "properties", "unit_text"), "")
     variables = {
         **slot_variables(settings, member.url_address),
@@ -84,7 +84,9 @@ def act(
         return None
     if action == "start" and output["failure"]:
         check = output["failure"][0].partition(":")[0]
-        run.checks.append(Check(slot.server, check, float(output["failed_after"][0]), False))
+        record_of(run).checks.append(
+            Check(slot.server, check, float(output["failed_after"][0]), False)
+        )
     if not result.succeeded and not output["failure"]:
         return Problem(slot.server, " / ".join(result.lines[-3:]))
     log = [line[4:] for line in result.lines if line.startswith("log ")]
@@ -99,8 +101,10 @@ def _report(run: Run, slot: Slot, output: Found) -> None:
     host = run.inventory.get_host(slot.server)
     for times in output["times"]:
         began, started, ready = map(float, times.split())
-        run.checks.append(Check(slot.server, "start", round(started - began, 2), True))
-        run.checks.append(Check(slot.server, "readiness", round(ready - started, 2), True))
+        record_of(run).checks.append(Check(slot.server, "start", round(started - began, 2), True))
+        record_of(run).checks.append(
+            Check(slot.server, "readiness", round(ready - started, 2), True)
+        )
         host.log(f"{slot.name} is ready after {ready - began:.0f} s")
     for counts in output["sessions"]:
         kept, lost = counts.split()

@@ -8,34 +8,43 @@ from pyinfra.api.command import FunctionCommand
 from pyinfra.api.host import Host
 from pyinfra.api.state import State, StateStage
 
-from roles.app.preflight import announced_doubts
 from roles.app.steps import install_slots
-from roles.engine.changes import Commands, lost_lock, refuse, step
-from roles.engine.locking import has_waited
+from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.once import Once
-from roles.engine.run import SESSIONS_LOST, Failure
-from roles.errors import RefusedError
-from roles.firewall.steps import announced_firewall
-from roles.hooks.steps import announced_command
-from roles.hosts.steps import mark_format
+from roles.engine.steps.changes import Commands, lost_lock, refuse, step
+from roles.engine.steps.locking import has_waited
+from roles.engine.steps.once import Once
+from roles.engine.steps.run import SESSIONS_LOST, Failure
 from roles.redis.password_rotation import announced_renewal
 from roles.redis.steps import announced_restart, announced_versions
-from roles.run.run import Run
-from session_cluster.differences import show_differences
+from roles.system.steps import mark_format
+from session_cluster.hooks.steps import announced_command
+from session_cluster.provision.differences import show_differences
+from session_cluster.provision.firewall import announced_firewall
+from session_cluster.provision.redis_moves import replaced_at_once
+from session_cluster.provision.warnings import announced_doubts
 from session_cluster.rollout.announcement import lost_sessions, sentences
 from session_cluster.rollout.observing import goal_of, recovery_goal
 from session_cluster.rollout.runner import Runner, StepError, read_again
+from session_cluster.run.run import Run
 
 ROLLOUT_STEP = "Update the slots and nginx"
-OTHER_PLANS = (
-    announced_doubts,
-    announced_restart,
-    announced_versions,
-    announced_renewal,
-    announced_firewall,
-    announced_command,
-)
+
+
+def _other_plans(run: Run) -> list[str]:
+    """Return the sentences of the plan that aren't about the rollout."""
+    if run.work == "drain":
+        return []
+    is_deploy = run.work == "deploy"
+    return [
+        *announced_doubts(run),
+        *(announced_restart(run.redis) if is_deploy else []),
+        *announced_versions(run.redis),
+        *replaced_at_once(run.cluster, {each: run.facts(each) for each in run.members}),
+        *announced_renewal(run.redis),
+        *(announced_firewall(run) if is_deploy else []),
+        *announced_command(run),
+    ]
 
 
 @cache
@@ -54,7 +63,7 @@ def announce(run: Run) -> None:
     runner, _ = _planned(run, run.stage).get()
     if runner.plan.refusal:
         raise RefusedError(runner.plan.refusal)
-    others = [line for announced in OTHER_PLANS if run.work != "drain" for line in announced(run)]
+    others = _other_plans(run)
     show_differences(run, runner.routing(next(s for s in runner.plan.steps if s.is_final)))
     _print_plan(run, runner, others)
 
@@ -89,7 +98,7 @@ def _recover(run: Run, error: StepError) -> str:
         return f"The recovery stopped at {problem.host} ({problem.reason}): see the status."
     if goal.revisions:
         return f"Rolled back: {', '.join(goal.revisions)}."
-    active = (f"{m.name}: {run.readings.survey(m).release or 'none'}" for m in run.cluster.app)
+    active = (f"{m.name}: {run.facts(m).release or 'none'}" for m in run.cluster.app)
     return f"Active releases: {', '.join(active)}."
 
 
@@ -145,7 +154,8 @@ def roll_out(run: Run, member: Member) -> Commands:
 
 def prepare(run: Run, member: Member) -> None:
     mark_format(run, member)
-    install_slots(run, member)
+    if member in run.cluster.app:
+        install_slots(run, member)
 
 
 def apply(run: Run, member: Member) -> None:

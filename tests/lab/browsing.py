@@ -7,10 +7,10 @@ from pathlib import Path
 from secrets import token_bytes
 from shlex import quote
 
-from roles.network.site import site_url
-from roles.visits.clients import lb_client
+from session_cluster.verify.target import Target
+from session_cluster.visits.clients import lb_client
+from session_cluster.visits.site import site_url
 from tests.lab.rig import Rig
-from verify.target import Target
 
 PAGE = "/note"
 MEGABYTES = 4

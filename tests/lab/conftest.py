@@ -14,6 +14,7 @@ from lab import commands
 from lab.ledger import exchange, stay
 from lab.ledger.traffic import Traffic
 from lab.topology import PROJECT
+from session_cluster.verify.target import Target, open_target
 from tests.lab.findings import write_findings
 from tests.lab.host_logs import last_lines, rigs_among
 from tests.lab.knocking import MATRIX
@@ -21,7 +22,6 @@ from tests.lab.regulars import PATIENCE_SECONDS
 from tests.lab.rig import WORKER, Rig, Seen
 from tests.lab.settled import Settled
 from tests.lab.sharing import needs_bare_hosts
-from verify.target import Target, open_target
 
 SEEN = "what visitors saw"
 THINK_SECONDS = 3

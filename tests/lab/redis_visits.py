@@ -5,10 +5,10 @@ from lab.commands import LAB_INVENTORY
 from lab.ledger.judgement import Verdict
 from lab.ledger.totals import Totals
 from lab.ledger.traffic import Traffic
+from session_cluster.verify.target import open_target
 from tests.lab.redis_faults import Fault
 from tests.lab.redis_hosts import RedisHosts
 from tests.lab.rig import Rig, Seen
-from verify.target import open_target
 
 # The longest time that sessions may be unavailable, in seconds.
 GOAL = 10

@@ -5,11 +5,11 @@ from threading import Event, Thread
 from time import monotonic
 
 from lab import commands
-from roles.configuration.control_environment import journey_secrets
-from roles.visits.clients import lb_client
-from roles.visits.visitor import Visitor
-from roles.visits.walk import StepFailedError
-from verify.target import open_target
+from session_cluster.cluster.secrets import journey_secrets
+from session_cluster.verify.target import open_target
+from session_cluster.visits.clients import lb_client
+from session_cluster.visits.visitor import Visitor
+from session_cluster.visits.walk import StepFailedError
 
 PAUSE_SECONDS, PATIENCE_SECONDS = 0.7, 300
 

@@ -8,8 +8,8 @@ from unittest.mock import patch
 from lab.ledger import stay
 from lab.ledger.kinds import KINDS, RARE
 from lab.ledger.traffic import Traffic
+from session_cluster.verify.target import Target
 from tests.lab.rig import Rig
-from verify.target import Target
 
 # nginx logs this if an old worker exits before it has sent all responses.
 CUT_OFF = "left in connection"

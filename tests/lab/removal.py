@@ -3,7 +3,7 @@
 Its unpacked releases stay too, because unpacking takes the most time.
 """
 
-from roles.paths import Paths
+from session_cluster.cluster.paths import Paths
 from tests.lab.rig import Rig
 
 ADMIN = "REDISCLI_AUTH=$(cat /etc/redis/admin.password) redis-cli"

@@ -24,9 +24,9 @@ from lab.lab import Lab, print_app_port
 from lab.ledger.traffic import Traffic
 from lab.lifecycle import bring_down, bring_up
 from lab.topology import Cloud, Topology
-from roles.paths import Paths
-from roles.visits.clients import trusting
+from session_cluster.cluster.paths import Paths
 from session_cluster.rollout.steps import ROLLOUT_STEP
+from session_cluster.visits.clients import trusting
 
 # Adds the results of visitors to the report at the end, under a title.
 Seen = Callable[[str, Traffic], None]

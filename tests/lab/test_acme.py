@@ -13,11 +13,11 @@ from tenacity import retry, stop_after_delay, wait_fixed
 from lab import commands
 from lab.commands import LAB_INVENTORY, Outcome
 from lab.ledger.traffic import Traffic
-from roles.paths import Paths
+from session_cluster.cluster.paths import Paths
+from session_cluster.verify.target import open_target
 from tests.lab.authority import DIRECTORY, Authority
 from tests.lab.rig import APP, WORKER, Rig, Seen
 from tests.lab.test_status import read_rows
-from verify.target import open_target
 
 NAME, ADDED, ELSEWHERE = "studio.example", "www.studio.example", "elsewhere.example"
 REQUEST_STEP = "Request the site's certificate from the authority"

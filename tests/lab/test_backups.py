@@ -10,12 +10,12 @@ from tenacity import retry, stop_after_delay, wait_fixed
 
 from lab import commands
 from lab.ledger.traffic import Traffic
-from roles.paths import Paths
-from roles.visits.sessions import session_keys
-from roles.visits.walk import new_picture
+from session_cluster.cluster.paths import Paths
+from session_cluster.verify.target import Target
+from session_cluster.visits.sessions import session_keys
+from session_cluster.visits.walk import new_picture
 from tests.lab.removal import ADMIN
 from tests.lab.rig import Rig
-from verify.target import Target
 
 SIZES = (1_000, 400_000, 5_000_000)
 # Unused sessions expire after so many seconds, which is before the restore.

@@ -7,11 +7,11 @@ import pytest
 
 from lab import commands
 from lab.ledger.traffic import Traffic
-from roles.visits.clients import trusting
+from session_cluster.verify.target import Target, open_target
+from session_cluster.visits.clients import trusting
 from tests.lab.held import HALF_A_BODY, HALF_A_HEAD, Door, Held, held
 from tests.lab.rig import SELF_SIGNED, Seen
 from tests.lab.settled import Settled
-from verify.target import Target, open_target
 
 IDLE_CONNECTIONS, SLOW_CONNECTIONS = 10_000, 3_500
 SECONDS = 12

@@ -13,11 +13,11 @@ from tenacity import retry, retry_if_exception_type, retry_if_result, stop_after
 from lab.ledger.crowd import SlowSender
 from lab.ledger.totals import Totals
 from lab.ledger.traffic import VISITORS, Traffic
-from roles.visits.clients import trusting
+from session_cluster.verify.access_log import parse_log
+from session_cluster.verify.target import Target
+from session_cluster.visits.clients import trusting
 from tests.lab import releases
 from tests.lab.rig import ACTIVE_UNIT, APP, Rig, Seen
-from verify.access_log import parse_log
-from verify.target import Target
 
 REDIS_DOWN_SECONDS = 20
 # Three times as long as a request waits for Redis; Lettuce's default is 60 s.

@@ -9,7 +9,8 @@ from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 
 from lab import commands
 from lab.topology import PROJECT
-from roles.engine.changes import TRIAL_SECONDS
+from roles.engine.steps.changes import TRIAL_SECONDS
+from session_cluster.verify.target import open_target
 from tests.lab import leaving_by
 from tests.lab.knocking import ELSEWHERE, MATRIX, Way, open_ways, table, ways
 from tests.lab.mirror import sources
@@ -17,7 +18,6 @@ from tests.lab.rig import APP, JAVA_OPTS, Rig, Seen
 from tests.lab.settled import Settled
 from tests.lab.test_faults import rebooted
 from tests.lab.watched import Watched
-from verify.target import open_target
 
 FIREWALL_ON = "firewall=on"
 # Opens one more port for a monitoring server, here the Redis host.
@@ -108,7 +108,7 @@ def test_firewall_that_locks_out_operator_is_refused_or_reverted(
     refused = rig.deploy(FIREWALL_ON, 'ssh_allow=["192.0.2.0/24"]')
     assert refused.exit_code == 1 and "would lock itself out" in refused.output
 
-    # The survey sees one source address, but later connections have another.
+    # The facts sees one source address, but later connections have another.
     first, later = sources(rig)[:2]
     proxy_command = f"{sys.executable} {leaving_by.__file__} {tmp_path} {first} {later} %h %p"
     (tmp_path / "config").write_text(f"Host *\n    ProxyCommand {proxy_command}\n")

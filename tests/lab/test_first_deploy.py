@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from roles.version import VERSION
+from roles.engine.version import VERSION
 from tests.lab.installed import install, write_site
 from tests.lab.polling import polling
 from tests.lab.rig import ACTIVE_UNIT, APP, CLOUD, Rig

@@ -10,12 +10,12 @@ import pytest
 from lab import commands
 from lab.certificates import NAMES, issue
 from lab.commands import LAB_INVENTORY
+from session_cluster.verify.target import open_target
 from tests.lab import releases
 from tests.lab.browsing import assert_http2_downloads_are_whole
 from tests.lab.rig import ROLLOUT, SPRING, Rig, Seen
 from tests.lab.settled import Settled
 from tests.lab.watched import Watched
-from verify.target import open_target
 
 pytestmark = pytest.mark.light
 STICKY = "session_profile=sticky"

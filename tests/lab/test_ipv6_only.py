@@ -8,9 +8,9 @@ from lab import commands
 from lab.ledger.traffic import Traffic
 from lab.network import machine_has_ipv6
 from lab.topology import PROJECT, Topology
+from session_cluster.verify.target import open_target
 from tests.lab.rig import JAR_BOOT3, WORKER, Rig, Seen
 from tests.lab.test_status import read_rows
-from verify.target import open_target
 
 STICKY = "session_profile=sticky"
 

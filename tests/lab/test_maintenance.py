@@ -3,9 +3,9 @@
 import httpx
 import pytest
 
-from roles.visits.clients import trusting
+from session_cluster.verify.target import Target
+from session_cluster.visits.clients import trusting
 from tests.lab.rig import ROLLOUT, Rig
-from verify.target import Target
 
 pytestmark = pytest.mark.light
 

@@ -12,8 +12,8 @@ from tenacity import retry, stop_after_delay, wait_fixed
 
 from lab import commands
 from lab.certificates import NAMES, issue
-from roles.paths import Paths
-from roles.templates import TEMPLATES
+from roles.engine.templates import TEMPLATES
+from session_cluster.cluster.paths import Paths
 from tests.lab.redis_hosts import RedisHosts
 from tests.lab.redundant_site import check_status, redundant_site
 from tests.lab.rig import APP, Rig

@@ -5,9 +5,9 @@ from errno import EAFNOSUPPORT
 
 import pytest
 
-from roles.run.surveying import OPENS_IPV6_SOCKET
+from session_cluster.run.gathering import OPENS_IPV6_SOCKET
+from session_cluster.verify.target import Target
 from tests.lab.rig import Rig
-from verify.target import Target
 
 # Makes services fail like on such a kernel; processes started by sshd inherit the filter.
 FILTER = "/etc/systemd/system/service.d/no-ipv6.conf"

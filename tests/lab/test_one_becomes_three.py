@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from roles.paths import Paths
+from session_cluster.cluster.paths import Paths
 from tests.lab.redis_hosts import RedisHosts, inventory_of_one, three_redis_hosts
 from tests.lab.rig import APP, Rig, Seen
 from tests.lab.watched import unnoticed_at

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from roles.redis.access import AUTHORITIES
+from roles.redis.access import SYSTEM_CAS
 from tests.lab.rig import APP, Rig
 
 PASSWORD = "S/e+c=r&t-of-the-stranger"
@@ -73,7 +73,7 @@ def test_external_redis_stores_sessions_without_ssh_access(
     assert PASSWORD not in deployed.output + verified.output
     # The health checks and the verification have removed their keys.
     cli = f"REDISCLI_AUTH='{PASSWORD}' redis-cli --user somebody -h {external_redis} -p 7000"
-    cli += f" --tls --cacert {AUTHORITIES}"
+    cli += f" --tls --cacert {SYSTEM_CAS}"
     assert sticky.run("app2", f"{cli} --scan").strip() == ""
     assert sticky.run("app2", f"{cli} ping").strip() == "PONG"
     assert f"{external_redis}" in sticky.run("app1", f"grep REDIS_HOST /etc/{APP}/{APP}.env")

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from roles.paths import Paths
+from session_cluster.cluster.paths import Paths
 from tests.lab.redis_hosts import RedisHosts
 from tests.lab.redundant_site import redundant_site
 from tests.lab.rig import APP, Rig, Seen

@@ -8,6 +8,7 @@ import pytest
 from lab import commands
 from lab.commands import LAB_INVENTORY
 from lab.ledger.traffic import Traffic
+from session_cluster.verify.target import open_target
 from tests.lab.redis_faults import (
     Fault,
     cut_power_of_all,
@@ -22,7 +23,6 @@ from tests.lab.redis_hosts import RedisHosts, three_redis_hosts
 from tests.lab.redis_visits import GOAL, visited_meanwhile
 from tests.lab.rig import Rig, Seen
 from tests.lab.watched import unnoticed_at
-from verify.target import open_target
 
 pytestmark = pytest.mark.sweep
 unnoticed = partial(unnoticed_at, "several Redis hosts")

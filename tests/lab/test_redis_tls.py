@@ -2,8 +2,8 @@
 
 import pytest
 
-from roles.paths import Paths
 from roles.redis.app_environment import QUICK_CIPHER
+from session_cluster.cluster.paths import Paths
 from tests.lab.redis_hosts import ASK
 from tests.lab.rig import Rig, Seen
 from tests.lab.watched import unnoticed_at

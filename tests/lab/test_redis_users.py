@@ -8,8 +8,8 @@ import pytest
 from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
-from roles.paths import Paths
-from roles.visits.walk import new_picture
+from session_cluster.cluster.paths import Paths
+from session_cluster.visits.walk import new_picture
 from tests.lab.rig import APP, Rig
 
 ADMIN = f"REDISCLI_AUTH=$(cat {Paths.redis_admin_password_file}) redis-cli"

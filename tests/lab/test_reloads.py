@@ -3,10 +3,10 @@
 import pytest
 
 from lab import commands
+from session_cluster.verify.target import open_target
 from tests.lab.reloading import assert_reloads_cut_nothing
 from tests.lab.rig import BOTH, SELF_SIGNED, SPRING, Seen
 from tests.lab.settled import Settled
-from verify.target import open_target
 
 
 @BOTH

@@ -5,8 +5,8 @@ import pytest
 from tests.lab import releases
 from tests.lab.regulars import regulars
 from tests.lab.rig import wait_until
-from tests.unit.rollout.model import LINGER, Model
-from tests.unit.rollout.model_hosts import Host
+from tests.unit.workflows.rollout.model import LINGER, Model
+from tests.unit.workflows.rollout.model_hosts import Host
 
 STICKY = "session_profile=sticky"
 SEQUENCES = [

@@ -7,13 +7,13 @@ import pytest
 
 from lab.ledger.traffic import Traffic
 from lab.topology import PROJECT
+from session_cluster.verify.target import Target
 from tests.lab import releases
 from tests.lab.interrupting import converge, killed_at
 from tests.lab.regulars import regulars
 from tests.lab.rig import APP, Rig, Seen, wait_until
 from tests.lab.test_faults import rebooted
 from tests.lab.test_unnoticed import assert_nothing_lost
-from verify.target import Target
 
 pytestmark = pytest.mark.light
 

@@ -10,11 +10,11 @@ from pathlib import Path
 import pytest
 
 from lab.ledger.traffic import Traffic
+from session_cluster.verify.target import Target
 from tests.lab import releases
 from tests.lab.interrupting import converge, killed_at
 from tests.lab.rig import Rig, Seen
 from tests.lab.test_slots import ports
-from verify.target import Target
 
 pytestmark = pytest.mark.light
 CLUSTERED, STICKY = "session_profile=clustered", "session_profile=sticky"

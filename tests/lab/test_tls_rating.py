@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from lab.certificates import NAMES, authority_file, issue
-from roles.certificates.given import TLS_CIPHERS
+from roles.certificates.supplied import TLS_CIPHERS
 from tests.lab.settled import Settled
 from tests.lab.testssl import Rating, scan
 

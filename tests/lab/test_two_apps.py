@@ -6,10 +6,10 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from lab.ledger.traffic import Traffic
-from roles.paths import Paths
+from session_cluster.cluster.paths import Paths
+from session_cluster.verify.target import Target
 from tests.lab.removal import remove_app
 from tests.lab.rig import ACTIVE_UNIT, APP, JAVA_OPTS, Rig, Seen
-from verify.target import Target
 
 pytestmark = pytest.mark.light
 

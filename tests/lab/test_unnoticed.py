@@ -14,9 +14,9 @@ from lab.commands import Outcome
 from lab.ledger.kinds import HUGE, SLOW
 from lab.ledger.totals import Totals
 from lab.ledger.traffic import VISITORS, Traffic
+from session_cluster.verify.target import Target
 from tests.lab import releases
 from tests.lab.rig import Rig, Seen
-from verify.target import Target
 
 STICKY = "session_profile=sticky"
 # Ends the turn of a release that never gets ready, and limits the start of the restored one.

@@ -12,6 +12,7 @@ from lab.engine import engine
 from lab.ledger.totals import Totals
 from lab.ledger.traffic import Traffic
 from lab.network import host_addresses
+from session_cluster.verify.target import open_target
 from tests.lab import releases
 from tests.lab.lb_faults import (
     Fault,
@@ -31,7 +32,6 @@ from tests.lab.lb_faults import (
 from tests.lab.rig import Rig, Seen
 from tests.lab.settled import Settled
 from tests.lab.watched import unnoticed_at
-from verify.target import open_target
 
 # No host of a lab has this number.
 UNUSED_NUMBER = 100

@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 from lab.topology import PROJECT
-from roles.settings import Settings
+from session_cluster.cluster.settings import Settings
 from session_cluster.command import cli
 
 SETTINGS = (PROJECT / "docs/settings.md").read_text(encoding="utf-8")

@@ -1,4 +1,4 @@
-"""Test `verify.host_keys`, which compares host keys with known_hosts and adds new ones."""
+"""Test `host-keys`, which compares host keys with known_hosts and adds new ones."""
 
 import subprocess
 import sys
@@ -11,7 +11,7 @@ import pytest
 from paramiko import ECDSAKey, PKey
 
 from session_cluster.check.processes import unused_port
-from tests.unit.doubles.examples import PROJECT
+from tests.unit.doubles.role import PROJECT
 from tests.unit.doubles.ssh_server import LOOPBACK, ssh_server
 
 pytestmark = pytest.mark.thorough
@@ -58,7 +58,7 @@ class HostKeyServers:
             )
         )
         return subprocess.run(
-            [sys.executable, "-m", "verify.host_keys", str(inventory), *flags],
+            [sys.executable, "-m", "session_cluster.verify.host_keys", str(inventory), *flags],
             cwd=PROJECT,
             stdin=subprocess.DEVNULL,
             capture_output=True,
@@ -118,7 +118,7 @@ def test_unreachable_host_is_shown_with_error_of_ssh(site: HostKeyServers) -> No
 
 def test_missing_inventory_is_refused_without_traceback(site: HostKeyServers) -> None:
     result = subprocess.run(
-        [sys.executable, "-m", "verify.host_keys", str(site.folder / "none.py")],
+        [sys.executable, "-m", "session_cluster.verify.host_keys", str(site.folder / "none.py")],
         cwd=PROJECT,
         capture_output=True,
         text=True,

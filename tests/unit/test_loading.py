@@ -20,7 +20,8 @@ def test_deploy_does_not_import_httpx_at_start() -> None:
 
 
 def test_native_windows_is_sent_to_wsl() -> None:
-    script = "import sys, session_cluster.command as c; sys.platform = 'win32'; c.main()"
-    command = [sys.executable, "-c", script, "--version"]
+    # On Windows, click imports modules that Linux lacks.
+    script = "import sys, click; sys.platform = 'win32'; import session_cluster.command"
+    command = [sys.executable, "-c", script]
     result = subprocess.run(command, capture_output=True, text=True, check=False)
     assert result.returncode == 1 and "WSL" in result.stderr and result.stderr.count("\n") == 1

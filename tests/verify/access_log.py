@@ -5,9 +5,9 @@ from collections.abc import Collection
 from tenacity import RetryError, retry, retry_if_result, stop_after_delay, wait_fixed
 
 from roles.engine.member import Member
+from session_cluster.verify.access_log import LogEntry, log_lines, parse_log
+from session_cluster.verify.target import Target
 from tests.verify.evidence import fail_check
-from verify.access_log import LogEntry, log_lines, parse_log
-from verify.target import Target
 
 LOG_SECONDS = 5
 # Enough to include the verification's requests on a busy site.

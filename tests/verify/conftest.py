@@ -6,15 +6,15 @@ from pathlib import Path
 
 import pytest
 
-from roles.cluster import Cluster
-from roles.configuration.control_environment import journey_secrets
-from roles.connection.ssh_login import ssh_folder
+from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.errors import RefusedError
-from roles.network.site import connection_error
+from roles.engine.ssh.login import ssh_folder
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.secrets import journey_secrets
+from session_cluster.verify.report import SAW
+from session_cluster.verify.target import Target, read_target
+from session_cluster.visits.site import connection_error
 from tests.verify.evidence import Evidence
-from verify.report import SAW
-from verify.target import Target, read_target
 
 TARGET = pytest.StashKey[Target]()
 FOLDER = pytest.StashKey["TemporaryDirectory[str]"]()
@@ -69,7 +69,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
         (kind == "test_sessions" and profile != settings.session_profile)
         or (stem.startswith("test_tls") and not settings.uses_tls)
         or (stem == "test_names" and not settings.server_names)
-        or (stem == "test_redis_hosts" and not cluster.replicates)
+        or (stem == "test_redis_hosts" and not cluster.redis_group.replicates)
         or (stem == "test_baseline" and not settings.baseline)
         or (stem == "test_redis_tls" and not (settings.own_redis_tls and settings.uses_redis))
         or (stem == "test_firewall" and settings.firewall == "off")

@@ -4,9 +4,9 @@ from dataclasses import dataclass
 from ipaddress import IPv6Address, ip_address
 
 from roles.app.actuator import LOOPBACK
-from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.paths import Paths
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.paths import Paths
 
 
 @dataclass(frozen=True)
@@ -26,10 +26,10 @@ def units(cluster: Cluster, member: Member) -> list[str]:
         found += ["keepalived.service"] if cluster.settings.virtual_ip else []
     if member in cluster.app:
         paths = Paths(cluster.settings.app_name)
-        found += [paths.unit, *([paths.follower_unit] if cluster.replicates else [])]
-    if cluster.deploys_redis(member):
-        found.append("redis-server.service")
-        found += ["redis-sentinel.service"] if cluster.replicates else []
+        found += [paths.unit, *([paths.follower_unit] if cluster.redis_group.replicates else [])]
+    if cluster.redis_group.deploys(member):
+        found.append(f"{Paths.redis_server}.service")
+        found += [f"{Paths.sentinel_service}.service"] if cluster.redis_group.replicates else []
         found += [f"{Paths.redis_renewal}.timer"] if cluster.settings.renews_redis_tls else []
     return found
 
@@ -48,8 +48,11 @@ def bindings(cluster: Cluster, member: Member, ipv6: bool) -> dict[int, set[str]
         found[settings.app_port] = {member.address}
         if settings.actuator.is_bound_here:
             found[settings.actuator.port] = {LOOPBACK}
-    if cluster.deploys_redis(member):
-        ports = [settings.redis_app_port, *([settings.sentinel_port] if cluster.replicates else [])]
+    if cluster.redis_group.deploys(member):
+        ports = [
+            settings.redis_app_port,
+            *([settings.sentinel_port] if cluster.redis_group.replicates else []),
+        ]
         found |= {port: {member.address, "127.0.0.1"} for port in ports}
     return found
 
@@ -83,15 +86,15 @@ def files(cluster: Cluster, member: Member) -> list[FileRule]:
         app = f"{cluster.settings.app_name}:{cluster.settings.app_name}"
         own = (paths.app_state, paths.app_logs, paths.app_cache)
         found += [FileRule(folder, app, 0o750) for folder in own]
-    if cluster.deploys_redis(member):
+    if cluster.redis_group.deploys(member):
         found += [FileRule(paths.redis_password_file, "root", 0o600)]
         redis = [Paths.redis_users, Paths.redis_conf, Paths.redis_settings]
-        if cluster.replicates:
+        if cluster.redis_group.replicates:
             redis += [Paths.sentinel_conf, Paths.sentinel_users_file]
             found += [FileRule(Paths.sentinel_password_file, "root", 0o600)]
         found += [FileRule(path, "redis", 0o640) for path in redis]
         if cluster.settings.own_redis_tls:
             found += [FileRule(Paths.redis_certificate, "root:redis", 0o640)]
         if cluster.settings.renews_redis_tls:
-            found += [FileRule(Paths.redis_authority, "root", 0o600)]
+            found += [FileRule(Paths.redis_ca, "root", 0o600)]
     return found

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from roles.engine.member import Member
-from roles.network.site import PROXY_PROTOCOL
+from session_cluster.verify.target import Target
+from session_cluster.visits.site import PROXY_PROTOCOL
 from tests.verify.smoke import SECONDS
-from verify.target import Target
 
 
 @contextmanager

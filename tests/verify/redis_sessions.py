@@ -10,9 +10,9 @@ from testinfra.backend.base import CommandResult
 
 from roles.engine.member import Member
 from roles.redis.access import redis_access, redis_listing
-from roles.visits.sessions import INDEX_SECONDS
+from session_cluster.verify.target import Target
+from session_cluster.visits.sessions import INDEX_SECONDS
 from tests.verify.evidence import fail_check
-from verify.target import Target
 
 
 def expiry_key(key: str) -> str:
@@ -37,8 +37,10 @@ class RedisSessions:
         return sorted(self.ask("HKEYS", key).split())
 
     def command(self, *arguments: str) -> str:
-        """Return a redis-cli call for root on the host."""
-        return redis_access(self.target.cluster).command(*arguments)
+        """Return a call of Redis's client for root on the host."""
+        return redis_access(
+            self.target.cluster.redis_group, self.target.paths.environment_file
+        ).command(*arguments)
 
     def shown(self, *arguments: str) -> str:
         """Return the same call for an operator with sudo."""
@@ -58,7 +60,9 @@ class RedisSessions:
 
     def _scan(self) -> str:
         pattern = f"{self.target.cluster.settings.session_namespace}:*"
-        return redis_listing(self.target.cluster).command("--scan", "--pattern", pattern)
+        return redis_listing(
+            self.target.cluster.redis_group, self.target.paths.environment_file
+        ).command("--scan", "--pattern", pattern)
 
     def is_installed(self) -> bool:
         """Return whether a clustered deploy has set up Redis on the host."""

@@ -6,7 +6,7 @@ from pathlib import PurePosixPath
 
 from roles.app.artifact import JAR, WAR
 from roles.engine.member import Member
-from verify.target import Target
+from session_cluster.verify.target import Target
 
 # Prints the installed release, its checksums, and the checksum of each JAR that the JVM has open.
 # It reads them through the JVM's file descriptors, because a file may have been replaced since.

@@ -6,15 +6,15 @@ from dataclasses import dataclass
 
 import httpx
 
-from roles.configuration.control_environment import journey_secrets
 from roles.engine.member import Member
-from roles.network.site import site_url
-from roles.visits.clients import lb_client
-from roles.visits.sessions import session_keys
-from roles.visits.visitor import Visitor
-from roles.visits.walk import StepFailedError
+from session_cluster.cluster.secrets import journey_secrets
+from session_cluster.verify.target import Target
+from session_cluster.visits.clients import lb_client
+from session_cluster.visits.sessions import session_keys
+from session_cluster.visits.site import site_url
+from session_cluster.visits.visitor import Visitor
+from session_cluster.visits.walk import StepFailedError
 from tests.verify.evidence import check, fail_check
-from verify.target import Target
 
 SECONDS = 10.0
 

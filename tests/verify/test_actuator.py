@@ -2,12 +2,12 @@
 
 import pytest
 
-from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.visits.clients import lb_client
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.verify.target import Target
+from session_cluster.visits.clients import lb_client
 from tests.verify.evidence import Evidence, check
 from tests.verify.smoke import SECONDS, curl_command
-from verify.target import Target
 
 
 def test_visitors_do_not_reach_actuator(

@@ -4,9 +4,9 @@ import re
 
 from roles.baseline.files import kernel_settings, sshd_options
 from roles.engine.member import Member
-from roles.paths import Paths
+from session_cluster.cluster.paths import Paths
+from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
-from verify.target import Target
 
 
 def test_sshd_follows_the_baseline(target: Target, member: Member, evidence: Evidence) -> None:

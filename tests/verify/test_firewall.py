@@ -3,13 +3,13 @@
 from dataclasses import replace
 from shlex import quote
 
-from roles.cluster import Cluster
 from roles.engine.member import Member
 from roles.engine.scripts import ROLES
 from roles.firewall.files import ASKS, render_rules
-from roles.paths import Paths
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.paths import Paths
+from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
-from verify.target import Target
 
 # The functions with which a deploy reads a host's firewall.
 FACTS = "".join(f"{name}={quote(value)}\n" for name, value in Paths("").variables.items())

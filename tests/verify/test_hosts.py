@@ -4,16 +4,16 @@ import shlex
 import time
 
 from roles.app.java import DEFAULT_PACKAGE
-from roles.app.settings import port_beside
-from roles.cluster import Cluster
+from roles.app.settings import second_port_of
 from roles.engine.member import Member
 from roles.engine.scripts import ROLES
-from roles.hosts.packages import TIME_PACKAGES, packages
-from roles.paths import Paths
-from roles.run.surveying import OPENS_IPV6_SOCKET
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.packages import TIME_PACKAGES, packages
+from session_cluster.cluster.paths import Paths
+from session_cluster.run.gathering import OPENS_IPV6_SOCKET
+from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 from tests.verify.expectations import bindings, files, parse_binding, units
-from verify.target import Target
 
 NGINX_FUNCTIONS = (ROLES / "lb/scripts/parts/nginx.sh").read_text(encoding="utf-8")
 # Sessions expire by the app servers' clocks: a wrong one logs visitors out too early or too late.
@@ -90,7 +90,7 @@ def _port_in_use(cluster: Cluster, port: int, bound: set[int]) -> int:
     """Return the second port if a release that started next to another one uses it."""
     settings = cluster.settings
     is_apps = port in (settings.app_port, settings.actuator.port)
-    return port_beside(port) if is_apps and port not in bound else port
+    return second_port_of(port) if is_apps and port not in bound else port
 
 
 def test_files_have_their_owners_and_modes(

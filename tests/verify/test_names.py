@@ -3,14 +3,14 @@
 import httpx
 import pytest
 
-from roles.cluster import Cluster
 from roles.engine.member import Member
 from roles.lb.paths import nginx_default_file
-from roles.network.site import PROXY_PROTOCOL
-from roles.visits.clients import LoadBalancer, SiteTransport, trusting
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.verify.target import Target
+from session_cluster.visits.clients import LoadBalancer, SiteTransport, trusting
+from session_cluster.visits.site import PROXY_PROTOCOL
 from tests.verify.evidence import Evidence, check
 from tests.verify.smoke import SECONDS
-from verify.target import Target
 
 MISDIRECTED = 421
 

@@ -1,11 +1,11 @@
 """This machine reaches the site's port, which all checks with a test visitor need."""
 
 from roles.engine.member import Member
-from roles.network.connections import opening_advice
-from roles.network.site import reason
+from session_cluster.cluster.connections import opening_advice
+from session_cluster.verify.target import Target
+from session_cluster.visits.site import reason
 from tests.verify.evidence import fail_check
 from tests.verify.smoke import curl_command
-from verify.target import Target
 
 
 def test_this_machine_reaches_the_site(

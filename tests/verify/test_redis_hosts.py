@@ -2,18 +2,18 @@
 
 import shlex
 
-from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.paths import Paths
 from roles.redis.access import tls_options
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.paths import Paths
+from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
-from verify.target import Target
 
 
 def _query(target: Target, member: Member, port: int, *arguments: str) -> tuple[str, str]:
     """Return the response of Redis or Sentinel, and the command for an operator with sudo."""
     options = (*tls_options(target.cluster), "-p", str(port))
-    call = f'REDISCLI_AUTH="$(cat {Paths.redis_admin_password_file})" redis-cli '
+    call = f'REDISCLI_AUTH="$(cat {Paths.redis_admin_password_file})" {Paths.redis_cli} '
     call += shlex.join((*options, *arguments))
     answer = str(target.host(member).run(call).stdout).replace("\r", "").strip()
     return answer, f"sudo sh -c {shlex.quote(call)}"
@@ -30,7 +30,7 @@ def test_sentinel_knows_enough_others_to_change_who_leads(
     answer, command = _query(target, redis, port, "sentinel", "ckquorum", Paths.redis_group)
     check(
         redis.name,
-        f"Sentinel can promote a replica (needs {cluster.redis_majority} Sentinels)",
+        f"Sentinel can promote a replica (needs {cluster.redis_group.majority} Sentinels)",
         expected="OK",
         found=answer.split()[0] if answer.startswith("OK ") else answer or "no response",
         command=command,

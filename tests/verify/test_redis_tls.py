@@ -7,11 +7,11 @@ import pytest
 
 from roles.certificates.certificate import covers, read_certificate
 from roles.certificates.plan import ENDS_SOON
-from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.paths import Paths
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.paths import Paths
+from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
-from verify.target import Target
 
 # Sends no password: any response, even an error, shows that Redis accepts connections without TLS.
 PLAIN_PING = (

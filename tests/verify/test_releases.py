@@ -3,11 +3,11 @@
 import pytest
 
 from roles.app.artifact import JAR, WAR
-from roles.cluster import Cluster
 from roles.engine.member import Member
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check, fail_check
 from tests.verify.running import RunningRelease, read_running
-from verify.target import Target
 
 
 @pytest.fixture(scope="module")

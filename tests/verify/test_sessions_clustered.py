@@ -1,16 +1,16 @@
 """Clustered: every app server serves every session, because Redis stores them."""
 
-from roles.cluster import Cluster
 from roles.engine.member import Member
 from roles.redis.access import redis_access
-from roles.visits.journey import StartPage
-from roles.visits.sessions import expects_session
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.journey import StartPage
+from session_cluster.verify.target import Target
+from session_cluster.visits.sessions import expects_session
 from tests.verify.cookies import check_session_cookie
 from tests.verify.evidence import Evidence, check
 from tests.verify.looking import check_served, servers_seen
 from tests.verify.redis_sessions import RedisSessions, expiry_key
 from tests.verify.smoke import SmokeVisitor, smoke_visitor
-from verify.target import Target
 
 # Spring's indexed repository keeps a session's hash longer, for listeners to its expiry.
 INDEXED_EXTRA_SECONDS = 300
@@ -28,7 +28,13 @@ def test_every_server_serves_the_session_that_redis_holds(
         visitor.arrive()
         check_session_cookie(visitor, evidence)
         if expects_session(cluster.settings, visitor.visitor.cookies):
-            _check_session(RedisSessions(target, redis_access(cluster).member), visitor, evidence)
+            _check_session(
+                RedisSessions(
+                    target, redis_access(cluster.redis_group, target.paths.environment_file).member
+                ),
+                visitor,
+                evidence,
+            )
         else:
             _check_servers(visitor, evidence)
             is_start_page = isinstance(cluster.settings.journey[-1], StartPage)

@@ -1,13 +1,13 @@
 """Sticky: one app server serves a source network and keeps its sessions in memory."""
 
-from roles.cluster import Cluster
 from roles.engine.member import Member
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.verify.target import Target
 from tests.verify.cookies import check_session_cookie
 from tests.verify.evidence import Evidence, check
 from tests.verify.looking import check_served, servers_seen
 from tests.verify.redis_sessions import RedisSessions
 from tests.verify.smoke import smoke_visitor
-from verify.target import Target
 
 
 def _server_of(

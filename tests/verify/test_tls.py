@@ -8,15 +8,21 @@ import httpx
 import pytest
 
 from roles.certificates.certificate import ABOUT_TO_END, covers, leaf, read_certificate
-from roles.cluster import Cluster
 from roles.engine.member import Member
 from roles.lb.paths import nginx_default_file
-from roles.network.site import PROXY_PROTOCOL, site_url
-from roles.visits.clients import LoadBalancer, SiteTransport, lb_client, load_balancer, trusting
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.verify.target import Target
+from session_cluster.visits.clients import (
+    LoadBalancer,
+    SiteTransport,
+    lb_client,
+    load_balancer,
+    trusting,
+)
+from session_cluster.visits.site import PROXY_PROTOCOL, site_url
 from tests.verify.evidence import Evidence, check
 from tests.verify.handshakes import connected, handshake_command
 from tests.verify.smoke import SECONDS, curl_command
-from verify.target import Target
 
 REDIRECT = 308
 # Makes browsers forget an earlier Strict-Transport-Security header.

@@ -8,12 +8,12 @@ import ssl
 
 import pytest
 
-from roles.cluster import Cluster
 from roles.engine.member import Member
-from roles.visits.clients import trusting
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.verify.target import Target
+from session_cluster.visits.clients import trusting
 from tests.verify.evidence import check
 from tests.verify.handshakes import connected, handshake_command
-from verify.target import Target
 
 
 @pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])

@@ -2,12 +2,12 @@
 
 import httpx
 
-from roles.cluster import Cluster
 from roles.engine.member import url_address
-from roles.visits.clients import lb_client
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.verify.target import Target
+from session_cluster.visits.clients import lb_client
 from tests.verify.evidence import Evidence, check
 from tests.verify.smoke import SECONDS
-from verify.target import Target
 
 
 def test_one_load_balancer_has_it(target: Target, cluster: Cluster, evidence: Evidence) -> None:

@@ -4,4 +4,4 @@
 . certificates/scripts/parts/acme_leave.sh
 
 wait_for_other_runs "$state" "$busy_timeout"
-leave_authority
+leave_acme

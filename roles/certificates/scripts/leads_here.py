@@ -1,6 +1,6 @@
 """Checks whether names lead to this load balancer, by requesting a file that only this host has.
 
-A certificate authority sends its challenge in the same way. The script runs on the host with the
+A CA sends its challenge in the same way. The script runs on the host with the
 standard library only: leads_here.py FOLDER NAME... It prints an error for each name that fails.
 """
 
@@ -16,11 +16,11 @@ from pathlib import Path
 from urllib.request import HTTPSHandler, ProxyHandler, build_opener
 
 CHALLENGES = ".well-known/acme-challenge"
-# Authorities send challenges to this port only.
+# CAs send challenges to this port only.
 PORT = 80
 SECONDS = 5
 REDIRECTS = (301, 302, 303, 307, 308)
-# This host has no route to the address (such as IPv6), but an authority may have one.
+# This host has no route to the address (such as IPv6), but a CA may have one.
 NO_ROUTE = (errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
 FIX_DNS = "point its DNS record to the load balancers only, or remove the name"
 FIX_ACCESS = (
@@ -80,7 +80,7 @@ def _ask(address: str, name: str, path: str, port: int) -> tuple[int, bytes]:
 
 
 def _follow(location: str) -> tuple[int, bytes]:
-    # Authorities accept any certificate here, because the valid one is yet to be issued.
+    # CAs accept any certificate here, because the valid one is yet to be issued.
     context = ssl.create_default_context()
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     # Ignore this host's proxy settings: a proxy would send the request from elsewhere.

@@ -15,14 +15,14 @@ whole_table() {
 }
 
 wait_for_other_runs "$state" "$busy_timeout"
-have_firewall_alone
+lock_firewall
 if [ "$action" = open ]; then
     if [ -n "$rules" ]; then
         place "$firewall_rules" 0644 "$rules"
     else
         rm -f "$firewall_rules"
     fi
-    settle_firewall
+    update_firewall
     exit 0
 fi
 

@@ -55,9 +55,9 @@ wait_for_workers() {
 }
 
 wait_for_other_runs "$state" "$busy_timeout"
-have_nginx_alone "$busy_timeout"
-printf '%s' "$placed" >"$work/placed"
-while read -r _ path _; do keep "$path"; done <"$work/placed"
+lock_nginx "$busy_timeout"
+printf '%s' "$file_lines" >"$work/file_lines"
+while read -r _ path _; do keep "$path"; done <"$work/file_lines"
 keep "$(readlink -f "$nginx_conf")" "$site_link" "$default_site_link" "$nginx_shutdown_file" "$nginx_names_file"
 trap 'go_back; rm -rf "$work"' EXIT
 hold_before=$(cat "$hold_unit_file" "$hold_script" 2>/dev/null || true)
@@ -68,7 +68,7 @@ while read -r mode path text; do
     else
         rm -f "$path"
     fi
-done <"$work/placed"
+done <"$work/file_lines"
 chmod 0755 "$error_pages" "$(dirname "$error_pages")"
 ln -sfn "$site_file" "$site_link"
 # A modified default site stays.

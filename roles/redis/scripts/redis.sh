@@ -8,11 +8,11 @@
 # (replicates=yes), the others get them from the primary.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
-. redis/sentinel/scripts/parts/sentinel_host.sh
+. redis/scripts/parts/sentinel_host.sh
 . redis/scripts/parts/redis_restart.sh
 . redis/scripts/parts/redis_passwords.sh
-. redis/sentinel/scripts/parts/sentinel.sh
-. redis/sentinel/scripts/parts/replication.sh
+. redis/scripts/parts/sentinel.sh
+. redis/scripts/parts/replication.sh
 interval=0.1
 start_timeout=30
 rewrite_timeout=120
@@ -61,18 +61,18 @@ has_unit_options() { printf '%s' "$unit_options" | cmp -s - "$redis_unit_options
 # Redis appends its own lines to the seed. The file of a Redis that the kit didn't set up starts differently.
 is_seeded() { [ "$(head -n 2 "$redis_conf" 2>/dev/null)" = "$(printf '%s' "$seed")" ]; }
 
-is_settled() {
+is_current() {
     has_unit_options && is_seeded && [ -s "$redis_password_file" ] && [ -s "$redis_admin_password_file" ] &&
         [ "$(wanted)" = "$(present)" ] &&
         [ "$(cat "$redis_loaded" 2>/dev/null)" = "$(present)" ] &&
-        ready && plays_its_part && sentinel_is_settled
+        ready && plays_its_part && sentinel_is_current
 }
 
 set_directives() {
     for directive in $(printf '%s\n' "$configuration" | sed -n 's/^\([a-z][a-z-]*\) .*/\1/p'); do
-        [ "$(running "$directive")" = "$(asked "$directive")" ] || is_too_early "$directive" ||
-            ask_redis config set "$directive" "$(asked "$directive")" | grep -qx OK || {
-            not_taken "$directive $(asked "$directive")"
+        [ "$(running "$directive")" = "$(desired "$directive")" ] || is_too_early "$directive" ||
+            ask_redis config set "$directive" "$(desired "$directive")" | grep -qx OK || {
+            not_taken "$directive $(desired "$directive")"
             return 1
         }
     done
@@ -90,7 +90,7 @@ if [ "$action" = users ]; then
 fi
 
 if [ "$action" = check ]; then
-    ! is_settled || exit 0
+    ! is_current || exit 0
     choose_way
     if [ "$way" = restart ]; then
         sed 's/^/restart /' "$work/reasons"
@@ -101,7 +101,7 @@ if [ "$action" = check ]; then
 fi
 
 wait_for_other_runs "$redis_state" "$busy_timeout"
-await "$start_timeout" is_left_alone || true
+await "$start_timeout" has_no_restart_pending || true
 choose_way
 [ "$way" != restart ] || write_append_only_file
 keep_password "$redis_password_file" "$app_password"
@@ -144,5 +144,5 @@ await "$start_timeout" ready || {
 }
 live_port=$port
 play_its_part
-settle_sentinel
+update_sentinel
 present >"$redis_loaded"

@@ -5,7 +5,7 @@ wait_for_other_runs "$redis_state" "$busy_timeout"
 REDISCLI_AUTH=$redis_password
 export REDISCLI_AUTH
 [ -z "$leading" ] || client="$client -h $(sh -c "$leading")"
-# `client` is redis-cli with its options. Neither these nor the keys contain spaces, so the shell can split them.
+# `client` is $redis_cli with its options. Neither these nor the keys contain spaces, so the shell can split them.
 # With Spring Session's indexed repository, the deletion of a session's `expires` key makes the app remove the
 # session from its index. For that it has to read the session once more, so the session itself expires a little
 # later.

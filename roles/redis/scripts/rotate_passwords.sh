@@ -7,7 +7,7 @@
 # Each step can be repeated. Users' permissions and other apps' users don't change.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
-. redis/sentinel/scripts/parts/sentinel_host.sh
+. redis/scripts/parts/sentinel_host.sh
 . redis/scripts/parts/redis_passwords.sh
 
 ask() { # ask UNIT [COMMAND...]: without a command, reads commands from standard input
@@ -48,24 +48,24 @@ prepare() { # prepare FILE PASSWORD: stores the next one; if it is "" and begins
 }
 
 # ACL SETUSER keeps existing connections; before Redis 7.4, ACL LOAD would close those of every app.
-settle() { # settle USERS_FILE UNIT
+save_users() { # save_users USERS_FILE UNIT
     logins | while read -r name file; do
         echo "$name $(sums_of "$file")"
     done >"$work/sums"
-    place "$1.settled" 0640 "$(awk 'NR == FNR { name = $1; sub(/^[^ ]* /, ""); sums[name] = $0; next }
+    place "$1.saved" 0640 "$(awk 'NR == FNR { name = $1; sub(/^[^ ]* /, ""); sums[name] = $0; next }
         $1 == "user" && $2 in sums { gsub(/ #[0-9a-f]+/, ""); sub(/^user [^ ]* on/, "& " sums[$2]) }
         { print }' "$work/sums" "$1")
 "
-    chown "$redis_account:$redis_account" "$1.settled"
-    mv "$1.settled" "$1"
+    chown "$redis_account:$redis_account" "$1.saved"
+    mv "$1.saved" "$1"
     sed 's/^\([^ ]*\) /ACL SETUSER \1 resetpass /' "$work/sums" | tell "$2"
 }
 
-settle_all() {
+save_all_users() {
     is_loaded=$([ "$(cat "$redis_loaded" 2>/dev/null)" != "$(present)" ] || echo yes)
-    settle "$redis_users" "$redis_server"
+    save_users "$redis_users" "$redis_server"
     [ -z "$is_loaded" ] || present >"$redis_loaded"
-    [ ! -s "$sentinel_password_file" ] || settle "$sentinel_users_file" "$sentinel_service"
+    [ ! -s "$sentinel_password_file" ] || save_users "$sentinel_users_file" "$sentinel_service"
 }
 
 use_coming() {
@@ -108,14 +108,14 @@ accept)
     prepare "$redis_admin_password_file" ""
     [ ! -s "$redis_password_file" ] || prepare "$redis_password_file" "$app_password"
     [ ! -s "$sentinel_password_file" ] || prepare "$sentinel_password_file" "$sentinel_password"
-    settle_all
+    save_all_users
     ;;
 use) use_coming ;;
 forget)
     logins | while read -r _ file; do
         rm -f "$file.leaving"
     done
-    settle_all
+    save_all_users
     end_older_connections "$redis_server"
     [ ! -s "$sentinel_password_file" ] || end_older_connections "$sentinel_service"
     ;;

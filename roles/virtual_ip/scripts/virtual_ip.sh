@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Installs keepalived's files (`placed`) and removes the addresses in `left`. The host reverts that unless it
+# Installs keepalived's files (`file_lines`) and removes the addresses in `left`. The host reverts that unless it
 # is confirmed within trial_seconds.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
@@ -7,7 +7,7 @@
 trial=$virtual_ip_trial
 
 wait_for_other_runs "$state" "$busy_timeout"
-have_keepalived_alone
+lock_keepalived
 begin_trial "$trial" "$trial_seconds" \
     "rm -rf $keepalived_conf $keepalived_folder
     cp -a $trial.over/before/. $(dirname "$keepalived_conf")
@@ -21,10 +21,10 @@ done
 for address in $left; do rm -f "$keepalived_folder/$address.conf"; done
 # keepalived runs the check as the user nobody, which must be able to read the folder.
 install -d -m 0755 "$keepalived_folder"
-printf '%s' "$placed" >"$work/placed"
-while read -r mode path text; do place_decoded "$path" "$mode" "$text"; done <"$work/placed"
+printf '%s' "$file_lines" >"$work/file_lines"
+while read -r mode path text; do place_decoded "$path" "$mode" "$text"; done <"$work/file_lines"
 # Debian 12's keepalived terminates itself when it tests a script of another user (keepalived#2587).
-if [ -n "$placed" ] && ! report=$(trap '' TERM && keepalived --config-test 2>&1); then
+if [ -n "$file_lines" ] && ! report=$(trap '' TERM && keepalived --config-test 2>&1); then
     say "keepalived rejects its configuration, which the host will revert: $report"
     exit 1
 fi

@@ -6,8 +6,8 @@ import pytest
 
 from bench.end_state import EndState, Entry, differences, parse
 from bench.playbook_hosts import Variables, host_variables, inventory, placed_paths
-from roles.app.settings import Profile
-from roles.paths import Paths
+from roles.site import Profile
+from session_cluster.cluster.paths import Paths
 from tests.unit.doubles.examples import cluster
 
 PATHS = Paths("image-studio")
@@ -64,7 +64,7 @@ def test_file_that_is_unique_on_each_host_is_no_difference() -> None:
 
 
 def delayed_files(profile: Profile) -> set[str]:
-    """Return the files that the playbook places during or after the rolling restart."""
+    """Return the files that the playbook installs during or after the rollout."""
     site = cluster()
     paths = set()
     for member in (site.lb[0], site.app[0], site.redis[0]):

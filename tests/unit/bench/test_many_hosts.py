@@ -14,7 +14,7 @@ from bench.measure import Measured, MeasurementError
 from bench.site import Kit
 from lab.phases import Phases
 from lab.topology import Topology
-from roles.errors import RefusedError
+from roles.engine.errors import RefusedError
 
 
 @pytest.fixture

@@ -1,4 +1,4 @@
-"""Fake hosts: the kit's scripts return the results that a test sets, without SSH."""
+"""The example site's fake hosts: scripts return the results that a test sets, without SSH."""
 
 import atexit
 from collections.abc import Iterator, Mapping
@@ -13,18 +13,20 @@ from pyinfra.api.host import Host
 
 from roles.app import slots
 from roles.app import steps as app
-from roles.backups import restoring
-from roles.engine import changes, holding
-from roles.engine import run as engine_run
-from roles.engine.scripts import ScriptResult, script_text
-from roles.hosts import steps as base
-from roles.monitoring import steps as monitoring
-from roles.network import steps as network
-from roles.rehearsal import copies
-from roles.retiring import steps as retiring
-from roles.run.run import Run, Work
-from tests.unit.doubles.examples import FRESH_HOST, inventory, write_jar
+from roles.engine.scripts import script_text
+from session_cluster.backups import restoring
+from session_cluster.provision import hosts as base
+from session_cluster.provision import metrics as monitoring
+from session_cluster.provision import network
+from session_cluster.rehearsal import copies
+from session_cluster.retire import steps as retiring
+from session_cluster.run.run import Run, Work
+from session_cluster.runs import run_of
+from tests.unit.doubles.examples import inventory
+from tests.unit.doubles.jars import write_jar
+from tests.unit.doubles.locked_hosts import LockedHosts
 from tests.unit.doubles.loopback_transport import LoopbackTransport
+from tests.unit.doubles.scripted_hosts import ScriptedHosts
 
 
 class StreamingChannel:
@@ -43,37 +45,21 @@ class StreamingChannel:
         pass
 
 
-class AnsweringHosts:
-    """Hosts that record the variables of each script, and return results that a test sets.
-
-    `surveys` has the lines of survey.sh by host, `answers` those of the other scripts.
-    """
+class AnsweringHosts(ScriptedHosts):
+    """The hosts of the example site, for whole runs."""
 
     def __init__(self, patch: pytest.MonkeyPatch) -> None:
         """Replace the functions that use SSH."""
-        self.given: dict[str, Mapping[str, str]] = {}
-        self.surveys: dict[str, list[str]] = {}
-        self.answers = {"redis_password": ["5e55ion"]}
-        self.failing: set[str] = set()
+        super().__init__(patch)
         # The output of scripts that send or receive a stream.
         self.streamed = b""
         self.transport = LoopbackTransport()
         patch.setattr(base, "transport_of", lambda host: self.transport)
         patch.setattr(network, "connection_error", lambda address, port: None)
-        for module in (changes, engine_run, holding, restoring, retiring):
+        for module in (restoring, retiring):
             patch.setattr(module, "run_script", self.run_script)
         for module in (app, slots, copies, monitoring):
             patch.setattr(module, "script_text", self.script_text)
-
-    def run_script(
-        self, host: Host, script: str, variables: Mapping[str, str], timeout: int | None = None
-    ) -> ScriptResult:
-        self.given[script] = variables
-        surveyed = self.surveys.get(host.name, FRESH_HOST.splitlines())
-        lines = surveyed if script == "survey" else self.answers.get(script, [])
-        if script == "connections" and not lines:
-            lines = [f"open {each}" for each in variables["endpoints"].split()]
-        return ScriptResult(script not in self.failing, lines)
 
     def script_text(self, script: str, variables: Mapping[str, str]) -> str:
         """Return a script that runs in the background."""
@@ -89,7 +75,11 @@ class AnsweringHosts:
 
     def run(self, work: Work = "deploy", **data: object) -> Run:
         """Return a run for the example site."""
-        return Run(inventory(**{"app_jar": _jar(), "report_folder": "", **data}), work)
+        return run_of(inventory(**{"app_jar": _jar(), "report_folder": "", **data}), work)
+
+
+class LockedSite(LockedHosts, AnsweringHosts):
+    """The hosts of the example site, with real lock files."""
 
 
 @cache

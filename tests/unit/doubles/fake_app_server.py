@@ -7,8 +7,8 @@ from grp import getgrgid
 from hashlib import sha256
 from pathlib import Path
 
+from roles.app.paths import AppPaths
 from roles.engine.scripts import ScriptResult, script_text
-from roles.paths import Paths
 from tests.unit.doubles.fake_app import READINESS, FakeApp
 from tests.unit.doubles.held_lock import hold_lock
 
@@ -109,7 +109,7 @@ class FakeAppServer:
     @property
     def variables(self):
         """Return all paths of a host, inside the folder."""
-        paths = Paths(GROUP).variables.items()
+        paths = AppPaths(GROUP).variables.items()
         return {
             **{name: str(self.folder / name) if path[0] == "/" else path for name, path in paths},
             **self.step,
@@ -117,6 +117,8 @@ class FakeAppServer:
             "environment_file": str(self.folder / "site.env"),
             "properties_file": str(self.folder / "etc/application.yml"),
             "url_address": "127.0.0.1",
+            # A path of the Redis role: slot.sh restarts this unit if it exists.
+            "follower_unit_file": str(self.folder / "follower.service"),
         }
 
     def run(self, script: str, variables: Mapping[str, str]) -> ScriptResult:

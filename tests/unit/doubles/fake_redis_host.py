@@ -5,20 +5,23 @@ import subprocess
 from collections.abc import Mapping
 from pathlib import Path
 
-from roles.cluster import Cluster
 from roles.engine.scripts import ScriptResult, script_text
-from roles.paths import Paths
 from roles.redis.files import (
     redis_rights,
     render_redis,
     render_redis_seed,
     render_redis_unit_options,
 )
-from roles.redis.sentinel.files import sentinel_variables
-from roles.redis.sentinel.secrets import NO_SECRETS
-from tests.unit.doubles.examples import cluster
+from roles.redis.group import RedisGroup
+from roles.redis.paths import RedisPaths
+from roles.redis.sentinel_files import sentinel_variables
+from roles.redis.sentinel_steps import NO_SECRETS
 from tests.unit.doubles.held_lock import hold_lock
 from tests.unit.doubles.redis_commands import FAKE_COMMANDS
+from tests.unit.doubles.redis_group import (
+    REDIS1,
+    redis_group,
+)
 
 
 class FakeRedisHost:
@@ -37,29 +40,28 @@ class FakeRedisHost:
 
     def run(self, action: str, maxmemory_mb: int = 600, **data: object) -> ScriptResult:
         """Run redis.sh as a deploy with these settings does."""
-        configured = cluster(**data)
-        member = configured.redis[0]
+        group = redis_group(**data)
         variables = {
             "action": action,
             "app_name": "site",
-            "rights": redis_rights(configured.settings),
-            "configuration": render_redis(configured, member, maxmemory_mb),
+            "rights": redis_rights(group.settings),
+            "configuration": render_redis(group, REDIS1, maxmemory_mb),
             "seed": render_redis_seed(),
             "redis_conf": str(self.folder / "redis.conf"),
             "redis_settings": str(self.folder / "settings.conf"),
             "redis_users": str(self.folder / "users.acl"),
-            "unit_options": render_redis_unit_options(configured),
+            "unit_options": render_redis_unit_options(group),
             "redis_unit_options": str(self.folder / "redis-server.service.d/site.conf"),
             "redis_password_file": str(self.folder / "site.password"),
             "redis_admin_password_file": str(self.folder / "admin.password"),
-            "address": member.address,
-            "port": str(configured.settings.redis_port),
-            "app_port": str(configured.settings.redis_app_port),
+            "address": REDIS1.address,
+            "port": str(group.settings.redis_port),
+            "app_port": str(group.settings.redis_app_port),
             "sysctl_of_redis": str(self.folder / "sysctl.conf"),
             **self.step,
             "redis_loaded": str(self.folder / "state/loaded"),
             "redis_tls": str(self.folder / "tls"),
-            **self._replication_variables(configured),
+            **self._replication_variables(group),
         }
         return self._run("redis", variables)
 
@@ -80,10 +82,10 @@ class FakeRedisHost:
             "app_password": app_password,
             "sentinel_password": "",
             "app_name": "site",
-            "sentinel_user": Paths.sentinel_user,
+            "sentinel_user": RedisPaths.sentinel_user,
             "port": "6379",
             "sentinel_conf": str(self.folder / "sentinel.conf"),
-            "redis_group": Paths.redis_group,
+            "redis_group": RedisPaths.redis_group,
             "redis_tls": str(self.folder / "tls"),
             **self.step,
             **{name: str(self.folder / file) for name, file in files.items()},
@@ -100,7 +102,7 @@ class FakeRedisHost:
         path = f"{self.folder}/bin:{os.environ['PATH']}"
         ended = subprocess.run(
             ["sh", "-s"],
-            input=script_text(script, Paths("site").variables | variables),
+            input=script_text(script, RedisPaths("site").variables | variables),
             env=os.environ | {"PATH": path, "PLAY": str(self.folder)},
             capture_output=True,
             text=True,
@@ -108,7 +110,7 @@ class FakeRedisHost:
         )
         return ScriptResult(ended.returncode == 0, ended.stdout.splitlines())
 
-    def _replication_variables(self, configured: Cluster) -> dict[str, str]:
+    def _replication_variables(self, group: RedisGroup) -> dict[str, str]:
         files = {
             "sentinel_conf": "sentinel.conf",
             "sentinel_users_file": "sentinel.acl",
@@ -118,12 +120,11 @@ class FakeRedisHost:
             "alone_script_file": "alone.sh",
             "handover_script_file": "hand-over.sh",
         }
-        first = configured.redis[0].address
         return {
-            "replicates": "yes" if configured.replicates else "",
-            "primary": first,
-            "peers": " ".join(member.address for member in configured.redis),
-            **sentinel_variables(configured, configured.redis[0], first),
+            "replicates": "yes" if group.replicates else "",
+            "primary": REDIS1.address,
+            "peers": " ".join(member.address for member in group.members),
+            **sentinel_variables(group, REDIS1, REDIS1.address),
             **{name: str(self.folder / file) for name, file in files.items()},
             **NO_SECRETS,
         }

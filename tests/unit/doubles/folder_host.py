@@ -1,4 +1,4 @@
-"""A fake host for survey.sh: a folder, with a fake systemctl."""
+"""A fake host for facts.sh: a folder, with a fake systemctl."""
 
 import os
 import subprocess
@@ -6,9 +6,9 @@ from pathlib import Path
 
 from roles.engine.scripts import script_text
 from roles.lb.site import ERROR_PAGES
-from roles.paths import Paths
-from roles.run.surveying import OPENS_IPV6_SOCKET
-from roles.survey import HostSurvey, parse_survey
+from session_cluster.cluster.facts import HostFacts, parse_facts
+from session_cluster.cluster.paths import Paths
+from session_cluster.run.gathering import OPENS_IPV6_SOCKET
 from tests.unit.doubles.fake_app import METRICS, READINESS
 
 SYSTEMCTL = """#!/bin/sh
@@ -99,10 +99,10 @@ class FolderHost:
         (self.folder / "etc/blue.env").symlink_to("site.env")
         (self.folder / "etc/blue.yml").symlink_to("application.yml")
 
-    def survey(
+    def facts(
         self,
         app_port: int = 1,
-        asked_release: str = "",
+        desired_release: str = "",
         opens_ipv6_socket: str = OPENS_IPV6_SOCKET,
         java_command: str = "",
         hidden_folders: str = "/hidden",
@@ -110,8 +110,8 @@ class FolderHost:
         shown_at: str = "",
         firewall: str = "off",
         folders: str = "/opt /var /etc",
-    ) -> HostSurvey:
-        """Run survey.sh on the host, and return its result."""
+    ) -> HostFacts:
+        """Run facts.sh on the host, and return its result."""
         pages = [f"errors/{status}.html" for status in ERROR_PAGES]
         default_sites = ["nginx/default-80.conf", "nginx/default-443.conf"]
         lb_files = ["nginx/upstream.conf", "nginx/site", *pages, *default_sites]
@@ -131,7 +131,7 @@ class FolderHost:
             "sessions_metric": METRICS,
             "readiness": f":{app_port}{READINESS}",
             "actuator": f":{app_port}",
-            "asked_release": asked_release,
+            "desired_release": desired_release,
             "java_package": "default-jre-headless",
             "java_command": java_command,
             "hidden_folders": hidden_folders,
@@ -154,8 +154,8 @@ class FolderHost:
             "PATH": f"{self.folder}/bin:{os.environ['PATH']}",
             "COUNT": f"{self.folder}/counted",
         }
-        text = script_text("survey", variables)
+        text = script_text("facts", variables)
         ended = subprocess.run(
             ["sh", "-s"], input=text, env=environment, capture_output=True, text=True, check=True
         )
-        return parse_survey(ended.stdout.splitlines())
+        return parse_facts(ended.stdout.splitlines())

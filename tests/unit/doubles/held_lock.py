@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from roles.engine.lock import new_lock
+from roles.engine.steps.lock import new_lock
 
 HELD = new_lock("deploy of site 0123456789ab, clustered")
 

@@ -23,8 +23,8 @@ CHANGED = (
 )
 
 
-def placed(mode: str, path: str, text: str) -> str:
-    """Return a line of lb.sh's variable `placed`: a file's mode, path and content."""
+def file_line(mode: str, path: str, text: str) -> str:
+    """Return a line of lb.sh's variable `file_lines`: a file's mode, path and content."""
     return f"{mode} {path} {b64encode(text.encode()).decode()}\n"
 
 
@@ -44,14 +44,14 @@ class LbHost:
         (folder / "own.conf").chmod(0o640)
         (folder / "nginx.conf").symlink_to(folder / "own.conf")
         (folder / "sites-enabled/default").symlink_to(folder / "sites-available/default")
-        self.place_debians_site()
+        self.install_debians_site()
         (folder / "journal").touch()
         self.environment = os.environ | {
             "PATH": f"{folder}/bin:{os.environ['PATH']}",
             "PLAY": str(folder),
         }
 
-    def place_debians_site(self) -> None:
+    def install_debians_site(self) -> None:
         """Create Debian's default site, and the package database with its checksum."""
         file = self.folder / "sites-available/default"
         served = self.folder / "html"
@@ -93,8 +93,8 @@ class LbHost:
         }
         secrets = {"secrets/site.pem": secret} if secret else {}
         variables = {
-            "placed": "".join(
-                placed(mode, f"{self.folder}/{path}", text)
+            "file_lines": "".join(
+                file_line(mode, f"{self.folder}/{path}", text)
                 for mode, files in (("0644", texts), ("0600", secrets))
                 for path, text in files.items()
             ),

@@ -15,8 +15,8 @@ from PIL import Image
 
 from lab.ledger.pictures import EDITS, read_pixels
 from roles.engine.member import Member
+from session_cluster.verify.target import Target
 from tests.unit.doubles.examples import cluster
-from verify.target import Target
 
 # Addresses of this machine in two /24 networks.
 SOURCES = ["127.0.101.1", "127.0.102.1"]

@@ -6,17 +6,17 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.unit.doubles.examples import PROJECT
+from tests.unit.doubles.role import PROJECT
 
 PYINFRA = str(Path(sys.executable).parent / "pyinfra")
 # Sets up the output like the kit's own config.py, for a deploy script without an app.
 CONFIG = """
 from pyinfra import config, state
 
-from roles.cli.invocation import is_quiet, must_ask
-from roles.cli.quiet_log import hide_machinery
-from roles.cli.quiet_run import replace_output
-from roles.engine.failures import stop_at_failures
+from session_cluster.startup.invocation import is_quiet, must_ask
+from session_cluster.output.quiet_log import hide_machinery
+from session_cluster.output.quiet_run import replace_output
+from roles.engine.steps.failures import stop_at_failures
 
 stop_at_failures(state)
 if is_quiet():
@@ -28,7 +28,7 @@ from io import StringIO
 from pyinfra import host, logger
 from pyinfra.operations import files, server
 
-from roles.engine.run import SESSIONS_LOST
+from roles.engine.steps.run import SESSIONS_LOST
 
 logger.info("    Rolls app1.", extra={{SESSIONS_LOST: "3 in Redis"}})
 files.put(name="Write a file", src=StringIO("new\\n"), dest="{folder}/file")

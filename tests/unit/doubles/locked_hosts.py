@@ -1,4 +1,4 @@
-"""Fake hosts of the example site, on which the real lock scripts use real lock files."""
+"""Fake hosts on which the real lock scripts use real lock files."""
 
 import fcntl
 from collections import Counter
@@ -10,16 +10,15 @@ import pytest
 from gevent import subprocess
 from pyinfra.api.host import Host
 
-from roles.engine import lock as run_lock
-from roles.engine import waiting
-from roles.engine.lock import Lock
 from roles.engine.scripts import ScriptResult, script_text
-from roles.run.run import Run, Work
-from tests.unit.doubles.answering_hosts import AnsweringHosts
-from tests.unit.doubles.examples import write_jar
+from roles.engine.steps import lock as run_lock
+from roles.engine.steps import waiting
+from roles.engine.steps.lock import Lock
+from roles.engine.steps.run import LockedRun
+from tests.unit.doubles.scripted_hosts import ScriptedHosts
 
 
-class LockedHosts(AnsweringHosts):
+class LockedHosts(ScriptedHosts):
     """Hosts with a folder each, in which the lock scripts run; `asked` counts all scripts.
 
     Each lock seems to come from another machine, so its age decides if the holder is dead.
@@ -29,14 +28,13 @@ class LockedHosts(AnsweringHosts):
         """Make runs that wait for a lock check it often."""
         super().__init__(patch)
         self.folder = folder
-        self.jar = str(write_jar(folder / "site.jar"))
         self.asked = Counter[tuple[str, str]]()
         patch.setattr(waiting, "LOOK_SECONDS", 0.05)
         patch.setattr(run_lock, "_machine", token_hex)
 
-    def run(self, work: Work = "deploy", **data: object) -> Run:
+    def run(self, *work: str, **data: object) -> LockedRun:
         """Return a run without a confirmation prompt, as with -y."""
-        made = super().run(work, **(data if work == "rollback" else {"app_jar": self.jar} | data))
+        made = super().run(*work, **data)
         made.inventory.state.check_for_changes = False
         return made
 
@@ -46,9 +44,9 @@ class LockedHosts(AnsweringHosts):
         """Run lock scripts in the host's folder; the other scripts return fake results."""
         self.asked[host.name, variables.get("action", script)] += 1
         answer = super().run_script(host, script, variables, timeout)
-        if not answer.succeeded or script not in ("lock", "lock_holder", "survey"):
+        if not answer.succeeded or script not in ("lock", "lock_holder", "facts"):
             return answer
-        if script == "survey":
+        if script == "facts":
             held = self._in_folder(host, "lock_holder", {"lock_file": variables["lock_file"]})
             return ScriptResult(True, [*answer.lines, *held.lines])
         return self._in_folder(host, script, variables)
@@ -65,11 +63,11 @@ class LockedHosts(AnsweringHosts):
         ended = subprocess.run(command, capture_output=True, text=True)
         return ScriptResult(ended.returncode == 0, ended.stdout.splitlines())
 
-    def lock_file(self, run: Run, name: str) -> Path:
+    def lock_file(self, run: LockedRun, name: str) -> Path:
         """Return the path of a host's lock file."""
         return Path(f"{self.folder}/{name}{run.paths.lock_file}")
 
-    def hold(self, run: Run, lock: Lock, *names: str) -> None:
+    def hold(self, run: LockedRun, lock: Lock, *names: str) -> None:
         """Store a lock on these hosts, as if its run held them."""
         for name in names:
             file = self.lock_file(run, name)
@@ -77,7 +75,7 @@ class LockedHosts(AnsweringHosts):
             file.with_suffix(".new").write_text(lock.text() + "\n")
             file.with_suffix(".new").rename(file)
 
-    def free(self, run: Run, *names: str) -> None:
+    def free(self, run: LockedRun, *names: str) -> None:
         """Release these hosts' locks as lock.sh does: never while another lock.sh reads them."""
         for name in names:
             file = self.lock_file(run, name)
@@ -85,7 +83,7 @@ class LockedHosts(AnsweringHosts):
                 fcntl.flock(guard, fcntl.LOCK_EX)
                 file.unlink()
 
-    def holder(self, run: Run, name: str) -> str | None:
+    def holder(self, run: LockedRun, name: str) -> str | None:
         """Return the ID of a host's lock, or None if it is free."""
         try:
             found = run_lock.read_lock(self.lock_file(run, name).read_text())
@@ -93,6 +91,6 @@ class LockedHosts(AnsweringHosts):
             return None
         return found.id if found else None
 
-    def holders(self, run: Run) -> set[str | None]:
+    def holders(self, run: LockedRun) -> set[str | None]:
         """Return the IDs of all hosts' locks, with None if one is free."""
-        return {self.holder(run, member.name) for member in run.cluster.members}
+        return {self.holder(run, member.name) for member in run.members}

@@ -1,4 +1,4 @@
-"""Take and release the lock on all hosts of the example site at once, as pyinfra does."""
+"""Take and release the lock on all hosts at once, as pyinfra does."""
 
 from collections.abc import Callable
 
@@ -7,12 +7,12 @@ from pyinfra.api.command import FunctionCommand
 from pyinfra.api.state import StateStage
 from pyinfra.context import ctx_host, ctx_state
 
-from roles.engine import locking
-from roles.engine.lock import new_lock
-from roles.errors import RefusedError
-from roles.run.run import Run
+from roles.engine.errors import RefusedError
+from roles.engine.steps import locking
+from roles.engine.steps.lock import new_lock
+from roles.engine.steps.run import LockedRun
+from tests.unit.doubles.scripted_hosts import NAMES
 
-NAMES = ("192.0.2.1", "app1", "app2", "redis1")
 # The result if no host refuses the run.
 WELL = ["", "", "", ""]
 # Another run's lock, and the start of the message that a run waits for a lock.
@@ -20,7 +20,7 @@ OTHER = new_lock("deploy of site 0123456789ab, clustered")
 WAITS = "    Waiting for the deploy lock, held by "
 
 
-def on_all_hosts(run: Run, do: Callable[[Run, str], str]) -> list[str]:
+def on_all_hosts(run: LockedRun, do: Callable[[LockedRun, str], str]) -> list[str]:
     """Call a function for all hosts at once; return its results in the order of NAMES."""
 
     def on(name: str) -> str:
@@ -31,7 +31,7 @@ def on_all_hosts(run: Run, do: Callable[[Run, str], str]) -> list[str]:
         return [job.get() for job in [gevent.spawn(on, name) for name in NAMES]]
 
 
-def prepared(run: Run) -> list[str]:
+def prepared(run: LockedRun) -> list[str]:
     """Prepare a run for its execution; return for each host why it refuses the run, or ""."""
     state = run.inventory.state
     state.current_stage = StateStage.Prepare
@@ -41,28 +41,35 @@ def prepared(run: Run) -> list[str]:
     return said
 
 
-def _prepare(run: Run, name: str) -> str:
+def _prepare(run: LockedRun, name: str) -> str:
     try:
-        locking.take(run, run.cluster.member(name))
+        locking.take(run, run.members[NAMES.index(name)])
     except RefusedError as error:
         return str(error)
     return ""
 
 
-def taken(run: Run) -> list[str]:
+def taken(run: LockedRun) -> list[str]:
     """Take the lock on all hosts; return for each host why it refuses the run, or ""."""
     return on_all_hosts(run, take)
 
 
-def take(run: Run, name: str) -> str:
+def take(run: LockedRun, name: str) -> str:
     """Take the lock on one host; return why it refuses the run, or ""."""
-    for command in locking.take_lock._inner(run=run, member=run.cluster.member(name)):
+    for command in locking.take_lock._inner(run=run, member=run.members[NAMES.index(name)]):
         assert isinstance(command, FunctionCommand)
         return str(command.args[0])
     return ""
 
 
-def release(run: Run) -> None:
+def release(run: LockedRun) -> None:
     """Release the lock on all hosts."""
-    with ctx_host.use(run.host(run.cluster.members[0])):
-        list(locking.release_lock._inner(run=run, member=run.cluster.members[0]))
+    with ctx_host.use(run.host(run.members[0])):
+        list(locking.release_lock._inner(run=run, member=run.members[0]))
+
+
+def wait_until(condition: Callable[[], object]) -> None:
+    """Let other greenlets run until a condition holds."""
+    with gevent.Timeout(20):
+        while not condition():
+            gevent.sleep(0.01)

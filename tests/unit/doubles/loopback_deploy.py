@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.unit.doubles.examples import PROJECT
+from tests.unit.doubles.role import PROJECT
 
 PYINFRA = Path(sys.executable).parent / "pyinfra"
 # Each group's hosts, with their inventory data.

@@ -1,13 +1,68 @@
-"""Reload an nginx that runs on loopback."""
+"""Start and reload an nginx on loopback."""
 
 import os
+import random
 import signal
+import socket
 import subprocess
+from contextlib import contextmanager, suppress
 from pathlib import Path
+from shutil import which
 
-from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
+from tenacity import Retrying, retry_if_not_result, stop_after_delay, wait_fixed
 
-RELOAD_SECONDS = 20
+# Relative paths start in the folder of this file.
+NGINX_CONF = """
+daemon off;
+pid nginx.pid;
+error_log error.log;
+events {}
+http {
+    server_names_hash_bucket_size 512;
+    access_log off;
+    client_body_temp_path client_body;
+    proxy_temp_path proxy;
+    fastcgi_temp_path fastcgi;
+    uwsgi_temp_path uwsgi;
+    scgi_temp_path scgi;
+    include upstream.conf;
+    include site.conf;
+}
+"""
+
+
+def wait_until(condition) -> None:
+    Retrying(retry=retry_if_not_result(bool), stop=stop_after_delay(20), wait=wait_fixed(0.02))(
+        condition
+    )
+
+
+def unused_port() -> int:
+    """Return a port below those that the kernel assigns by itself."""
+    while True:
+        port = random.randrange(20_000, 32_000)
+        with suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            return port
+
+
+@contextmanager
+def running_nginx(folder: Path, upstream: str, site: str):
+    """Run nginx with these files, but only on loopback and in the folder."""
+    site = site.replace("/var/log/nginx/", "").replace("listen ", "listen 127.0.0.1:")
+    (folder / "upstream.conf").write_text(upstream)
+    (folder / "site.conf").write_text(site)
+    # Only its owner can read the folder, and root's nginx would switch to another user.
+    (folder / "nginx.conf").write_text(("" if os.geteuid() else "user root root;") + NGINX_CONF)
+    command = [which("nginx") or "/usr/sbin/nginx", "-p", folder, "-c", folder / "nginx.conf"]
+    with subprocess.Popen(command, start_new_session=True) as master:
+        try:
+            # nginx starts its workers when it listens.
+            wait_until(lambda: master.poll() is not None or _workers(master.pid))
+            assert master.poll() is None, "nginx did not start"
+            yield
+        finally:
+            with suppress(ProcessLookupError):
+                os.killpg(master.pid, signal.SIGKILL)
 
 
 def reload_nginx(folder: Path) -> None:
@@ -16,14 +71,9 @@ def reload_nginx(folder: Path) -> None:
     children = Path(f"/proc/{master}/task/{master}/children")
     before = set(children.read_text().split())
     os.kill(master, signal.SIGHUP)
+    wait_until(lambda: (workers := _workers(master)) and not workers & before)
 
-    @retry(
-        stop=stop_after_delay(RELOAD_SECONDS),
-        wait=wait_fixed(0.02),
-        retry=retry_if_result(lambda workers: not workers or bool(workers & before)),
-    )
-    def workers() -> set[str]:
-        listed = ["pgrep", "-P", str(master), "-f", "worker process$"]
-        return set(subprocess.run(listed, capture_output=True, text=True).stdout.split())
 
-    workers()
+def _workers(master: int) -> set[str]:
+    listed = ["pgrep", "-P", str(master), "-f", "worker process$"]
+    return set(subprocess.run(listed, capture_output=True, text=True).stdout.split())

@@ -4,12 +4,15 @@ import os
 import subprocess
 from pathlib import Path
 
-from roles.paths import Paths
 from roles.redis.files import render_redis
-from roles.redis.sentinel.files import render_sentinel
-from tests.unit.doubles.examples import site_of
+from roles.redis.paths import RedisPaths
+from roles.redis.sentinel_files import render_sentinel
+from tests.unit.doubles.redis_group import (
+    HOSTS,
+    REDIS1,
+    redis_group,
+)
 
-HOSTS = ["192.0.2.21", "192.0.2.22", "192.0.2.23"]
 # Files in the folder $PLAY control it: `leading` has the primary's address, `ping` Redis's reply to
 # PING, `silent` the Sentinels that don't respond, `late` those that report the first host once more
 # after a failover, `away` the hosts that are down for this host's Sentinel, `stopped` those without
@@ -75,12 +78,13 @@ class RedisPeers:
         """Create healthy hosts, of which the first is the primary."""
         self.folder = folder
         known = [
-            f"sentinel known-sentinel {Paths.redis_group} {host} 26379 1d" for host in HOSTS[1:]
+            f"sentinel known-sentinel {RedisPaths.redis_group} {host} 26379 1d"
+            for host in HOSTS[1:]
         ]
-        configured = site_of(["192.0.2.1"], ["192.0.2.11"], HOSTS)
-        self.write("session-cluster.conf", render_redis(configured, configured.redis[0], 600))
-        seed = render_sentinel(configured, configured.redis[0], HOSTS[0])
-        secret = f"sentinel auth-pass {Paths.redis_group} 5e55ion"
+        group = redis_group(3)
+        self.write("session-cluster.conf", render_redis(group, REDIS1, 600))
+        seed = render_sentinel(group, REDIS1, HOSTS[0])
+        secret = f"sentinel auth-pass {RedisPaths.redis_group} 5e55ion"
         self.write("sentinel.conf", seed, secret, *known)
         self.write("redis-cli", REDIS_CLI)
         (folder / "redis-cli").chmod(0o755)

@@ -6,15 +6,15 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from threading import Thread
 from uuid import uuid4
 
-from roles.engine import changes
-from roles.engine import run as engine_run
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult, script_text
+from roles.engine.steps import changes
+from roles.engine.steps import run as engine_run
 from roles.redis.access import RedisAccess
-from roles.rehearsal import copies
-from roles.rehearsal.comparison import Comparison
-from roles.rehearsal.pages import Instance, Pages
-from roles.rehearsal.steps import rehearse_with_copies
+from session_cluster.rehearsal import copies
+from session_cluster.rehearsal.comparison import Comparison
+from session_cluster.rehearsal.pages import Instance, Pages
+from session_cluster.rehearsal.steps import rehearse_with_copies
 from tests.unit.doubles.held_lock import hold_lock
 
 SESSIONS, CART = "spring:session:sessions:", "sessionAttr:cart"
@@ -38,10 +38,10 @@ class RehearsingSite:
             patch.setattr(module, "run_script", self._run_script)
         patch.setattr(copies, "redis_listing", self._login)
 
-    def _login(self, cluster):
+    def _login(self, group, environment_file):
         client = ("redis-cli", "--user", self.user, "-p", str(self.redis.port))
         password = self.redis.admin_password if self.user == "default" else self.redis.password
-        return RedisAccess(cluster.app[0], client, f"echo {password}")
+        return RedisAccess(group.clients[0], client, f"echo {password}")
 
     def _run_script(self, host, script, variables, timeout=None):
         if script == "background":

@@ -12,14 +12,14 @@ from pyinfra.api.host import Host
 from pyinfra.api.state import StateStage
 from pyinfra.context import ctx_host
 
-from roles.engine import holding
-from roles.engine.changes import refuse
+from roles.engine.errors import RefusedError
 from roles.engine.scripts import ScriptResult, script_text
-from roles.errors import RefusedError
+from roles.engine.steps import holding
+from roles.engine.steps.changes import refuse
 from roles.lb.paths import nginx_default_file
-from roles.paths import Paths
-from roles.retiring import steps as retiring
-from roles.retiring.settings import Retirement
+from session_cluster.cluster.paths import Paths
+from session_cluster.retire import steps as retiring
+from session_cluster.retire.settings import Retirement
 from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.retired_commands import FAKE_COMMANDS
 
@@ -75,7 +75,7 @@ class RetiredHost:
         file.write_text(text)
 
     def is_app_server(self, paths: Paths = SITE) -> None:
-        """Create the files that a turn leaves on an app server."""
+        """Create the files that a rollout leaves on an app server."""
         self.write(paths.unit_file)
         self.write(paths.environment_file, 'SERVER_PORT="8080"\n')
         self.write(paths.properties_file)
@@ -102,7 +102,7 @@ class RetiredHost:
         (self.folder / "active/nginx").touch()
 
     def speaks_https(self, paths: Paths = SITE, port: int = 443) -> None:
-        """Add HTTPS to the load balancer, with a certificate from an authority."""
+        """Add HTTPS to the load balancer, with a certificate from a CA."""
         self.write(paths.site_file, f"listen {port} ssl;\nssl_session_ticket_key {self.key};\n")
         self.write(nginx_default_file(port), f"listen {port} ssl;\nkey {self.key};\n")
         self.write(Paths.ticket_key)

@@ -6,47 +6,46 @@ from pathlib import Path
 import pytest
 from pyinfra.context import ctx_host
 
-from roles.backups import backing_up, restoring
-from roles.backups.archive import Manifest, Snapshot
-from roles.backups.restoring import Backup
-from roles.backups.stored import Stored
-from roles.cluster import Cluster
+from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.errors import RefusedError
-from roles.redis import password_rotation
-from roles.redis import steps as redis
-from roles.redis.sentinel import steps as sentinel_steps
-from roles.redis.sentinel.secrets import shared_secrets
-from roles.redis.tls import steps as redis_tls
+from roles.redis import password_rotation, sentinel_steps
+from roles.redis import tls_steps as redis_tls
+from roles.redis.group import RedisGroup
+from roles.redis.sentinel_steps import shared_secrets
+from session_cluster.backups import backing_up, restoring
+from session_cluster.backups.archive import Manifest, Snapshot
+from session_cluster.backups.restoring import Backup
+from session_cluster.backups.stored import Stored
 from tests.unit.doubles.answering_hosts import AnsweringHosts
-from tests.unit.doubles.examples import FRESH_HOST, inventory
+from tests.unit.doubles.examples import inventory
+from tests.unit.doubles.role import FRESH_HOST
 
 
 def keep_on_several(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch, jar: str) -> None:
     """Add a Redis host to a replicated site, then leave only one."""
     hosts.answers["redis_secrets"] = ["app_password a", "sentinel_password b"]
-    monkeypatch.setattr(Cluster, "replicates", True)
+    monkeypatch.setattr(RedisGroup, "replicates", True)
     replicated = hosts.run(app_jar=jar)
     redis_host, server = replicated.cluster.redis[0], replicated.cluster.app[0]
-    hosts.surveys["app1"] = FRESH_HOST.splitlines()
+    hosts.all_facts["app1"] = FRESH_HOST.splitlines()
     with ctx_host.use(replicated.host(server)):
-        (follow,) = sentinel_steps.follow_redis._inner(run=replicated, member=server)
+        (follow,) = sentinel_steps.follow_redis._inner(replicated.redis, server)
         follow.execute(replicated.host(server).state, replicated.host(server), {})
     joining = Member("redis9", "192.0.2.29")
-    shared_secrets(replicated, joining)
-    redis_tls._shared_authority(hosts.run(redis_tls=True), joining)
-    monkeypatch.setattr(Cluster, "replicates", False)
-    hosts.surveys["redis1"] = [*FRESH_HOST.splitlines(), "sentinel_primary 192.0.2.21"]
+    shared_secrets(replicated.redis, joining)
+    redis_tls._shared_ca(hosts.run(redis_tls=True).redis, joining)
+    monkeypatch.setattr(RedisGroup, "replicates", False)
+    hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), "sentinel_primary 192.0.2.21"]
     single = hosts.run(app_jar=jar)
     with ctx_host.use(single.host(redis_host)):
-        (leave,) = redis.leave_sentinel._inner(run=single, member=redis_host)
+        (leave,) = sentinel_steps.leave_sentinel._inner(single.redis, redis_host)
         leave.execute(single.host(redis_host).state, single.host(redis_host), {})
 
 
 def back_up_and_restore(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:
     """Back up the sessions and certificates of a site, and restore them."""
     stored = Stored(inventory(tls="self_signed", server_names=["shop.example"]))
-    hosts.surveys["redis1"] = [*FRESH_HOST.splitlines(), "redis sum", "redis_replication master"]
+    hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), "redis sum", "redis_replication master"]
     lb, redis_host = stored.cluster.lb[0], stored.cluster.redis[0]
     for module in (backing_up, restoring):
         monkeypatch.setattr(module, "streaming_script", hosts.streaming_script)
@@ -77,10 +76,14 @@ def back_up_and_restore(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) 
 
 def renew(hosts: AnsweringHosts, jar: str) -> None:
     """Continue a password rotation that an earlier run has begun."""
-    hosts.surveys["redis1"] = [*FRESH_HOST.splitlines(), "redis_secrets a", "rotates_passwords yes"]
+    hosts.all_facts["redis1"] = [
+        *FRESH_HOST.splitlines(),
+        "redis_secrets a",
+        "rotates_passwords yes",
+    ]
     run = hosts.run(app_jar=jar)
     member = run.cluster.redis[0]
     host = run.host(member)
     with ctx_host.use(host):
-        (step,) = password_rotation.renew_passwords._inner(run=run, member=member)
+        (step,) = password_rotation.renew_passwords._inner(run.redis, member)
         step.execute(host.state, host, {})

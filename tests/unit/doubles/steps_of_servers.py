@@ -8,31 +8,33 @@ from roles.app import copying
 from roles.app.steps import install_slots
 from roles.certificates import acme
 from roles.certificates import self_signed as certificates
-from roles.engine import changes as trial
-from roles.errors import RefusedError
-from roles.hosts.steps import mark_format
+from roles.engine.errors import RefusedError
+from roles.engine.steps import changes as trial
 from roles.monitoring import steps as monitoring
-from roles.patching.facts import Updates
-from roles.rehearsal import copies
-from roles.rehearsal.pages import Instance, Pages
-from roles.reports.steps import count_requests
+from roles.system.steps import mark_format
 from roles.virtual_ip import steps as virtual_ip
-from roles.virtual_ip import visit as virtual_ip_visit
 from roles.virtual_ip.moving import move_address
-from session_cluster.patch import turn
-from session_cluster.patch.turn import find_updates
+from session_cluster.patch import host_patch
+from session_cluster.patch.facts import Updates
+from session_cluster.patch.host_patch import find_updates
+from session_cluster.provision.metrics import metrics_script
+from session_cluster.rehearsal import copies
+from session_cluster.rehearsal.pages import Instance, Pages
+from session_cluster.reports.steps import count_requests
 from session_cluster.rollout.site import Slot
 from session_cluster.rollout.slot_actions import act
+from session_cluster.visits import virtual_ip as virtual_ip_visit
 from tests.unit.doubles.answering_hosts import AnsweringHosts
-from tests.unit.doubles.examples import FRESH_HOST, KEPT_REVISIONS
+from tests.unit.doubles.examples import KEPT_REVISIONS
+from tests.unit.doubles.role import FRESH_HOST
 
 
 def get_certificates(hosts: AnsweringHosts, jar: str) -> None:
-    """Create a self-signed certificate, get one from an authority, and stop its renewal."""
+    """Create a self-signed certificate, get one from a CA, and stop its renewal."""
     asking = hosts.run(app_jar=jar, server_names=["shop.example"], tls="acme")
     lb = asking.cluster.lb[0]
-    steps = [(certificates.make_certificate, asking), (acme.ask, asking)]
-    hosts.surveys[lb.name] = [*FRESH_HOST.splitlines(), "acme_directory https://acme.example"]
+    steps = [(certificates.make_certificate, asking), (acme.request, asking)]
+    hosts.all_facts[lb.name] = [*FRESH_HOST.splitlines(), "acme_directory https://acme.example"]
     steps.append((acme.forget, hosts.run(app_jar=jar)))
     for operation, run in steps:
         host = run.host(lb)
@@ -43,12 +45,15 @@ def get_certificates(hosts: AnsweringHosts, jar: str) -> None:
 
 def bring(hosts: AnsweringHosts) -> None:
     """Roll back to a revision that one of the app servers doesn't have."""
-    hosts.surveys["app2"] = [*FRESH_HOST.splitlines(), *KEPT_REVISIONS]
+    hosts.all_facts["app2"] = [*FRESH_HOST.splitlines(), *KEPT_REVISIONS]
     back = hosts.run("rollback")
     back.inventory.state.current_stage = StateStage.Execute
-    host = back.host(back.cluster.app[0])
+    servers = back.cluster.app
+    host = back.host(servers[0])
     with ctx_host.use(host):
-        *_, receive = copying.bring_revision._inner(run=back, member=back.cluster.app[0])
+        *_, receive = copying.bring_revision._inner(
+            back, servers[0], servers, lambda: back.decision.kept_revision
+        )
         receive.execute(host.state, host, {})
 
 
@@ -73,18 +78,18 @@ def rehearse(hosts: AnsweringHosts) -> None:
 
 def patch_and_monitor(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:
     """Run each script of a patch, of the metrics and of a report."""
-    monkeypatch.setattr(turn, "reconnect", lambda host: None)
+    monkeypatch.setattr(host_patch, "reconnect", lambda host: None)
     run = hosts.run(virtual_ip="192.0.2.9", metrics_folder="/metrics")
     member = run.cluster.redis[0]
-    hosts.surveys[member.name] = [*FRESH_HOST.splitlines(), "address eth0 192.0.2.9/24"]
+    hosts.all_facts[member.name] = [*FRESH_HOST.splitlines(), "address eth0 192.0.2.9/24"]
     find_updates(run, member)
     for need in ("outdated redis", "needs_reboot yes"):
         hosts.answers["install_updates"] = [need]
-        turn.Turn(run, member, Updates())._update(Updates())
+        host_patch.HostPatch(run, member, Updates())._update(Updates())
     with pytest.raises(RefusedError, match="No load balancer took the virtual address"):
-        move_address(run, member)
+        move_address(run, member, run.cluster.lb)
     count_requests(run, member)
-    (install,) = monitoring.apply._inner(run, member)
+    (install,) = monitoring.apply._inner(run, member, metrics_script(run.cluster, member))
     install.function(run.inventory.state, run.host(member), *install.args)
 
 
@@ -94,7 +99,9 @@ def share_an_address(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> 
     monkeypatch.setattr(virtual_ip_visit, "_ask_here", lambda run: "no answer")
     run = hosts.run(virtual_ip="192.0.2.9")
     lb = run.cluster.lb[0]
-    hosts.surveys[lb.name] = [*FRESH_HOST.splitlines(), f"address eth0 {lb.address}/24"]
+    hosts.all_facts[lb.name] = [*FRESH_HOST.splitlines(), f"address eth0 {lb.address}/24"]
     with ctx_host.use(run.host(lb)):
-        (share,) = virtual_ip.hold._inner(run=run, member=lb, newcomers=True)
+        (share,) = virtual_ip.hold._inner(
+            run, lb, [lb], lambda: virtual_ip_visit.unanswered(run), newcomers=True
+        )
         share.execute(run.host(lb).state, run.host(lb), {})

@@ -9,8 +9,8 @@ from pathlib import Path
 
 from roles.app.artifact import JAR
 from roles.app.files import unpacking_sandbox
+from roles.app.paths import AppPaths
 from roles.engine.scripts import ScriptResult, script_text
-from roles.paths import Paths
 from tests.unit.doubles.held_lock import hold_lock
 
 # Runs the command without a sandbox: only the tests with lab hosts check the real one.
@@ -100,7 +100,7 @@ class UnpackingServer:
             "app_cache": str(self.folder / "cache"),
             "spring_profiles": "prod",
             "excluded": "a.B,c.D",
-            "sandbox": "\n".join(unpacking_sandbox(Paths("site"))),
+            "sandbox": "\n".join(unpacking_sandbox(AppPaths("site"))),
         }
         results = [self._run(script, variables) for script in scripts]
         lines = [line for result in results for line in result.lines]

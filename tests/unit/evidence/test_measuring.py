@@ -15,9 +15,9 @@ from evidence.visit import Event, Phase
 from lab.phases import Phases
 from lab.topology import Topology
 from roles.engine.member import InventoryHost
+from session_cluster.verify.target import Target
 from tests.unit.doubles.example_findings import SECONDS, visit
 from tests.unit.doubles.examples import cluster
-from verify.target import Target
 
 SOURCES = ["10.77.101.1", "10.77.102.1"]
 TURN = (

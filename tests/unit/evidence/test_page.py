@@ -10,9 +10,9 @@ from evidence.access_logs import newest
 from evidence.findings import Findings
 from evidence.rendering import LANGUAGES, render, words
 from evidence.visit import Event
+from session_cluster.verify.report import Check, Verification
 from tests.browser.chromium import chromium
 from tests.unit.doubles.example_findings import findings, visit
-from verify.report import Check, Verification
 
 pytestmark = pytest.mark.thorough
 

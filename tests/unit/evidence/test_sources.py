@@ -9,10 +9,10 @@ from evidence.access_logs import SHOWN_VISITORS, newest, visit_of
 from evidence.turns import read_turns
 from evidence.visit import Event, Phase
 from lab.ledger.judgement import Verdict
-from roles.errors import RefusedError
+from roles.engine.errors import RefusedError
+from session_cluster.verify.access_log import parse_log
+from session_cluster.verify.report import Check, read_verification
 from tests.unit.doubles.examples import cluster
-from verify.access_log import parse_log
-from verify.report import Check, read_verification
 
 OUTPUT = """\
 --> The run:

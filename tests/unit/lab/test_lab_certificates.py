@@ -1,4 +1,4 @@
-"""Test the certificates of the lab's own authority."""
+"""Test the certificates of the lab's own CA."""
 
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -28,15 +28,15 @@ def domain_names(certificate: x509.Certificate) -> set[str]:
     return set(extension.get_values_for_type(x509.DNSName))
 
 
-def test_certificate_has_site_names_and_chain_to_authority() -> None:
-    leaf, authority = chain(issue(LAB))
+def test_certificate_has_site_names_and_chain_to_ca() -> None:
+    leaf, ca = chain(issue(LAB))
     assert domain_names(leaf) == set(NAMES)
-    leaf.verify_directly_issued_by(authority)
+    leaf.verify_directly_issued_by(ca)
     (expected,) = x509.load_pem_x509_certificates(authority_file(LAB).read_bytes())
-    assert authority == expected
+    assert ca == expected
 
 
-def test_certificates_of_one_lab_share_an_authority() -> None:
+def test_certificates_of_one_lab_share_a_ca() -> None:
     first, second = chain(issue(LAB, "first")), chain(issue(LAB, "second", ("other.example",)))
     assert first[1] == second[1]
     assert first[0].serial_number != second[0].serial_number

@@ -10,10 +10,10 @@ from lab.ledger.crowd import Crowd, SlowSender
 from lab.ledger.kinds import HUGE, KINDS, LARGE, RARE, RARITY, SMALL, TINY, Kind
 from lab.ledger.traffic import VISITORS
 from lab.network import visitor_addresses
-from roles.cluster import Cluster
 from roles.engine.member import Member
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.verify.target import Target
 from tests.unit.doubles.examples import cluster
-from verify.target import Target
 
 NETWORK = Network({"IPAM": {"Config": [{"Subnet": "10.77.0.0/16"}]}})
 SLOW = SlowSender(megabytes=9, seconds=10)

@@ -10,12 +10,12 @@ from tenacity import Retrying, retry_if_exception_type, stop_after_delay, wait_f
 
 from lab.light import STAND_IN, write_light_jar
 from roles.app.artifact import read_artifact
-from roles.engine.scripts import ROLES
 from session_cluster.check.processes import unused_port
+from tests.unit.doubles.role import PROJECT
 
 
 def test_stand_in_prints_a_version_like_java() -> None:
-    script = f". {ROLES / 'app/scripts/parts/java.sh'}; version_of_java {STAND_IN}"
+    script = f". {PROJECT / 'roles/app/scripts/parts/java.sh'}; version_of_java {STAND_IN}"
     result = subprocess.run(["sh", "-c", script], capture_output=True, text=True, check=True)
     assert result.stdout.strip() == "21"
 

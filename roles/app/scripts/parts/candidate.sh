@@ -17,7 +17,7 @@ renew_place() { # renew_place ENVIRONMENT
 }
 
 # Keeps Spring Session from reading Redis's configuration: only earlier versions of the kit permitted that.
-leave_redis_alone() { # leave_redis_alone ENVIRONMENT
+disable_redis_setup() { # disable_redis_setup ENVIRONMENT
     grep -q '^SPRING_SESSION_REDIS_NAMESPACE=' "$1" || return 0
     for variable in SPRING_SESSION_REDIS_CONFIGUREACTION SPRING_SESSION_DATA_REDIS_CONFIGUREACTION; do
         grep -q "^$variable=" "$1" || echo "$variable=\"none\"" >>"$1"
@@ -31,5 +31,5 @@ copy_kept_revision() { # copy_kept_revision FOLDER
     printf 's/^\(SPRING_DATA_REDIS_\(SENTINEL_\)\?PASSWORD=\).*/\\1"%s"/\n' "$escaped" >"$work/renew"
     [ -z "$redis_password" ] || sed -i -f "$work/renew" "$1/environment"
     renew_place "$1/environment"
-    leave_redis_alone "$1/environment"
+    disable_redis_setup "$1/environment"
 }

@@ -133,18 +133,18 @@ print_releases() {
         name=${folder%/}
         name=${name##*/}
         echo "installed $name"
-        case " ${release:-} $asked_release " in
+        case " ${release:-} $desired_release " in
         *" $name "*) ! is_whole "$folder" || echo "whole $name" ;;
         esac
     done
-    [ -e "$releases/$asked_release/SHA256SUMS" ] ||
+    [ -e "$releases/$desired_release/SHA256SUMS" ] ||
         sed -n 's/^\([0-9a-f]*\) .*\.jar$/library \1/p' "$current/SHA256SUMS" 2>/dev/null || true
-    [ -z "$java" ] || ! wants_archive "$java" "$releases/${asked_release:-${release:-}}" ||
+    [ -z "$java" ] || ! wants_archive "$java" "$releases/${desired_release:-${release:-}}" ||
         systemctl is-active --quiet "$archive_unit" || echo "wants_archive yes"
 }
 
 print_javas() { # sets java to the one in the app's unit, or else the configured one
-    java=$(asked_java "$java_command" "$java_package")
+    java=$(desired_java "$java_command" "$java_package")
     version=
     [ -z "$java" ] || { version=$(version_of_java "$java") && printf 'java %s\njava_version %s\n' "$java" "$version"; }
     running=$(sed -n 's/^ExecStart=\([^ ]*\) .*/\1/p' "$healthy/unit" 2>/dev/null)

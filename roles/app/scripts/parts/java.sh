@@ -23,7 +23,7 @@ app_may_run() { # app_may_run COMMAND
         sh -c '[ -f "$1" ] && [ -x "$1" ]' sh "$1" 2>/dev/null
 }
 
-asked_java() { # asked_java COMMAND PACKAGE: prints nothing if it is not installed
+desired_java() { # desired_java COMMAND PACKAGE: prints nothing if it is not installed
     if [ -n "$1" ]; then
         ! app_may_run "$1" || echo "$1"
     elif [ -n "$2" ]; then

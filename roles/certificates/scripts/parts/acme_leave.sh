@@ -1,8 +1,8 @@
 # shellcheck shell=sh disable=SC2154
-# Deletes the authority's certificate from certbot, which ends its renewal. The account stays, because other
+# Deletes the CA's certificate from certbot, which ends its renewal. The account stays, because other
 # certificates may use it.
 
-leave_authority() {
+leave_acme() {
     rm -f "$renewal_hook" "$renewal_retry_file"
     [ -e "$renewal_file" ] || return 0
     certbot delete --non-interactive --cert-name "$lineage" >"$work/said" 2>&1 || {

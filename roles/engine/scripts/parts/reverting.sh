@@ -14,9 +14,9 @@ keep() { # keep PATH...
 put_back() {
     while read -r path; do
         # nginx reads every file in sites-enabled except hidden ones.
-        beside=${path%/*}/.${path##*/}.kept
+        sibling=${path%/*}/.${path##*/}.kept
         if [ -e "$work/kept$path" ] || [ -L "$work/kept$path" ]; then
-            cp -pP "$work/kept$path" "$beside" && mv -T "$beside" "$path"
+            cp -pP "$work/kept$path" "$sibling" && mv -T "$sibling" "$path"
         else
             rm -f "$path"
         fi || say "$path could not be restored: restore it by hand."

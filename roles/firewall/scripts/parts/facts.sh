@@ -4,7 +4,7 @@
 
 # Prints the processes on `ports`, sshd's ports and, if COUNTS is set, all other ports that are open to other
 # hosts. DHCP and name resolution are left out. UDP clients briefly use a port that the kernel chooses: one of
-# these counts as a service only if it was open at the start of the survey too (`earlier`).
+# these counts as a service only if it was open at the start of the script too (`earlier`).
 print_listeners() { # print_listeners COUNTS
     ss -Hltunwp | awk -v ports=" $ports " -v counts="$1" '
         # The unit is the first control group that is no slice. ps would take longer than all the rest.
@@ -93,28 +93,28 @@ print_other_firewalls() {
 }
 
 # Prints for each other app on the host whether it uses the firewall, has rules only, or neither.
-print_apps_beside() {
+print_other_apps() {
     for folder in "${state%/*}"/*/; do
-        beside=${folder%/}
-        beside=${beside##*/}
-        [ "$beside" != "$app_name" ] || continue
-        rules=${firewall_rules%/*}/$beside.nft
+        other_app=${folder%/}
+        other_app=${other_app##*/}
+        [ "$other_app" != "$app_name" ] || continue
+        rules=${firewall_rules%/*}/$other_app.nft
         if [ -e "$rules" ]; then
             if grep -q '^# Asked for by ' "$rules"; then
-                echo "beside $beside asks"
+                echo "other_app $other_app asks"
             else
-                echo "beside $beside allows"
+                echo "other_app $other_app allows"
             fi
-        elif find_place "$another_environment_file" "$beside" && [ -e "$place" ] ||
-            { find_place "$another_site_link" "$beside" && [ -e "$place" ]; } ||
-            [ -e "${redis_password_file%/*}/$beside.password" ]; then
-            echo "beside $beside unknown"
+        elif find_place "$another_environment_file" "$other_app" && [ -e "$place" ] ||
+            { find_place "$another_site_link" "$other_app" && [ -e "$place" ]; } ||
+            [ -e "${redis_password_file%/*}/$other_app.password" ]; then
+            echo "other_app $other_app unknown"
         fi
     done
 }
 
 print_firewall() {
-    print_apps_beside
+    print_other_apps
     [ ! -e "$firewall_rules" ] || sed 's/^/firewall_rule /' "$firewall_rules"
     if [ -e "$firewall_table" ]; then
         print_sum firewall_files "$firewall_table" "$firewall_loader" "$firewall_unit_file" \

@@ -2,7 +2,7 @@
 # The firewall that all apps on a host share: it stays as long as one of them uses it.
 
 # Waits for other apps' steps and trials (up to a minute), and keeps further ones out.
-have_firewall_alone() {
+lock_firewall() {
     mkdir -p "${firewall_note%/*}"
     exec 7>"${firewall_note%/*}/step"
     flock -w "$busy_timeout" 7
@@ -17,7 +17,7 @@ have_firewall_alone() {
 is_firewall_used() { grep -qs '^# Asked for by ' "${firewall_rules%/*}"/*.nft; }
 
 # Loads the apps' current rules, or removes the firewall if no app uses it. Open connections stay open.
-settle_firewall() {
+update_firewall() {
     [ -e "$firewall_table" ] || return 0
     if is_firewall_used; then
         systemctl reload-or-restart "$firewall_unit"
@@ -36,9 +36,9 @@ has_firewall() { [ -e "$firewall_rules" ]; }
 print_firewall() { say "delete the firewall rules of $app_name, and the firewall if no other app uses it"; }
 
 remove_firewall() {
-    have_firewall_alone
+    lock_firewall
     rm -f "$firewall_rules"
-    settle_firewall
+    update_firewall
     rmdir "${firewall_rules%/*}" "$(dirname "$firewall_table")" 2>/dev/null || true
     exec 7>&-
 }

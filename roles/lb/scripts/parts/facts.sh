@@ -22,7 +22,7 @@ print_nginx() {
             cat $lb_files 2>/dev/null
             echo "${connections:-} ${open_files:-}"
         } | sha256sum)
-        echo "lb_placed ${loaded%% *}"
+        echo "lb_installed ${loaded%% *}"
         sed -n 's/^# Backend: /backend /p' "$upstream_file"
         [ ! -e "$hold_unit_file" ] || systemctl is-active --quiet "${hold_unit_file##*/}" || echo "lacks_hold yes"
         # The files of earlier kits don't name the balancing.
@@ -37,8 +37,8 @@ print_nginx() {
             "$upstream_file"
         ! grep -q '^# Maintenance: on' "$site_file" 2>/dev/null || echo "maintenance yes"
         # The sites of the kit's first version.
-        grep -qs limit_conn "$site_file" || echo "limits_nobody yes"
-        ! grep -qs proxy_add_x_forwarded_for "$site_file" || echo "believes_anybody yes"
+        grep -qs limit_conn "$site_file" || echo "lacks_limits yes"
+        ! grep -qs proxy_add_x_forwarded_for "$site_file" || echo "trusts_any_proxy yes"
         echo "nginx $(systemctl is-active nginx)"
         case "${nginx_reads:-}" in
         "" | *"# configuration file $site_link:"*) [ ! -e "$site_link" ] || echo "site_enabled yes" ;;

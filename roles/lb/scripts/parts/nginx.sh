@@ -4,7 +4,7 @@
 # One nginx serves all apps on a host, and tests and loads all their files together. So only one run at a time
 # may change them: otherwise one app's mistake would make another app's deploy fail.
 
-have_nginx_alone() { # have_nginx_alone SECONDS
+lock_nginx() { # lock_nginx SECONDS
     mkdir -p "$nginx_state"
     exec 8>"$nginx_state/step"
     flock -w "$1" 8 || {

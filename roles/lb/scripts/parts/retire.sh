@@ -37,7 +37,7 @@ print_lb() {
 }
 
 remove_lb() {
-    have_nginx_alone "$busy_timeout"
+    lock_nginx "$busy_timeout"
     # shellcheck disable=SC2046
     set -- "$site_link" "$site_file" "$upstream_file" $(unused_defaults)
     keep "$@" "$nginx_shutdown_file" "$nginx_names_file"
@@ -62,5 +62,5 @@ remove_lb() {
     systemctl disable --quiet --now "${hold_unit_file##*/}" 2>/dev/null || true
     rm -rf "$error_pages" "$hold_unit_file" "$hold_script"
     rmdir "$(dirname "$error_pages")" 2>/dev/null || true
-    leave_authority
+    leave_acme
 }

@@ -71,7 +71,7 @@ print_found_redis() {
     esac
     echo "found_keys $(echo "$keyspace" | sed -n 's/^db[0-9]*:keys=\([0-9]*\).*/\1/p' |
         awk '{ sum += $1 } END { print sum + 0 }')"
-    # Leaves out redis-cli's own connection.
+    # Leaves out the client's own connection.
     ask_found client list | grep -v ' cmd=client' |
         sed -n 's/.* addr=\([^ ]*\):[0-9]* .*/found_client \1/p' | sort -u
 }

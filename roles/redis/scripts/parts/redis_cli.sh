@@ -1,13 +1,13 @@
 # shellcheck shell=sh disable=SC2154
 # Local access to Redis. Uses TLS if it is enabled, since there may be no other port. Traffic that never
-# leaves the host needs no certificate check. --cacert is there because redis-cli would otherwise load
-# all of the host's certificate authorities, which takes longer than everything else.
+# leaves the host needs no certificate check. --cacert is there because the client would otherwise load
+# all of the host's CAs, which takes longer than everything else.
 
 of_redis_tls() { # of_redis_tls DIRECTIVE: its value in the TLS files, which override other settings
     [ ! -e "$redis_tls" ] || sed -n "s/^$1 //p" "$redis_tls"/*.conf 2>/dev/null || true
 }
 
-way_to_redis() { # way_to_redis PORT: prints redis-cli's options; PORT is used if TLS is off
+way_to_redis() { # way_to_redis PORT: prints the client's options; PORT is used if TLS is off
     tls_way=$(of_redis_tls tls-port)
     if [ -n "$tls_way" ]; then
         echo "--tls --insecure --cacert $(of_redis_tls tls-cert-file) -p $tls_way"

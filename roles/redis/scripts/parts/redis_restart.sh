@@ -24,7 +24,7 @@ occupied() { ask_redis info memory | sed -n 's/^used_memory_dataset:\([0-9]*\).*
 
 running() { ask_redis config get "$1" | tail -n 1; }
 
-asked() { # asked DIRECTIVE: its configured value, in the format of CONFIG GET
+desired() { # desired DIRECTIVE: its configured value, in the format of CONFIG GET
     value=$(of_redis_tls "$1")
     [ -n "$value" ] || value=$(printf '%s\n' "$configuration" | sed -n "s/^$1 //p")
     case "$value" in
@@ -42,7 +42,7 @@ reasons_to_restart() {
     fi
     for directive in $fixed; do
         found=$(running "$directive")
-        shall=$(asked "$directive")
+        shall=$(desired "$directive")
         [ "$found" = "$shall" ] || echo "$directive from ${found:-nothing} to ${shall:-nothing}"
     done
 }
@@ -71,7 +71,7 @@ write_append_only_file() {
 
 # systemd restarts a crashed Redis. With several Redis hosts, it waits for the failover: otherwise the
 # host would be primary again without replicas, and reject writes.
-is_left_alone() { [ "$(systemctl show -p SubState --value "$redis_server")" != auto-restart ]; }
+has_no_restart_pending() { [ "$(systemctl show -p SubState --value "$redis_server")" != auto-restart ]; }
 
 # Sets way to how Redis gets its new configuration: by a start, a restart or a change while it runs. Must be
 # called before Redis's files are replaced, because they contain the current port.

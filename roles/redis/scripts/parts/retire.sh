@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Removes an app from a Redis host. Redis itself stays while others have a user or a connection there.
 
-. redis/sentinel/scripts/parts/sentinel_host.sh
+. redis/scripts/parts/sentinel_host.sh
 
 has_redis() {
     [ -e "$redis_password_file" ] || grep -qs "^user $app_name " "$redis_users"

@@ -2,7 +2,7 @@
 # keepalived, which all apps on a host share: an address stays as long as a site uses it.
 
 # Waits for other apps' steps and trials, and keeps further ones out.
-have_keepalived_alone() {
+lock_keepalived() {
     mkdir -p "$(dirname "$virtual_ip_trial")"
     exec 7>"$virtual_ip_trial.step"
     flock -w "$busy_timeout" 7 || {

@@ -1,0 +1,9 @@
+"""Settings of the hardening."""
+
+from roles.engine.setting_types import RoleSettings
+
+
+class BaselineSettings(RoleSettings):
+    """Turns the hardening of sshd and the kernel on."""
+
+    baseline: bool

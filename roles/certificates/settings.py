@@ -1,0 +1,78 @@
+"""Settings of the site's names and its certificate."""
+
+from typing import Annotated, Any, Literal
+
+import idna
+from pydantic import BeforeValidator, StringConstraints
+
+from roles.certificates.paths import CertificatePaths
+from roles.engine.setting_types import FilePath, RoleSettings
+
+_LABEL = r"[a-z0-9]([a-z0-9-]*[a-z0-9])?"
+Tls = Literal["off", "self_signed", "files", "acme"]
+# The prefix of files that exist on the load balancers.
+ON_THE_HOST = "host:"
+# The default of `acme_directory`.
+LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory"
+
+
+def _as_dns_has_it(value: Any) -> Any:
+    """Return a host name in the ASCII form that DNS uses."""
+    if not isinstance(value, str):
+        return value
+    wildcard, name = ("*.", value[2:]) if value.startswith("*.") else ("", value)
+    try:
+        return wildcard + idna.encode(name.strip(), uts46=True).decode("ascii")
+    except idna.IDNAError:
+        return value
+
+
+ServerName = Annotated[
+    str,
+    BeforeValidator(_as_dns_has_it),
+    StringConstraints(pattern=rf"^(\*\.{_LABEL}\.)?{_LABEL}(\.{_LABEL})*$", max_length=253),
+]
+AcmeDirectory = Annotated[str, StringConstraints(pattern=r"^(https://[A-Za-z0-9.:_/\[\]-]+)?$")]
+Email = Annotated[str, StringConstraints(pattern=r"^([A-Za-z0-9._+-]+@[A-Za-z0-9.-]+)?$")]
+
+
+class CertificateSettings(RoleSettings):
+    """The names, and where their certificate comes from."""
+
+    server_names: list[ServerName]
+    tls: Tls
+    tls_certificate: FilePath
+    tls_key: FilePath
+    acme_directory: AcmeDirectory
+    acme_email: Email
+
+    @property
+    def paths(self) -> CertificatePaths:
+        return CertificatePaths(self.app_name)
+
+    @property
+    def uses_tls(self) -> bool:
+        """Return whether the load balancers use HTTPS."""
+        return self.tls != "off"
+
+    @property
+    def site_host(self) -> str | None:
+        """Return the site's first full host name; None if there is none."""
+        return next((name for name in self.server_names if not name.startswith("*.")), None)
+
+    @property
+    def acme_url(self) -> str:
+        """Return the ACME directory that certificates are requested from."""
+        return self.acme_directory or LETS_ENCRYPT
+
+    def certificate_files(self, kit_file: str) -> tuple[str, str]:
+        """Return the paths of nginx's certificate and key; `kit_file` has both."""
+        if not self.has_certificate_on_hosts:
+            return kit_file, kit_file
+        certificate, key = self.tls_certificate, self.tls_key
+        return certificate.removeprefix(ON_THE_HOST), key.removeprefix(ON_THE_HOST)
+
+    @property
+    def has_certificate_on_hosts(self) -> bool:
+        """Return whether the certificate is an existing file on the load balancers."""
+        return self.tls == "files" and self.tls_certificate.startswith(ON_THE_HOST)

@@ -1,0 +1,105 @@
+"""Files that a run writes to a host, and how `--diff` shows them without secrets."""
+
+import re
+from base64 import b64encode
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+import yaml
+
+MASK = "********"
+CHANGED = " (changed)"
+ASSIGNMENT = re.compile(r"^([A-Z_][A-Z0-9_]*)=.*$")
+
+
+@dataclass(frozen=True)
+class Line:
+    """A line of a file, and the same line with its secrets masked."""
+
+    text: str
+    shown: str
+
+
+Mask = Callable[[str], list[Line]]
+
+
+@dataclass(frozen=True)
+class InstalledFile:
+    """A file that a run writes to a host, and how its secrets are masked."""
+
+    path: str
+    text: str
+    mask: Mask
+
+
+def plain(text: str) -> list[Line]:
+    """Return the lines of a file without secrets."""
+    return [Line(line, line) for line in text.splitlines()]
+
+
+def environment(is_plain: Callable[[str], bool]) -> Mask:
+    """Return a mask for environment files that shows only the values for which `is_plain` is true.
+
+    Any other variable may be a secret, also in the previous version of the file.
+    """
+
+    def mask(text: str) -> list[Line]:
+        return [Line(line, shown(line)) for line in text.splitlines()]
+
+    def shown(line: str) -> str:
+        name = ASSIGNMENT.match(line)
+        return line if name is None or is_plain(name[1]) else f"{name[1]}={MASK}"
+
+    return mask
+
+
+def properties(text: str) -> list[Line]:
+    """Return the lines of a YAML file with all values masked: any of them may be a secret.
+
+    If a manual edit has made the YAML invalid, every line is masked completely.
+    """
+    lines = text.splitlines()
+    try:
+        values = list(_values(yaml.compose(text)))
+    except yaml.YAMLError:
+        return [Line(line, MASK) for line in lines]
+    shown = list(lines)
+    # From the end, so that the columns of earlier values stay valid.
+    for value in reversed(values):
+        start, end = value.start_mark, value.end_mark
+        for number in range(start.line, min(end.line + 1, len(lines))):
+            if number == end.line and number > start.line and end.column == 0:
+                continue
+            head = shown[number][: start.column] if number == start.line else ""
+            tail = shown[number][end.column :] if number == end.line else ""
+            shown[number] = f"{head}{MASK}{tail}"
+    return [Line(line, masked) for line, masked in zip(lines, shown, strict=True)]
+
+
+def _values(node: yaml.Node | None) -> Iterator[yaml.ScalarNode]:
+    if isinstance(node, yaml.MappingNode):
+        for _, value in node.value:
+            yield from _values(value)
+    elif isinstance(node, yaml.SequenceNode):
+        for value in node.value:
+            yield from _values(value)
+    elif isinstance(node, yaml.ScalarNode):
+        yield node
+
+
+def compared(before: Sequence[Line], after: Sequence[Line]) -> tuple[list[str], list[str]]:
+    """Return the masked lines of both versions of a file.
+
+    A changed secret looks the same in both, so its new line is marked as changed.
+    """
+    texts = {line.text for line in before}
+    shown = {line.shown for line in before}
+    return [line.shown for line in before], [
+        line.shown + (CHANGED if line.text not in texts and line.shown in shown else "")
+        for line in after
+    ]
+
+
+def encoded(texts: Mapping[str, str]) -> str:
+    """Return files as lines, each a path and its text in base64."""
+    return "\n".join(f"{path} {b64encode(text.encode()).decode()}" for path, text in texts.items())

@@ -1,0 +1,75 @@
+"""Reads known_hosts as ssh does: pyinfra stops at an unreadable line, and supports no patterns."""
+
+import re
+from collections.abc import Iterator, Sequence
+from functools import cache
+from pathlib import Path
+
+from paramiko import HostKeys, PKey, SSHException
+from paramiko.hostkeys import HostKeyEntry, InvalidHostKey
+
+from roles.engine.text_files import read_text
+
+SYSTEMS = ("/etc/ssh/ssh_known_hosts", "/etc/ssh/ssh_known_hosts2")
+# How servers sign with an RSA key. paramiko would request SHA-1, get a key of another type and
+# treat the host as unknown.
+SIGNATURES = {"ssh-rsa": "rsa-sha2-512"}
+
+
+class KeysOfHost(dict[str, PKey]):
+    """The keys of a host by their type."""
+
+    def keys(self) -> list[str]:  # type: ignore[override]
+        """Return the types to request from a server."""
+        return [SIGNATURES.get(name, name) for name in self]
+
+
+class KnownHosts(HostKeys):
+    """The lines of known_hosts files."""
+
+    def __init__(self, entries: Sequence[HostKeyEntry]) -> None:
+        super().__init__()
+        self.entries = entries
+
+    def lookup(self, hostname: str) -> KeysOfHost | None:  # type: ignore[override]
+        """Return the keys of a host; None if it is unknown."""
+        entries = [entry for entry in self.entries if _is_for(hostname, entry.hostnames)]
+        return KeysOfHost((entry.key.get_name(), entry.key) for entry in entries[::-1]) or None
+
+
+def _is_for(hostname: str, patterns: Sequence[str]) -> bool:
+    """Return whether a line is for a host: * and ? are wildcards, and ! excludes."""
+    matching = [pattern for pattern in patterns if _matches(hostname, pattern.removeprefix("!"))]
+    return bool(matching) and not any(pattern.startswith("!") for pattern in matching)
+
+
+def _matches(hostname: str, pattern: str) -> bool:
+    if pattern.startswith("|1|"):
+        return HostKeys.hash_host(hostname, pattern) == pattern
+    wanted = re.escape(pattern.lower()).replace(r"\*", ".*").replace(r"\?", ".")
+    return re.fullmatch(wanted, hostname.lower()) is not None
+
+
+@cache
+def known_hosts(files: Sequence[str]) -> KnownHosts:
+    """Read the given files and the system's."""
+    lines = [line.split() for file in (*files, *SYSTEMS) for line in _lines(file)]
+    revoked = {line[3] for line in lines if line[0] == "@revoked" and len(line) > 3}
+    # Other marked lines are for CAs, which pyinfra doesn't support.
+    named = [line for line in lines if not line[0].startswith("@") and revoked.isdisjoint(line)]
+    return KnownHosts([entry for line in named for entry in _entry(line)])
+
+
+def _lines(file: str) -> Iterator[str]:
+    path = Path(file).expanduser()
+    for line in read_text(path).splitlines() if path.is_file() else []:
+        if line.strip() and not line.lstrip().startswith("#"):
+            yield line
+
+
+def _entry(line: Sequence[str]) -> list[HostKeyEntry]:
+    try:
+        entry = HostKeyEntry.from_line(" ".join(line))
+    except (SSHException, InvalidHostKey):
+        return []
+    return [entry] if entry else []

@@ -1,0 +1,46 @@
+"""Runs a script whose input or output is too large for this machine's memory."""
+
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from typing import Any
+
+from paramiko import Channel
+from pyinfra.api.arguments import CONNECTOR_ARGUMENT_KEYS, pop_global_arguments
+from pyinfra.api.command import StringCommand
+from pyinfra.api.host import Host
+from pyinfra.connectors.util import make_unix_command
+
+from roles.engine.scripts import BUSY_TIMEOUT, script_text
+from roles.engine.ssh.sudo import CONTROL, as_root, sudo_password
+from roles.engine.ssh.transport import transport_of
+
+# How long a host may be silent, in seconds, for example while it writes a snapshot.
+SILENCE = 2 * BUSY_TIMEOUT
+# The script comes through standard input; it reads the rest of that from file descriptor 3.
+READER = 'text=$(head -c %d) && exec 3<&0 && eval "$text"'
+
+
+@contextmanager
+def streaming_script(host: Host, script: str, variables: Mapping[str, str]) -> Iterator[Channel]:
+    """Run a subject's script as root; the channel has its input and output."""
+    found: dict[str, Any] = dict(pop_global_arguments(host.state, host, {})[0])
+    shell_arguments = set(CONNECTOR_ARGUMENT_KEYS) - CONTROL - {"_sudo_password"}
+    arguments = {key: found[key] for key in found.keys() & shell_arguments}
+    password = sudo_password(host.name, host.data.dict()) or found.get("_sudo_password")
+    text = script_text(script, variables).encode()
+    command, given = StringCommand(READER % len(text)), text
+    if password and arguments.get("_sudo"):
+        made, given = as_root(command, **arguments), f"{password}\n".encode() + text
+    else:
+        made = make_unix_command(command, **arguments)
+    with transport_of(host).open_session() as channel:
+        channel.settimeout(SILENCE)
+        channel.exec_command(made.get_raw_value())
+        channel.sendall(given)
+        yield channel
+
+
+def complaint(channel: Channel) -> str:
+    """Return the last errors of a script that ended without the expected output."""
+    errors = channel.makefile_stderr("rb").read().decode(errors="replace").splitlines()
+    return " / ".join(errors[-3:]) or "the connection was closed"

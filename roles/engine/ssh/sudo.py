@@ -1,0 +1,145 @@
+"""Passes sudo's password through a command's standard input.
+
+So the password is in no process list, file or log on the host.
+"""
+
+import os
+from collections.abc import Iterable, Mapping
+from functools import partial
+from typing import Any, NoReturn, Unpack
+
+from pyinfra.api.arguments import ConnectorArguments
+from pyinfra.api.command import StringCommand
+from pyinfra.api.exceptions import ConnectError
+from pyinfra.api.host import Host
+from pyinfra.api.state import State
+from pyinfra.connectors.util import CommandOutput, make_unix_command
+
+from roles.engine.errors import RefusedError
+from roles.engine.pyinfra_internals import RunCallbacks, replace_password_prompt
+from roles.engine.scripts import SudoAsksError
+from roles.engine.text_files import is_one_line
+
+# The setting that names this machine's variable with the password, and the variable on the host.
+SETTING = "sudo_password_from"
+VARIABLE = "SESSION_CLUSTER_SUDO"
+# sudo gets the password from the program in SUDO_ASKPASS, which it calls with its prompt. printenv
+# is on every host and prints the variable of that name: no file is needed, and /tmp may be noexec.
+# The rest of standard input is the command's, whether or not sudo has asked.
+WITH_ASKPASS = (
+    f'export {VARIABLE}; SUDO_ASKPASS=/usr/bin/printenv exec sudo -H -A -k -p {VARIABLE} "$@"'
+)
+# sudo-rs changes the prompt, and with -S it may read the command's input too. So a first call only
+# authenticates. It counts for children of the same shell, which `exit` keeps from being replaced.
+WITH_TIMESTAMP = (
+    f'printf "%s\\n" "${VARIABLE}" | sudo -S -v 2>/dev/null || '
+    '{ echo "sudo refuses this user or its password" >&2; exit 1; }; sudo -H -n "$@"; exit'
+)
+ASKING = (
+    f"sh -c 'IFS= read -r {VARIABLE}; case $(sudo -V 2>&1) in "
+    f"sudo-rs*) {WITH_TIMESTAMP};; *) {WITH_ASKPASS};; esac' sh"
+)
+# The start of pyinfra's commands for a sudo without a password.
+WITHOUT_PASSWORD = ("sudo", "-H", "-n")
+# Arguments for pyinfra's connector, not for the shell.
+CONTROL = {"_stdin", "_timeout", "_get_pty", "_success_exit_codes"}
+# Keeps a host's earlier connections open, because forwarded ports may still use them.
+BEFORE = "session_cluster_connections_before"
+
+
+def sudo_password(
+    name: str, data: Mapping[str, Any], environment: Mapping[str, str] = os.environ
+) -> str | None:
+    """Return a host's sudo password from this machine's environment; None if it needs none.
+
+    Raises RefusedError, which never contains the value, if the variable is missing or invalid.
+    """
+    if data.get("_sudo_password"):
+        raise RefusedError(
+            f"{name} has _sudo_password: don't store passwords in inventories. Put it into an "
+            f"environment variable of this machine, and set {SETTING} to the variable's name."
+        )
+    variable = data.get(SETTING)
+    if not variable:
+        return None
+    password = environment.get(str(variable), "")
+    if not password or not is_one_line(password):
+        raise RefusedError(
+            f"{SETTING} of {name} is {variable!r}, but this environment variable is not set or not "
+            "a single line: export it before the run."
+        )
+    return password
+
+
+def as_root(command: StringCommand, **arguments: Any) -> StringCommand:
+    """Return a command for root that reads the password from the first line of its input."""
+    made = make_unix_command(command, **arguments)
+    assert tuple(made.bits[:3]) == WITHOUT_PASSWORD
+    return StringCommand(ASKING, *made.bits[3:])
+
+
+class SudoPasswords(RunCallbacks):
+    """Passes sudo's password to each command.
+
+    pyinfra itself would put it into the command, and a program that prints it into /tmp.
+    """
+
+    def __init__(self, passwords: Mapping[str, str | None]) -> None:
+        self.passwords = passwords
+
+    def host_connect(self, state: State, host: Host) -> None:
+        pass_sudo_password(host.connector, self.passwords.get(host.name))
+
+
+def pass_sudo_password(connector: Any, password: str | None) -> None:
+    """Pass sudo's password to all commands of a connection."""
+    connector.run_shell_command = partial(_run, connector.run_shell_command, password)
+
+
+def _run(
+    run_shell_command: Any,
+    configured: str | None,
+    command: StringCommand,
+    print_output: bool = False,
+    print_input: bool = False,
+    **arguments: Unpack[ConnectorArguments],
+) -> tuple[bool, CommandOutput]:
+    options: dict[str, Any] = dict(arguments)
+    # Set if pyinfra's own command line asked for it.
+    own = options.pop("_sudo_password", None)
+    password = configured or own
+    if password and options.get("_sudo"):
+        control = {key: options.pop(key) for key in CONTROL & options.keys()}
+        command = as_root(command, **options)
+        options = {**control, "_stdin": [password, *_lines(control.get("_stdin"))]}
+    result: tuple[bool, CommandOutput] = run_shell_command(
+        command, print_output, print_input, **options
+    )
+    return result
+
+
+def _lines(given: str | Iterable[str] | None) -> Iterable[str]:
+    return [given] if isinstance(given, str) else given or ()
+
+
+def _refuse_prompt(prompt: str) -> NoReturn:
+    raise SudoAsksError
+
+
+def refuse_password_prompts() -> None:
+    """Make commands fail instead of asking for sudo's password on the terminal."""
+    replace_password_prompt(_refuse_prompt)
+
+
+def reconnect(host: Host) -> str | None:
+    """Switch a host to a new connection; return the error, and keep the old one, if that fails."""
+    before: Any = host.connector
+    connector = type(before)(host.state, host)
+    try:
+        connector.connect()
+    except ConnectError as error:
+        return str(error)
+    pass_sudo_password(connector, sudo_password(host.name, host.data.dict()))
+    host.connector_data.setdefault(BEFORE, []).append(before)
+    host.connector = connector
+    return None

@@ -1,0 +1,183 @@
+"""Runs steps that change a host, as long as the run holds the deploy lock there.
+
+A change that could lock everyone out is on trial: the host reverts it unless it is confirmed.
+"""
+
+from collections.abc import Callable, Generator, Iterable, Mapping
+from functools import wraps
+from pathlib import PurePosixPath
+from typing import Any, ParamSpec
+
+from pyinfra import logger
+from pyinfra.api.command import FunctionCommand, PyinfraCommand, StringCommand
+from pyinfra.api.host import Host
+from pyinfra.api.operation import operation
+from pyinfra.api.state import State
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult, run_script
+from roles.engine.ssh.sudo import reconnect
+from roles.engine.steps.lock import LOST
+from roles.engine.steps.run import LockedRun
+
+# Seconds until a host reverts an unconfirmed change: the time-outs of two new connections, because
+# the first may find the host still busy with the change, and a margin.
+TRIAL_SECONDS = 45
+
+Commands = Generator[PyinfraCommand, None, None]
+P = ParamSpec("P")
+
+
+def step_variables(run: LockedRun) -> dict[str, str]:
+    """Return the variables of every script that changes a host."""
+    return {
+        **run.paths.variables,
+        "lock_id": run.lease.id,
+        "busy_timeout": str(BUSY_TIMEOUT),
+    }
+
+
+def lost_lock(host: str) -> str:
+    """Report that a run has lost its lock on a host, and what to do."""
+    return (
+        f"The deploy lock on {host} was lost (no connection for too long, or `session-cluster "
+        "unlock`): the run changes nothing more. Check `session-cluster status`, then run it again."
+    )
+
+
+def change(
+    run: LockedRun,
+    host: Host,
+    script: str,
+    variables: Mapping[str, str],
+    timeout: int | None = None,
+) -> ScriptResult:
+    """Run a script that changes a host; if the lock is lost, the script changes nothing.
+
+    The host checks the lock itself: this machine may have slept, or not know yet that someone has
+    released the lock.
+    """
+    if run.lease.lost_on is None:
+        result = run_script(host, script, {**step_variables(run), **variables}, timeout)
+        if LOST not in result.lines:
+            return result
+        run.lease.lose(host.name)
+    lines = [lost_lock(run.lease.lost_on or host.name)]
+    if run.failure:
+        lines.append(f"Before that: {run.failure.what} {run.failure.reason}")
+    return ScriptResult(False, lines, refused=True)
+
+
+def required(
+    run: LockedRun,
+    member: Member,
+    script: str,
+    variables: Mapping[str, str],
+    seconds: int = 3600,
+) -> list[str]:
+    """Run a script that changes a host, and return its output; raises RefusedError if it fails."""
+    result = change(run, run.host(member), script, variables, BUSY_TIMEOUT + seconds)
+    if not result.succeeded:
+        raise RefusedError(f"{member.name}: {' / '.join(result.lines).rstrip('.')}.")
+    return result.lines
+
+
+def command(run: LockedRun, member: Member, text: str) -> None:
+    """Run a short shell command that changes a host; raises RefusedError if it fails."""
+    required(run, member, "command", {"command": text}, seconds=120)
+
+
+def refuse(state: State, host: Host, reason: str) -> bool:
+    """Fail a host with a message; the run stops before anything is changed."""
+    host.log_styled(reason, fg="red", log_func=logger.error)
+    return False
+
+
+def show(host: Host, result: ScriptResult) -> bool:
+    """Print a script's output, in red if it failed; return whether it succeeded."""
+    if result.succeeded:
+        for line in result.lines:
+            host.log(line)
+    else:
+        host.log_styled("\n".join(result.lines), fg="red", log_func=logger.error)
+    return result.succeeded
+
+
+def run_step(
+    state: State,
+    host: Host,
+    run: LockedRun,
+    script: str,
+    variables: Mapping[str, str],
+    timeout: int | None = None,
+) -> bool:
+    """Run a script that changes a host, and print its output."""
+    return show(host, change(run, host, script, variables, timeout))
+
+
+def steps(
+    run: LockedRun,
+    commands: Iterable[str | PyinfraCommand],
+    around: Callable[[str], str] = str,
+) -> Commands:
+    """Yield the commands of a pyinfra operation as steps of the run.
+
+    `around` wraps each shell command. Other commands, such as uploads, can't check the lock: an
+    empty step right before them does.
+    """
+    for each in commands:
+        text = each.get_raw_value() if isinstance(each, StringCommand) else each
+        shell = around(text) if isinstance(text, str) else "true"
+        yield FunctionCommand(run_step, (run, "command", {"command": shell}), {})
+        if not isinstance(text, str):
+            yield text
+
+
+def step(name: str) -> Callable[[Callable[P, Commands]], Callable[P, None]]:
+    """Make an operation with a fixed name."""
+
+    def make(work: Callable[P, Commands]) -> Callable[P, None]:
+        run_operation: Any = operation()(work)
+
+        @wraps(work)
+        def call(*arguments: P.args, **named: P.kwargs) -> None:
+            run_operation(*arguments, **named, name=name)
+
+        # For tests, as in pyinfra's own operations.
+        call.__dict__["_inner"] = work
+        return call
+
+    return make
+
+
+@operation()
+def under_lock(
+    run: LockedRun, is_due: Callable[[], bool], prepare: Any, **arguments: Any
+) -> Commands:
+    """Run a pyinfra operation under the lock, if `is_due` returns true.
+
+    pyinfra's own checks would take more round trips, and its `_if` is evaluated only during the
+    run.
+    """
+    if is_due():
+        yield from steps(run, prepare._inner(**arguments))
+
+
+def trial_place(change_name: str) -> str:
+    """Return the folder of a change on trial (`trial` in parts/trial.sh)."""
+    return str(PurePosixPath("/run/session-cluster") / change_name)
+
+
+def confirm(
+    run: LockedRun, host: Host, trial: str, find_error: Callable[[], str | None] = lambda: None
+) -> ScriptResult:
+    """Keep a change on trial if a new connection works and `find_error` returns None.
+
+    Otherwise the change isn't confirmed, and the host reverts it by itself.
+    """
+    error = (reconnect(host) and reconnect(host)) or find_error()
+    if error:
+        reverts = f"The host reverts the change within {TRIAL_SECONDS} s."
+        return ScriptResult(False, [f"{error.rstrip('.')}. {reverts}"])
+    return change(run, host, "confirm", {"trial": trial})

@@ -1,0 +1,161 @@
+"""Messages for unreachable hosts, failed and interrupted runs."""
+
+import logging
+import signal
+import sys
+from collections.abc import Callable, Iterable
+from functools import partial
+from types import FrameType
+
+from gevent import get_hub, getcurrent
+from pyinfra import logger
+from pyinfra.api.host import Host
+from pyinfra.api.inventory import Inventory
+from pyinfra.api.state import BaseStateCallback, State, StateStage
+
+from roles.engine.errors import RefusedError
+from roles.engine.pyinfra_internals import (
+    Stage,
+    keep_failed_hosts,
+    replace_stages,
+    set_default_ssh_configuration,
+)
+from roles.engine.ssh.advice import (
+    ADVICE,
+    ConnectionErrors,
+    refuse_unusable_keys,
+    refuse_unusable_routes,
+)
+from roles.engine.ssh.sudo import SudoPasswords, refuse_password_prompts, sudo_password
+
+# Raises RefusedError for an inventory that can't be deployed.
+Validate = Callable[[Inventory], object]
+INTERRUPTED = 130
+
+
+def exclude_hosts(state: State) -> None:
+    """Exclude the hosts of `without` from connections and steps."""
+    names = {
+        name for host in state.inventory for name in str(host.data.get("without") or "").split(",")
+    }
+    # pyinfra skips hosts that aren't on this list, which it only has with --limit.
+    if any(host.name in names for host in state.inventory):
+        state.limit_hosts = [
+            host
+            for host in state.inventory
+            if host.name not in names and state.is_host_in_limit(host)
+        ]
+
+
+class NoHostReached(BaseStateCallback):
+    """Prints advice if no host could be connected, because pyinfra then ends the run."""
+
+    @staticmethod
+    def host_connect_error(state: State, host: Host, error: Exception) -> None:
+        """Print the advice after the last host."""
+        hosts = [host for host in state.inventory if state.is_host_in_limit(host)]
+        if hosts == _unreached(hosts):
+            logger.error(_advice(hosts))
+
+
+def _unreached(hosts: Iterable[Host]) -> list[Host]:
+    return [host for host in hosts if ADVICE in host.connector_data]
+
+
+def _advice(hosts: Iterable[Host]) -> str:
+    # Hosts behind the same jump host share their advice.
+    advice = dict.fromkeys(host.connector_data[ADVICE] for host in hosts)
+    return " ".join(["Nothing was changed.", *advice])
+
+
+def _sudo_passwords(state: State) -> dict[str, str | None]:
+    hosts = filter(state.is_host_in_limit, state.inventory)
+    return {host.name: sudo_password(host.name, host.data.dict()) for host in hosts}
+
+
+def disable_retries(state: State) -> None:
+    """Disable --retry: a failed step has already restored its servers.
+
+    A second try would take them back by one more release.
+    """
+    if state.config.RETRY:
+        state.config.RETRY = 0
+        logger.warning("--retry is ignored: after a failure, run the whole deploy again.")
+
+
+def _watch_connections(
+    state: State, validate: Validate | None, *watchers: BaseStateCallback
+) -> None:
+    def begin(set_stage: Stage, stage: StateStage) -> None:
+        if stage == StateStage.Connect:
+            # Otherwise paramiko logs a traceback for each of its exceptions.
+            logging.getLogger("paramiko").addHandler(logging.NullHandler())
+            if validate:
+                exclude_hosts(state)
+                disable_retries(state)
+            passwords = SudoPasswords(_sudo_passwords(state))
+            for watcher in (ConnectionErrors(), passwords, *watchers):
+                state.add_callback_handler(watcher)
+            set_default_ssh_configuration()
+            refuse_unusable_keys(state)
+            refuse_unusable_routes(state)
+            if validate:
+                refuse_password_prompts()
+                validate(state.inventory)
+        set_stage(stage)
+
+    # Check after the inventory is read and before any host is connected: pyinfra would print a
+    # traceback for each host whose key can't be read.
+    replace_stages(state, lambda set_stage: partial(begin, set_stage))
+
+
+def stop_run(state: State) -> bool:
+    """Stop a run in which hosts failed; raises RefusedError."""
+    failed = sorted(state.failed_hosts, key=lambda host: str(host.name))
+    if unreached := _unreached(failed):
+        names = ",".join(host.name for host in unreached)
+        raise RefusedError(
+            f"{_advice(unreached)} To deploy without unreachable hosts, add --data without={names}."
+        )
+    names = ", ".join(host.name for host in failed)
+    raise RefusedError(f"The run stopped at {names}, for the reason above.")
+
+
+def stop_at_failures(state: State, validate: Validate | None = None) -> None:
+    """Stop the run if a host fails, with or without -y.
+
+    `validate` checks the inventory before any host is connected. Raises RefusedError if a host has
+    already failed.
+    """
+    state.should_raise_failed_hosts = stop_run
+    if not state.initialised:
+        _watch_connections(state, validate, NoHostReached())
+    elif state.failed_hosts:
+        stop_run(state)
+
+
+def keep_unreached_hosts(state: State, validate: Validate) -> None:
+    """Keep unreachable hosts in the run, which reports on each of them.
+
+    `validate` checks the inventory before any host is connected.
+    """
+    keep_failed_hosts(state)
+    _watch_connections(state, validate)
+
+
+def report_interruption(state: State, advice: str = "") -> None:
+    """Exit with an error after an interruption; pyinfra's own handler exits with 0."""
+
+    def interrupted(number: int, frame: FrameType | None) -> None:
+        begun = state.initialised and state.current_stage == StateStage.Execute
+        print(f"\nInterrupted. {advice if begun else ''}".rstrip(" "), file=sys.stderr)
+        if state.initialised:
+            # pyinfra disconnects in this pool, whose greenlets may all be waiting.
+            state.pool.kill(block=False)
+        hub = get_hub()
+        if hub.parent is None or getcurrent() in (hub, hub.parent):
+            sys.exit(INTERRUPTED)
+        # An exception in a host's own greenlet is lost if its cleanup waits for something.
+        hub.loop.run_callback(hub.parent.throw, SystemExit(INTERRUPTED))
+
+    signal.signal(signal.SIGINT, interrupted)

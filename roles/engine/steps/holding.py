@@ -1,0 +1,177 @@
+"""Holds a run's lock on every host, renews it while the run works, and releases it at the end."""
+
+import json
+from collections.abc import Callable
+
+import gevent
+from pyinfra.api.host import Host
+from pyinfra.api.state import State
+
+from roles.engine.member import Member
+from roles.engine.paths import EnginePaths
+from roles.engine.scripts import ScriptResult, run_script
+from roles.engine.steps.lock import (
+    HELD,
+    LEASE_SECONDS,
+    LOST,
+    RENEW_SECONDS,
+    Lock,
+    LockAction,
+    new_lock,
+    now,
+    read_holder,
+    read_lock,
+    refusal,
+)
+from roles.engine.steps.run import LockedRun, Outcome
+from roles.engine.templates import render
+from roles.engine.version import VERSION
+
+SCRIPT_TIMEOUT = 20
+
+
+def render_rotation(paths: EnginePaths) -> str:
+    """Render the audit log's logrotate file."""
+    return render("logrotate.d/session-cluster.j2", audit_log=paths.audit_log)
+
+
+def audit_entry(lock: Lock, what: str, failure: str | None = None, **details: object) -> str:
+    """Return a line for the audit log."""
+    outcome = "succeeded" if failure is None else f"failed: {failure}"
+    return json.dumps(
+        {
+            **{"time": now(), "who": lock.holder, "kit_version": VERSION, "what": what},
+            **details,
+            "outcome": outcome,
+        }
+    )
+
+
+def lock_script(
+    host: Host,
+    paths: EnginePaths,
+    lock: Lock,
+    action: LockAction,
+    entry: str = "",
+    abandoned: str = "",
+    ended: str = "",
+) -> ScriptResult:
+    """Run lock.sh on a host.
+
+    `entry` is a line for the audit log, `abandoned` the ID of a dead run's lock, `ended` the marker
+    file of a rollout that has ended.
+    """
+    variables = {
+        "action": action,
+        "id": lock.id,
+        "content": lock.text(),
+        "gone": abandoned,
+        "ended": ended,
+        "lease_seconds": str(LEASE_SECONDS),
+        "entry": entry,
+        "rotation": render_rotation(paths),
+    }
+    return run_script(host, "lock", {**paths.variables, **variables}, timeout=SCRIPT_TIMEOUT)
+
+
+class Holding:
+    """The locks that a run holds; none before `take`."""
+
+    def __init__(self, run: LockedRun) -> None:
+        self.run = run
+        self.lock: Lock = new_lock(run.description, run.lease.id)
+        self._taken: list[Member] = []
+        self._released = False
+
+    def take(self, member: Member, abandoned: str) -> ScriptResult:
+        """Take a host's lock, even if the dead run `abandoned` still has it."""
+        result = self._script(member, LockAction.TAKE, abandoned=abandoned)
+        if result.succeeded:
+            self._taken.append(member)
+            self.run.lease.renew(member.name)
+            gevent.spawn(self._renew, member)
+        return result
+
+    def release(self, state: State, failure: str | None = None) -> None:
+        """Release every host's lock, and write the audit log if something changed or failed.
+
+        Hosts that don't respond within SCRIPT_TIMEOUT are skipped.
+        """
+        if self._released:
+            return
+        self._released = True
+        entry = self._entry(failure) if failure or _changed(state) else ""
+        # A run that failed before its rollout keeps the markers of an interrupted one.
+        rollout_ended = failure is None or self.run.failure is not None
+        ended = (
+            self.run.paths.moved
+            if rollout_ended and self.run.work in ("deploy", "rollback")
+            else ""
+        )
+        jobs = [
+            gevent.spawn(self._script, member, LockAction.RELEASE, entry, ended=ended)
+            for member in self._taken
+        ]
+        gevent.joinall(jobs, timeout=SCRIPT_TIMEOUT)
+        if self._taken or not failure:
+            for handle in self.run.at_end:
+                handle(Outcome(self.lock, failure, has_worked=bool(entry)))
+
+    def _renew(self, member: Member) -> None:
+        # One greenlet per host, so that an unresponsive host doesn't delay the others.
+        while True:
+            gevent.sleep(RENEW_SECONDS)
+            if self._released:
+                return
+            answer = self._script(member, LockAction.RENEW)
+            if answer.succeeded:
+                self.run.lease.renew(member.name)
+            elif LOST in answer.lines:
+                self.run.lease.lose(member.name)
+
+    def _entry(self, failure: str | None) -> str:
+        details = {"began": self.lock.since, **self.run.audit()}
+        return audit_entry(self.lock, self.run.work, failure, **details)
+
+    def _script(
+        self,
+        member: Member,
+        action: LockAction,
+        entry: str = "",
+        abandoned: str = "",
+        ended: str = "",
+    ) -> ScriptResult:
+        host = self.run.host(member)
+        return lock_script(host, self.run.paths, self.lock, action, entry, abandoned, ended)
+
+
+def _changed(state: State) -> bool:
+    metas = [
+        data.operation_meta for operations in state.ops.values() for data in operations.values()
+    ]
+    return any(meta.is_complete() and meta.did_change() for meta in metas)
+
+
+def under_own_lock(
+    host: Host, paths: EnginePaths, what: str, work: Callable[[Lock], ScriptResult]
+) -> ScriptResult:
+    """Work on a host that is in no run, under its lock, and write the audit log.
+
+    The lock isn't renewed: other runs wait until the current step has ended. If another run holds
+    the lock, nothing is done.
+    """
+    lock = new_lock(f"{what} of {paths.app_name}")
+    taken = lock_script(host, paths, lock, LockAction.TAKE, abandoned=_abandoned(host, paths))
+    if not taken.succeeded:
+        held = read_lock(next(iter(taken.lines), "").removeprefix(HELD))
+        return ScriptResult(False, [refusal(held)] if held else taken.lines, refused=True)
+    result = work(lock)
+    failure = None if result.succeeded else " / ".join(result.lines)
+    lock_script(host, paths, lock, LockAction.RELEASE, audit_entry(lock, what, failure))
+    return result
+
+
+def _abandoned(host: Host, paths: EnginePaths) -> str:
+    answer = run_script(host, "lock_holder", paths.variables, timeout=SCRIPT_TIMEOUT)
+    found = read_holder(answer.lines)
+    return found.lock.id if found.lock and not found.holder else ""

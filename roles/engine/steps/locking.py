@@ -1,0 +1,190 @@
+"""The steps that take and release the deploy lock; every host calls them."""
+
+from functools import cache
+
+from gevent import Greenlet, spawn
+from pyinfra.api.command import FunctionCommand
+from pyinfra.api.host import Host
+from pyinfra.api.state import State, StateStage
+from pyinfra.context import host
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.pyinfra_internals import RunCallbacks
+from roles.engine.steps.changes import Commands, refuse, step
+from roles.engine.steps.failures import stop_run
+from roles.engine.steps.holding import Holding
+from roles.engine.steps.lock import ABANDONED, HELD, read_lock, refusal
+from roles.engine.steps.run import LockedRun
+from roles.engine.steps.waiting import Taking, Waiting, wait_until_free
+
+
+class DueSteps:
+    """Finds out whether a run has anything to do: if not, it takes no lock and runs no step."""
+
+    def __init__(self, run: LockedRun) -> None:
+        self.run = run
+        # The hosts may change while the user decides: they are read again under the lock.
+        self._any_due = run.inventory.state.should_check_for_changes()
+        self._checked = set[str]()
+
+    @property
+    def none_due(self) -> bool:
+        """Return whether all hosts were checked and need no step."""
+        return not self._any_due and len(self._checked) == len(self.run.members)
+
+    def check(self, member: Member) -> None:
+        """Check a host whose steps are all known."""
+        if not self._any_due and self._is_due(member):
+            self._any_due = True
+        self._checked.add(member.name)
+
+    def _is_due(self, member: Member) -> bool:
+        if self.run.was_interrupted(member):
+            return True
+        # Start with the last steps: they belong to the rollout and need no query to the host.
+        steps = reversed(host.state.ops[host].values())
+        try:
+            return any(step.operation_meta.will_change for step in steps)
+        except RefusedError:
+            # The step itself refuses the run later.
+            return True
+
+
+def skip_steps(of: Host) -> None:
+    """Skip all steps of a host, even if something has changed there since it was read."""
+    for each in of.state.ops[of].values():
+        each.command_generator = lambda: iter(())
+
+
+class ReleaseOnFailure(RunCallbacks):
+    """Releases the lock of a run that fails.
+
+    pyinfra calls `stop` after a step in which a host failed, unless no host is left.
+    """
+
+    def __init__(self, holding: Holding) -> None:
+        self.holding = holding
+        self.step = ""
+        self.failed: set[Host] = set()
+
+    def operation_host_error(
+        self, state: State, host: Host, op_hash: str, retry_count: int = 0, max_retries: int = 0
+    ) -> None:
+        self.step = ", ".join(state.get_op_meta(op_hash).names)
+        self.failed.add(host)
+        if self.failed >= state.active_hosts:
+            self._release(state)
+
+    def stop(self, state: State) -> bool:
+        """Release the lock and stop the run; raises RefusedError."""
+        self._release(state)
+        return stop_run(state)
+
+    def _release(self, state: State) -> None:
+        failure = self.holding.run.failure
+        names = " and ".join(sorted(str(host.name) for host in self.failed))
+        reason = f"{failure.host}: {failure.reason}" if failure else f"{names}: {self.step}"
+        self.holding.release(state, reason)
+
+
+# Every host calls the following functions, and gets the same object as the others of its run.
+
+
+@cache
+def _holding_of(run: LockedRun) -> Holding:
+    holding = Holding(run)
+    release = ReleaseOnFailure(holding)
+    run.inventory.state.add_callback_handler(release)
+    run.inventory.state.should_raise_failed_hosts = release.stop
+    return holding
+
+
+@cache
+def _abandoned_locks(run: LockedRun) -> dict[str, str]:
+    """Return the IDs of the locks that dead runs left, by host."""
+    return {}
+
+
+@cache
+def _waiting_of(run: LockedRun) -> Waiting:
+    return Waiting(run.lock_wait)
+
+
+@cache
+def _wait_before_plan(run: LockedRun) -> "Greenlet[..., None]":
+    return spawn(wait_until_free, run, _waiting_of(run))
+
+
+@cache
+def _taking_of(run: LockedRun) -> Taking:
+    holding = _holding_of(run)
+    # After a wait, the plan that the user has confirmed could be outdated.
+    asked = run.inventory.state.should_check_for_changes()
+    return Taking(run, holding, Waiting(0) if asked else _waiting_of(run), _abandoned_locks(run))
+
+
+@cache
+def _due_steps_of(run: LockedRun) -> DueSteps:
+    return DueSteps(run)
+
+
+def has_waited(run: LockedRun) -> bool:
+    """Return whether a run has waited for its lock after it printed its plan."""
+    return _taking_of(run).waited
+
+
+@step("Take the deploy lock")
+def take_lock(run: LockedRun, member: Member) -> Commands:
+    """Take the deploy lock, or refuse the run; skip all steps if there is nothing to do."""
+    if host.state.current_stage != StateStage.Execute:
+        return
+    if _due_steps_of(run).none_due:
+        skip_steps(host)
+        _holding_of(run).release(host.state)
+        return
+    result = _taking_of(run).take(member)
+    if result is None:
+        # The first host reports why.
+        return
+    for line in result.lines:
+        lock = read_lock(line.removeprefix(ABANDONED).removeprefix(HELD))
+        if lock and line.startswith(ABANDONED):
+            host.log(f"the previous run ended without releasing the lock ({lock.sentence()})")
+        elif lock:
+            reason = refusal(lock, _taking_of(run).waiting.timed_out_after)
+            yield FunctionCommand(refuse, (reason,), {})
+            return
+    if not result.succeeded:
+        reason = f"could not take the deploy lock: {' / '.join(result.lines)}"
+        yield FunctionCommand(refuse, (reason,), {})
+
+
+@step("Release the deploy lock")
+def release_lock(run: LockedRun, member: Member) -> Commands:
+    """Release the deploy lock everywhere, once, and write the audit log."""
+    if host.state.current_stage == StateStage.Execute:
+        _holding_of(run).release(host.state)
+    yield from ()
+
+
+def take(run: LockedRun, member: Member) -> None:
+    """Take the deploy lock; every host calls this first.
+
+    Raises RefusedError if another run still holds it after `lock_wait` seconds.
+    """
+    run.found_lock(member)
+    if run.lock_wait:
+        _wait_before_plan(run).get()
+    found = run.found_lock(member)
+    if found.holder:
+        reason = refusal(found.holder, _waiting_of(run).timed_out_after)
+        raise RefusedError(f"{member.name}: {reason}")
+    _abandoned_locks(run)[member.name] = found.lock.id if found.lock else ""
+    take_lock(run, member)
+
+
+def release(run: LockedRun, member: Member) -> None:
+    """Release the deploy lock; every host calls this last."""
+    release_lock(run, member)
+    _due_steps_of(run).check(member)

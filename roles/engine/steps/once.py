@@ -1,0 +1,32 @@
+"""Work that all hosts of a run need, and that must run only once."""
+
+from collections.abc import Callable
+from typing import Generic, TypeVar
+
+from gevent import Greenlet, spawn
+
+from roles.engine.errors import RefusedError
+
+Result = TypeVar("Result")
+
+
+class Once(Generic[Result]):
+    """Work that runs once, in the background, for all who need its result."""
+
+    def __init__(self, work: Callable[[], Result]) -> None:
+        # Returns the error, because gevent prints a traceback if a greenlet raises it.
+        self._job: Greenlet[..., Result | RefusedError] = spawn(_try, work)
+
+    def get(self) -> Result:
+        """Wait for the result, or raise the work's RefusedError."""
+        result = self._job.get()
+        if isinstance(result, RefusedError):
+            raise result
+        return result
+
+
+def _try(work: Callable[[], Result]) -> Result | RefusedError:
+    try:
+        return work()
+    except RefusedError as error:
+        return error

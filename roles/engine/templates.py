@@ -1,0 +1,36 @@
+"""Renders the files for the hosts from templates/."""
+
+from functools import cache
+
+from jinja2 import Environment, FileSystemBytecodeCache, FileSystemLoader, StrictUndefined
+
+from roles.engine.folders import KIT
+from roles.engine.version import VERSION
+
+TEMPLATES = KIT / "templates"
+
+
+def environment_value(value: str) -> str:
+    """Quote a value for a systemd EnvironmentFile (systemd.exec(5), double quotes)."""
+    return '"' + value.replace("\\", "\\\\").replace('"', '\\"').replace("`", "\\`") + '"'
+
+
+@cache
+def _jinja() -> Environment:
+    jinja = Environment(
+        loader=FileSystemLoader(TEMPLATES),
+        # Compiling the templates would take a twentieth of a deploy that changes nothing.
+        bytecode_cache=FileSystemBytecodeCache(pattern=f"session-cluster-{VERSION}-%s"),
+        undefined=StrictUndefined,
+        autoescape=False,
+        keep_trailing_newline=True,
+        trim_blocks=True,
+        lstrip_blocks=True,
+    )
+    jinja.filters["environment_value"] = environment_value
+    return jinja
+
+
+def render(template: str, **values: object) -> str:
+    """Render a template; a missing value is an error."""
+    return _jinja().get_template(template).render(**values)

@@ -1,0 +1,22 @@
+"""The version of the kit."""
+
+import re
+
+from roles.engine.errors import RefusedError
+
+VERSION = "0.2.0"
+# Of the state on the hosts. 1 had folders of releases, 2 two instances in one unit, 3 has slots.
+HOST_FORMAT = 3
+
+
+def _numbers(version: str) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", version)]
+
+
+def refuse_newer_inventory(minimum: object) -> None:
+    """Refuse an inventory that was written for a newer version of the kit."""
+    if _numbers(str(minimum)) > _numbers(VERSION):
+        raise RefusedError(
+            f"The inventory needs version {minimum} of the kit (minimum_version), but this is "
+            f"{VERSION}: install the newer version."
+        )

@@ -1,6 +1,0 @@
-# shellcheck shell=sh
-# Refreshes apt's package lists.
-. engine/scripts/parts/common.sh
-. hosts/scripts/parts/package_lists.sh
-wait_for_other_runs "$state" "$busy_timeout"
-refresh_package_lists "$lock_timeout"

@@ -1,0 +1,13 @@
+"""Settings of the metrics."""
+
+from typing import Annotated
+
+from pydantic import StringConstraints
+
+from roles.engine.setting_types import RoleSettings
+
+
+class MonitoringSettings(RoleSettings):
+    """The folder of node_exporter's textfile collector."""
+
+    metrics_folder: Annotated[str, StringConstraints(pattern=r"^(/[A-Za-z0-9._-]+)*/?$")]

@@ -1,0 +1,37 @@
+"""The Redis hosts of a site, and the app servers that use them."""
+
+from dataclasses import dataclass
+
+from roles.engine.member import Member
+from roles.redis.settings import RedisSettings
+
+
+@dataclass(frozen=True)
+class RedisGroup:
+    """Redis's settings, hosts and clients. A run doesn't touch the hosts in `without`."""
+
+    settings: RedisSettings
+    every: tuple[Member, ...]
+    every_client: tuple[Member, ...]
+    without: frozenset[str] = frozenset()
+
+    @property
+    def members(self) -> tuple[Member, ...]:
+        return tuple(each for each in self.every if each.name not in self.without)
+
+    @property
+    def clients(self) -> tuple[Member, ...]:
+        return tuple(each for each in self.every_client if each.name not in self.without)
+
+    @property
+    def replicates(self) -> bool:
+        """Return whether there are several Redis hosts, managed by Sentinel."""
+        return self.settings.uses_redis and len(self.every) > 1
+
+    @property
+    def majority(self) -> int:
+        return len(self.every) // 2 + 1
+
+    def deploys(self, member: Member) -> bool:
+        """Return whether the kit deploys Redis on this host."""
+        return member in self.members and self.settings.uses_redis

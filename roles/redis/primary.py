@@ -1,0 +1,179 @@
+"""Finds the primary Redis, and the order in which the Redis hosts are changed.
+
+An older Redis can't replicate from a newer one, and deletes its data before it notices. So a host
+with the oldest version is the primary.
+"""
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.redis.facts import RedisFacts
+from roles.redis.paths import RedisPaths
+
+Version = tuple[int, ...]
+# The package's version, for hosts without Redis; other systems report it once Redis is installed.
+DEFAULT_REDIS: Mapping[tuple[str, str], Version] = {
+    ("debian", "12"): (7, 0),
+    ("debian", "13"): (8, 0),
+    ("ubuntu", "24.04"): (7, 0),
+}
+# Sentinel promotes the replica with the lowest number; 0 would mean never.
+PRIORITY, PRIORITY_OF_NEWER = 100, 110
+
+
+def redis_version(facts: RedisFacts) -> Version | None:
+    """Return the major and minor version of a host's Redis; None if unknown."""
+    if facts.redis_version:
+        return tuple(int(part) for part in facts.redis_version.split(".")[:2])
+    return DEFAULT_REDIS.get((facts.system, facts.system_version))
+
+
+def _text(version: Version) -> str:
+    return ".".join(map(str, version))
+
+
+def replication_error(facts: RedisFacts, primary: str, leading: RedisFacts) -> str | None:
+    """Report that a host's Redis is older than the primary's; None if it can replicate from it."""
+    own, its = redis_version(facts), redis_version(leading)
+    if own is None or its is None or own >= its:
+        return None
+    return (
+        f"its Redis is {_text(own)}, but the primary {primary} has {_text(its)}: it can't "
+        "replicate from a newer version, and would lose its data. Upgrade its system first; until "
+        "then, deploy without it (--data without=…). If you replace hosts one by one, keep an old "
+        "one as the primary until the end."
+    )
+
+
+def departed_primary(all_facts: Collection[RedisFacts], addresses: Collection[str]) -> str | None:
+    """Report that new hosts would join a cluster whose primary has left the inventory."""
+    replicas = filter(None, (facts.redis_replication for facts in all_facts))
+    gone = {each.follows for each in replicas if each.hears and each.follows} - {*addresses}
+    if not gone or all(facts.redis for facts in all_facts):
+        return None
+    return (
+        f"the Redis primary {min(gone)} is no longer in the inventory, so new hosts can't follow "
+        "it. Replace the replicas first. For the primary, run `systemctl disable --now "
+        f"{RedisPaths.redis_server}` there, which makes another host the primary, and then deploy: "
+        "docs/patching.md."
+    )
+
+
+def failover_priority(facts: RedisFacts, others: Mapping[str, RedisFacts]) -> int:
+    """Return Sentinel's priority: hosts from which all others can replicate come first."""
+    own = redis_version(facts)
+    versions = [version for other in others.values() if (version := redis_version(other))]
+    return PRIORITY_OF_NEWER if own and versions and own > min(versions) else PRIORITY
+
+
+def announced_mixture(all_facts: Mapping[str, RedisFacts]) -> list[str]:
+    """Report different versions on the Redis hosts, and which host to replace last."""
+    found = {name: version for name, each in all_facts.items() if (version := redis_version(each))}
+    old = [name for name, version in found.items() if version == min(found.values())]
+    if len(old) == len(found):
+        return []
+    return [
+        f"Redis {_text(min(found.values()))} on {' and '.join(old)} is older than on the "
+        "others and can't replicate from them, so an old one stays the primary: replace it last."
+    ]
+
+
+@dataclass(frozen=True)
+class RedisState:
+    """A Redis host as its facts show it.
+
+    `leads` is whether it is a primary, None if the kit's Redis does not respond there;
+    `sentinel_primary` is the primary's address according to the host's Sentinel; `keys` is the
+    number of sessions; `has_password` is whether it has the app's password, which replicas get from
+    the primary.
+    """
+
+    name: str
+    address: str
+    leads: bool | None
+    sentinel_primary: str | None = None
+    keys: int = 0
+    has_password: bool = True
+    version: Version = ()
+
+
+def redis_state(member: Member, facts: RedisFacts) -> RedisState:
+    found = facts.redis_replication if facts.redis else None
+    return RedisState(
+        member.name,
+        member.address,
+        found.leads if found else None,
+        facts.sentinel_primary,
+        facts.sessions_in_redis or 0,
+        facts.redis_secrets is not None,
+        redis_version(facts) or (),
+    )
+
+
+def find_primary(states: Sequence[RedisState], apps_at: Collection[str], majority: int) -> str:
+    """Return the name of the primary, or of the host that should become it.
+
+    `apps_at` are the Redis addresses of the running app servers that use a single Redis, without
+    Sentinels. `majority` is how many Sentinels have to agree. Raises RefusedError if the hosts
+    don't form one cluster.
+    """
+    names = {state.address: state.name for state in states}
+    votes = [state.sentinel_primary for state in states if state.sentinel_primary in names]
+    elected = {names[vote] for vote in votes if vote and votes.count(vote) >= majority}
+    used = {names[address] for address in apps_at if address in names}
+    leading = [state for state in states if state.leads]
+    if used and len(states) > 1 and elected and not elected & used:
+        stray = [
+            state.name for state in states if state.sentinel_primary and state.name not in used
+        ]
+        raise RefusedError(
+            f"The app servers keep their sessions on {_names(sorted(used))}, but the Sentinels of "
+            f"{_names(stray)} have another primary, {_names(sorted(elected))}, from an earlier "
+            f"cluster: run `session-cluster retire` on {_names(stray)} first."
+        )
+    for found in (used, elected):
+        if len(found) == 1:
+            primary = found.pop()
+            _refuse_other_sessions(leading, primary)
+            return primary
+    if len(leading) > 1:
+        full = [state for state in leading if state.keys]
+        if len(full) > 1:
+            raise RefusedError(
+                f"{_names([state.name for state in full])} each have their own sessions, and no "
+                "majority of Sentinels agrees on a primary: wait until they agree, or run "
+                "`session-cluster retire` on all but one of these hosts first."
+            )
+        leading = full or leading
+    return min(leading or states, key=lambda state: state.version).name
+
+
+def _refuse_other_sessions(leading: Sequence[RedisState], primary: str) -> None:
+    for state in leading:
+        if state.name != primary and state.keys and state.sentinel_primary is None:
+            raise RefusedError(
+                f"{state.name} has its own Redis with {state.keys} sessions, which would be lost "
+                f"when it becomes a replica of {primary}: run `session-cluster retire` on it "
+                "first, or use another host."
+            )
+
+
+def redis_order(states: Sequence[RedisState], primary: str) -> list[str]:
+    """Return the names of the Redis hosts in the order in which they are configured.
+
+    The primary comes after its replicas and before new hosts, which need it. Once these replicate,
+    it comes again, so that its writes require a majority. If it lacks the app's password, it
+    comes first and creates a new one for all.
+    """
+    replicas = [state.name for state in states if state.leads is False and state.name != primary]
+    new = [state.name for state in states if state.name not in (*replicas, primary)]
+    again = [primary] if new else []
+    if not all(state.has_password for state in states if state.name == primary):
+        return [primary, *replicas, *new, *again]
+    return [*replicas, primary, *new, *again]
+
+
+def _names(names: Sequence[str]) -> str:
+    return " and ".join(names)

@@ -1,0 +1,103 @@
+"""The Redis hosts during a run: their primary, their order and the app's password."""
+
+import os
+from collections.abc import Callable, Collection
+
+from gevent import Greenlet, spawn
+from pyinfra.api.state import StateStage
+
+from roles.engine.member import Member
+from roles.engine.steps.run import RoleRun
+from roles.redis.facts import RedisFacts
+from roles.redis.group import RedisGroup
+from roles.redis.primary import (
+    departed_primary,
+    find_primary,
+    redis_order,
+    redis_state,
+    replication_error,
+)
+from roles.redis.settings import RedisSettings, supplied_password
+
+
+def primary_of(
+    group: RedisGroup, facts: Callable[[Member], RedisFacts], used_addresses: Collection[str]
+) -> Member:
+    states = [redis_state(member, facts(member)) for member in group.members]
+    name = find_primary(states, used_addresses, group.majority)
+    return next(member for member in group.members if member.name == name)
+
+
+class RedisRun:
+    """A run for the Redis role, which has two questions about the app servers.
+
+    `used_addresses` returns where those without Sentinel keep their sessions. `is_set_up_by_app`
+    tells whether one may configure Redis when it starts; its argument is true after the rollout.
+    """
+
+    def __init__(
+        self,
+        run: RoleRun[RedisSettings, RedisFacts],
+        group: RedisGroup,
+        used_addresses: Callable[[], Collection[str]],
+        is_set_up_by_app: Callable[[bool], bool],
+    ) -> None:
+        self.run, self.group = run, group
+        self.used_addresses, self.is_set_up_by_app = used_addresses, is_set_up_by_app
+        self.facts, self.paths = run.facts, group.settings.paths
+        self._passwords: dict[StateStage, Greenlet[..., list[str]]] = {}
+
+    def primary(self) -> Member:
+        """Return the Redis primary, or the host that should become it if there is none yet.
+
+        It was the primary when this stage began, so a step that depends on it checks again on the
+        host. Raises RefusedError if the hosts contradict each other.
+        """
+        return primary_of(self.group, self.facts, self.used_addresses())
+
+    def order(self) -> list[str]:
+        """Return the names of the Redis hosts in the order in which they are configured."""
+        states = [redis_state(member, self.facts(member)) for member in self.group.members]
+        return redis_order(states, self.primary().name)
+
+    def replication_error(self, member: Member) -> str | None:
+        """Report why a host can't replicate from the primary; None if it can, or needn't."""
+        if not self.group.replicates or not self.group.deploys(member):
+            return None
+        primary, addresses = self.primary(), [each.address for each in self.group.every]
+        departed = departed_primary(list(map(self.facts, self.group.members)), addresses)
+        return departed or replication_error(self.facts(member), primary.name, self.facts(primary))
+
+    def forget_password(self) -> None:
+        """Discard the password, because it has changed."""
+        self._passwords.pop(self.run.stage, None)
+
+    def password(self, to_come: bool = False) -> str | None:
+        """Return the app's Redis password, read from the Redis host; None if there is none yet.
+
+        `to_come` returns the new one during a password rotation. The password of an external Redis
+        comes from this machine's environment, "" if it needs none; raises RefusedError if the
+        variable is missing.
+        """
+        settings = self.run.settings
+        if settings.redis_address:
+            return supplied_password(settings.redis_password_from, os.environ)
+        if not self.group.members:
+            return None
+        stage = self.run.stage
+        if self._is_unread(stage):
+            primary = self.primary()
+            # All hosts call this at the same time: another one may have begun to read meanwhile.
+            if self._is_unread(stage):
+                self._passwords[stage] = spawn(self._read_redis_passwords, primary)
+        found = self._passwords[stage].get()
+        return found[-1 if to_come else 0] if found else None
+
+    def _is_unread(self, stage: StateStage) -> bool:
+        reading = self._passwords.get(stage)
+        return reading is None or (reading.ready() and not reading.value)
+
+    def _read_redis_passwords(self, primary: Member) -> list[str]:
+        result = self.run.ask(primary, "redis_password")
+        # After a failure the lines are an error message.
+        return result.lines if result.succeeded else []

@@ -1,0 +1,24 @@
+# shellcheck shell=sh disable=SC2154
+# Functions for the Sentinel of this host.
+
+way_to_sentinel() { # prints the client's options; redis_cli.sh explains them
+    tr -d '"' <"$sentinel_conf" 2>/dev/null | awk '
+        $1 == "tls-cert-file" { tls = "--tls --insecure --cacert " $2 " " }
+        ($1 == "port" || $1 == "tls-port") && $2 != 0 { port = "-p " $2 }
+        END { print tls port }'
+}
+
+# Deletes a retired app's user from the running Sentinel.
+forget_in_sentinel() {
+    # shellcheck disable=SC2046
+    REDISCLI_AUTH=$(cat "$redis_admin_password_file") \
+        timeout 5 "$redis_cli" $(way_to_sentinel) acl deluser "$app_name" >/dev/null 2>&1 || true
+}
+
+# Deletes a removed Sentinel's files, including its passwords.
+delete_sentinel_files() {
+    rm -f "$sentinel_password_file"* "$sentinel_conf" "$sentinel_users_file" \
+        "$sentinel_unit_options_file" "$sentinel_script_file" \
+        "$alone_script_file" "$handover_script_file"
+    rmdir "$(dirname "$sentinel_unit_options_file")" 2>/dev/null || true
+}

@@ -1,0 +1,108 @@
+# shellcheck shell=sh
+# Enables or disables TLS in the running Redis, as its apps need it.
+#   protocols=both  TLS and the port without it, while the app servers change one by one
+#   protocols=tls   only TLS, unless another app needs the port without it
+#   protocols=""    no TLS, unless another app needs it
+# If `settings` is empty, existing TLS settings stay for clients that still use them. A Redis host that joins
+# others (replicates=yes) reads these files when it starts, and gets the others' CA.
+. engine/scripts/parts/common.sh
+. redis/scripts/parts/redis_cli.sh
+. redis/scripts/parts/redis_tls.sh
+# Each app has a file that says what it needs: both or tls. An app without a file doesn't use TLS.
+apps=$redis_tls/apps
+
+tell_redis() {
+    systemctl is-active --quiet "$redis_server" || return 0
+    # shellcheck disable=SC2046
+    said=$(REDISCLI_AUTH=$(cat "$redis_admin_password_file") \
+        "$redis_cli" $(way_to_redis "$port") config set "$@" 2>&1) || true
+    [ "$said" = OK ] || {
+        say "Redis rejected $*: $said"
+        return 1
+    }
+}
+
+other_apps() {
+    sed -n 's/^user \([^ ]*\) .*/\1/p' "$redis_users" |
+        grep -vx "default\|$sentinel_user\|$app_name" || true
+}
+
+others_speak_tls() {
+    for app in $(other_apps); do
+        [ ! -e "$apps/$app" ] || return 0
+    done
+    return 1
+}
+
+all_speak_tls() {
+    [ "$protocols" = tls ] || return 1
+    # With several Redis hosts, all apps use the same protocol.
+    [ -z "$replicates" ] || return 0
+    for app in $(other_apps); do
+        [ "$(cat "$apps/$app" 2>/dev/null)" = tls ] || return 1
+    done
+}
+
+renew_certificate() {
+    printf '%s\n' "$renewal_texts" | while read -r path text; do
+        place_decoded "$path" 0644 "$text"
+    done
+    systemctl daemon-reload
+    systemctl enable --quiet --now "$redis_renewal.timer"
+    since=$(now)
+    systemctl start "$redis_renewal.service" || {
+        say "Redis got no certificate: $(last_lines "$redis_renewal.service" "$since")"
+        return 1
+    }
+}
+
+install_ca() {
+    [ -n "$ca" ] && [ "$(cat "$redis_ca" 2>/dev/null)" != "$ca" ] || return 0
+    place "$redis_ca" 0600 "$ca
+"
+}
+
+install_supplied_certificate() {
+    [ "$(cat "$redis_certificate" 2>/dev/null)" != "$supplied_certificate" ] || return 0
+    place "$redis_certificate.given" 0600 "$supplied_certificate"
+    chown "root:$redis_account" "$redis_certificate.given"
+    chmod 0640 "$redis_certificate.given"
+    mv "$redis_certificate.given" "$redis_certificate"
+    # Sentinel reads it only when it starts.
+    systemctl try-restart "$sentinel_service"
+}
+
+wait_for_other_runs "$redis_state" "$busy_timeout"
+mkdir -p "$apps"
+# Keeps other apps' runs from disabling what this app is about to need. If this run is interrupted, the
+# next one starts over.
+echo changing >"$apps/$app_name"
+if [ -n "$settings" ]; then
+    if [ -n "$supplied_certificate" ]; then
+        install_supplied_certificate
+    else
+        install_ca
+        renew_certificate
+    fi
+    # shellcheck disable=SC2046
+    tell_redis $(printf '%s\n' "$settings" | grep '^tls-')
+    # From here on, the client uses TLS.
+    place "$redis_tls_settings" 0644 "$settings"
+fi
+if all_speak_tls; then
+    place "$redis_only_tls" 0644 "port 0
+"
+    tell_redis port 0
+else
+    tell_redis port "$port"
+    rm -f "$redis_only_tls"
+fi
+if [ -n "$protocols" ]; then
+    echo "$protocols" >"$apps/$app_name"
+elif others_speak_tls; then
+    rm "$apps/$app_name"
+else
+    rm -f "$redis_tls_settings"
+    tell_redis tls-port 0 tls-replication no
+    end_redis_tls
+fi

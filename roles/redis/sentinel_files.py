@@ -1,0 +1,109 @@
+"""Files of Sentinel, and of the service on the app servers that follows the primary."""
+
+from collections.abc import Iterable
+from hashlib import sha256
+
+from roles.engine.member import Member
+from roles.engine.templates import render
+from roles.redis.group import RedisGroup
+from roles.redis.paths import RedisPaths
+
+# Commands that replicas send to the primary and Sentinel to both, from Redis's documentation, and
+# those that pause clients, so that a replica can take over without losing writes.
+REDIS_RIGHTS = (
+    "resetkeys resetchannels &__sentinel__:hello nocommands +psync +replconf +ping +info +role "
+    "+multi +exec +slaveof +config|rewrite +client|setname +client|kill +client|pause "
+    "+client|unpause +config|get +config|set +script|kill +publish +subscribe"
+)
+# Commands that Sentinels send each other, and scripts to the local one. An app only looks up the
+# primary.
+SENTINEL_RIGHTS = (
+    "resetkeys resetchannels nocommands +auth +hello +ping +client|setname "
+    "+sentinel|is-master-down-by-addr +sentinel|get-master-addr-by-name +sentinel|master "
+    "+sentinel|replicas +sentinel|failover +sentinel|ckquorum +acl|users +acl|setuser +client|kill"
+)
+APP_RIGHTS = (
+    "resetkeys allchannels nocommands +@connection -@dangerous +role +info +subscribe +psubscribe "
+    "+unsubscribe +punsubscribe +sentinel|get-master-addr-by-name +sentinel|master "
+    "+sentinel|masters +sentinel|replicas +sentinel|slaves +sentinel|sentinels"
+)
+# Sentinel's failover time-out, as a multiple of redis_down_after_ms.
+FAILOVER_FACTOR = 2
+
+
+def failover_timeout_ms(group: RedisGroup) -> int:
+    return FAILOVER_FACTOR * group.settings.redis_down_after_ms
+
+
+def render_sentinel(group: RedisGroup, member: Member, primary: str) -> str:
+    """Render the initial sentinel.conf, which Sentinel rewrites; `primary` is an address."""
+    settings = group.settings
+    return render(
+        "redis/sentinel.conf.j2",
+        **settings.paths.variables,
+        address=member.address,
+        port=settings.sentinel_port,
+        primary=primary,
+        redis_port=settings.redis_app_port,
+        tls=settings.own_redis_tls,
+        quorum=group.majority,
+        down_after_ms=settings.redis_down_after_ms,
+        failover_timeout_ms=failover_timeout_ms(group),
+    )
+
+
+def sentinel_texts(paths: RedisPaths) -> dict[str, str]:
+    """Return Sentinel's scripts and its systemd drop-in; `<name>_file` is the path of each."""
+    templates = {
+        "sentinel_script": "redis/demoted.sh",
+        "alone_script": "redis/alone.sh",
+        "handover_script": "redis/hand-over.sh",
+        "sentinel_unit_options": (
+            "redis/systemd/system/sentinel.service.d/session-cluster.conf.j2"
+        ),
+    }
+    return {name: render(template, **paths.variables) for name, template in templates.items()}
+
+
+def sentinel_variables(group: RedisGroup, member: Member, primary: str) -> dict[str, str]:
+    """Return what redis.sh needs to set up Sentinel; `primary` is an address."""
+    return {
+        "redis_rights": REDIS_RIGHTS,
+        "sentinel_seed": render_sentinel(group, member, primary),
+        "sentinel_port": str(group.settings.sentinel_port),
+        "sentinel_rights": SENTINEL_RIGHTS,
+        "sentinel_app_rights": APP_RIGHTS,
+        **sentinel_texts(group.settings.paths),
+    }
+
+
+def sentinel_environment(app_name: str, password: str, places: Iterable[str]) -> dict[str, str]:
+    """Return the variables with which the app finds the primary; `places` are the Sentinels.
+
+    Lettuce asks them at each connection. Don't set spring.data.redis.lettuce.read-from: Lettuce
+    would reconnect to the host that it knows.
+    """
+    return {
+        "SPRING_DATA_REDIS_SENTINEL_MASTER": RedisPaths.redis_group,
+        "SPRING_DATA_REDIS_SENTINEL_NODES": ",".join(places),
+        "SPRING_DATA_REDIS_SENTINEL_USERNAME": app_name,
+        "SPRING_DATA_REDIS_SENTINEL_PASSWORD": password,
+    }
+
+
+def render_follower(group: RedisGroup) -> tuple[str, str]:
+    """Render the script that closes connections to a demoted primary, and its unit."""
+    settings, paths = group.settings, group.settings.paths
+    unit = render(
+        "app/systemd/system/follow-redis.service.j2",
+        **paths.variables,
+        redis_port=settings.redis_app_port,
+    )
+    return render("app/etc/follow-redis.sh"), unit
+
+
+def follower_sum(group: RedisGroup) -> str | None:
+    """Return the checksum of the follower's files, as hosts compute it; None without replicas."""
+    if not group.replicates:
+        return None
+    return sha256("".join(render_follower(group)).encode()).hexdigest()

@@ -1,0 +1,50 @@
+"""Steps for several Redis hosts: their secrets, the follower on app servers, and Sentinel's end."""
+
+from pyinfra.api.command import FunctionCommand
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.steps.changes import Commands, run_step, step
+from roles.redis.run import RedisRun
+from roles.redis.sentinel_files import follower_sum, render_follower
+
+NO_SECRETS = {"app_password": "", "sentinel_password": "", "others_users": ""}
+
+
+@step("Follow the Redis primary")
+def follow_redis(redis: RedisRun, member: Member) -> Commands:
+    """Install the service that closes connections to a demoted primary, or remove it."""
+    wanted = follower_sum(redis.group)
+    if redis.facts(member).follower == wanted:
+        return
+    script, unit = render_follower(redis.group) if wanted else ("", "")
+    variables = {"follower_script": script, "follower_unit_text": unit}
+    yield FunctionCommand(run_step, (redis.run, "follow_redis", variables), {})
+
+
+@step("Stop the unused Sentinel")
+def leave_sentinel(redis: RedisRun, member: Member) -> Commands:
+    """Stop Sentinel if only one Redis host is left; no app server uses it any more."""
+    if redis.group.replicates or redis.facts(member).sentinel_primary is None:
+        return
+    variables = {"port": str(redis.group.settings.redis_port)}
+    yield FunctionCommand(run_step, (redis.run, "sentinel_leave", variables), {})
+
+
+def shared_secrets(redis: RedisRun, member: Member) -> dict[str, str]:
+    """Return the secrets that a replica gets from the primary, which keeps or creates its own.
+
+    Raises RefusedError if they can't be read.
+    """
+    primary = redis.primary()
+    if member == primary or not redis.group.replicates:
+        return NO_SECRETS
+    result = redis.run.ask(primary, "redis_secrets", timeout=30)
+    found = dict(line.split(" ", 1) for line in result.lines if "_password " in line)
+    if not result.succeeded or len(found) < 2:
+        raise RefusedError(
+            f"{primary.name}: can't read the passwords that the Redis hosts share from "
+            f"{redis.paths.redis_password_file} and {redis.paths.sentinel_password_file}."
+        )
+    users = (line for line in result.lines if "_password " not in line)
+    return {**found, "others_users": "\n".join(users)}

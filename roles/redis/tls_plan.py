@@ -1,0 +1,172 @@
+"""TLS between the app and its Redis: which protocols a host supports, and which it should."""
+
+from collections.abc import Iterator
+from datetime import UTC, datetime
+
+from roles.certificates.certificate import (
+    Certificate,
+    certificate_error,
+    covers,
+    has_root,
+    leaf,
+    read_certificate,
+)
+from roles.certificates.pem import public_key_of
+from roles.certificates.plan import ENDS_SOON, MADE_ANEW_BEFORE
+from roles.certificates.supplied import read_pair
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.redis.facts import FoundRedisTls, RedisFacts
+from roles.redis.group import RedisGroup
+from roles.redis.settings import RedisSettings
+
+BEGIN = b"-----BEGIN CERTIFICATE-----"
+END = b"-----END CERTIFICATE-----"
+ALL, BOTH = "tls", "both"
+
+
+def supplied_redis_certificate(settings: RedisSettings) -> tuple[bytes, bytes]:
+    """Read the certificate with its chain, and its key; both are empty if Redis creates its own.
+
+    Raises RefusedError if a file can't be read.
+    """
+    if not settings.own_redis_tls or not settings.redis_tls_certificate:
+        return b"", b""
+    return read_pair(settings, "redis_tls")
+
+
+def check_redis_certificate(group: RedisGroup) -> None:
+    """Raise RefusedError if the operator's certificate for Redis is unsuitable."""
+    certificate, key = supplied_redis_certificate(group.settings)
+    if certificate and (error := next(_errors(group, certificate, key), None)):
+        raise RefusedError(error)
+
+
+def _errors(group: RedisGroup, pem: bytes, key: bytes) -> Iterator[str]:
+    settings = group.settings
+    what = f"The certificate of {settings.redis_tls_certificate!r} (redis_tls_certificate)"
+    if error := certificate_error(what, pem, None, (), datetime.now(UTC)):
+        yield error
+        return
+    certificate, found = read_certificate(pem), public_key_of(key)
+    assert certificate is not None
+    if isinstance(found, str):
+        yield f"redis_tls_key is {settings.redis_tls_key!r}: {found}. Use the certificate's key."
+    elif found != certificate.key:
+        yield f"{what} does not match redis_tls_key: use the key that belongs to it."
+    if group.replicates and not has_root(pem):
+        yield (
+            f"{what} lacks the root certificate of its chain, with which several Redis hosts "
+            "verify each other: append it."
+        )
+    for member in group.every:
+        if not covers(certificate.names, member.address):
+            names = ", ".join(certificate.names) or "no name"
+            yield (
+                f"{what} is for {names}, but the app reaches {member.name} at {member.address}: "
+                "get a certificate that includes this address."
+            )
+
+
+def redis_tls_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
+    """Report why a host's Redis can't switch to the TLS settings; None if it can."""
+    found, settings = facts.redis_tls, group.settings
+    if not group.deploys(member):
+        return None
+    several = group.replicates or facts.sentinel_primary is not None
+    if several and facts.redis is not None and settings.own_redis_tls != bool(found):
+        current = "TLS" if found else "no TLS"
+        return (
+            f"redis_tls is {settings.own_redis_tls}, but its Redis uses {current}, "
+            "which can only change with a single Redis host: leave only this one in the inventory "
+            f"and deploy with redis_tls={found is not None}, then with redis_tls={found is None}, "
+            "then with all hosts. Visitors won't notice."
+        )
+    if settings.own_redis_tls and found and found.port not in (None, settings.redis_tls_port):
+        return (
+            f"redis_tls_port is {settings.redis_tls_port}, but its Redis uses {found.port}: "
+            f"set redis_tls_port={found.port}, or deploy with redis_tls=false first."
+        )
+    if settings.own_redis_tls and found and _changes_ca(group, found):
+        return (
+            "its new certificate would be from a CA that the app servers don't trust until "
+            "they are updated, so they could not connect: deploy with redis_tls=false first, then "
+            "with redis_tls=true."
+        )
+    return None
+
+
+def tls_mismatch(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
+    """Report that Redis lacks the protocol that the app would use after a rollback; None if not."""
+    if not group.deploys(member):
+        return None
+    protocols = facts.redis_tls.protocols if facts.redis_tls else ""
+    wants_tls = group.settings.redis_tls
+    if protocols == BOTH or wants_tls == (protocols == ALL):
+        return None
+    only = "accepts only TLS" if protocols == ALL else "does not accept TLS yet"
+    return (
+        f"redis_tls is {wants_tls}, but its Redis {only}, and a rollback does not change Redis. "
+        f"Use --data redis_tls={str(not wants_tls).lower()}, as in the last deploy."
+    )
+
+
+def found_redis_certificate(found: FoundRedisTls | None) -> Certificate | None:
+    """Return the certificate of a host's Redis; None if it has none."""
+    return read_certificate(found.chain) if found else None
+
+
+def _changes_ca(group: RedisGroup, found: FoundRedisTls) -> bool:
+    supplied, _ = supplied_redis_certificate(group.settings)
+    if not found.chain:
+        return False
+    if not supplied or found.renews:
+        return bool(supplied) == found.renews
+    return ca_of(supplied) != ca_of(found.chain)
+
+
+def trusted_ca(found: FoundRedisTls | None) -> str:
+    """Return the CA of a host's Redis, as the app gets it; "" if there is none yet."""
+    return ca_of(found.chain) if found else ""
+
+
+def ca_of(chain: bytes) -> str:
+    """Return the last certificate of a chain in one line, as Spring reads it; "" if empty."""
+    if END not in chain:
+        return ""
+    last = chain[: chain.rindex(END)].rpartition(BEGIN)[2]
+    return f"{BEGIN.decode()} {b''.join(last.split()).decode()}{END.decode()}"
+
+
+def protocols_during_rollout(wants_tls: bool, found: FoundRedisTls | None) -> str:
+    """Return the protocols that Redis must support during the rollout."""
+    protocols = found.protocols if found else ""
+    if wants_tls:
+        return ALL if protocols == ALL else BOTH
+    return BOTH if protocols else ""
+
+
+def is_tls_current(
+    found: FoundRedisTls | None, protocols: str, files: str, supplied: bytes, now: datetime
+) -> bool:
+    """Return whether a Redis has these protocols and files, and a certificate that still lasts.
+
+    The host's timer renews it long before a deploy has to; `supplied` is the operator's own.
+    """
+    certificate = found_redis_certificate(found)
+    if found is None or certificate is None:
+        return False
+    if supplied:
+        lasts = leaf(found.chain) == leaf(supplied)
+    else:
+        lasts = certificate.ends - now >= MADE_ANEW_BEFORE
+    return lasts and (found.protocols, found.files) == (protocols, files)
+
+
+def redis_certificate_drift(found: FoundRedisTls | None, now: datetime) -> list[str]:
+    """Report that a Redis's certificate expires soon, which its timer should prevent."""
+    certificate = found_redis_certificate(found)
+    if certificate is None or certificate.ends - now >= ENDS_SOON:
+        return []
+    ends = "has ended" if certificate.ends <= now else f"ends on {certificate.ends:%Y-%m-%d}"
+    return [f"Redis' certificate {ends}"]

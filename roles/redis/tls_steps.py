@@ -1,0 +1,117 @@
+"""Switches TLS between the app servers and their Redis on or off without an interruption."""
+
+from datetime import UTC, datetime
+
+from pyinfra.api.command import FunctionCommand
+from pyinfra.api.host import Host
+from pyinfra.api.operation import operation
+from pyinfra.api.state import State
+from pyinfra.context import host
+
+from roles.engine.errors import RefusedError
+from roles.engine.installed_files import encoded
+from roles.engine.member import Member
+from roles.engine.scripts import BUSY_TIMEOUT
+from roles.engine.steps.changes import Commands, refuse, run_step
+from roles.redis.run import RedisRun
+from roles.redis.tls_files import redis_tls_sum, render_redis_tls, render_renewal
+from roles.redis.tls_plan import (
+    ALL,
+    is_tls_current,
+    protocols_during_rollout,
+    supplied_redis_certificate,
+    trusted_ca,
+)
+
+# In seconds, in addition to the wait for other runs.
+TIMEOUT = 60
+
+
+def _shared_ca(redis: RedisRun, member: Member) -> str:
+    """Return the CA with which the Redis hosts verify each other, for a replica.
+
+    The primary keeps or creates it. Raises RefusedError if it can't be read.
+    """
+    primary = redis.primary()
+    if member == primary or not redis.group.settings.renews_redis_tls:
+        return ""
+    result = redis.run.ask(primary, "redis_ca", timeout=30)
+    if not result.succeeded:
+        raise RefusedError(f"{primary.name}: can't read {redis.paths.redis_ca}: deploy again.")
+    return "\n".join(result.lines)
+
+
+def _set_protocols(
+    state: State, host: Host, redis: RedisRun, member: Member, protocols: str
+) -> bool:
+    settings = redis.group.settings
+    certificate, key = supplied_redis_certificate(settings)
+    try:
+        ca = _shared_ca(redis, member)
+    except RefusedError as error:
+        return refuse(state, host, str(error))
+    variables = {
+        "protocols": protocols,
+        "port": str(settings.redis_port),
+        "replicates": "yes" if redis.group.replicates else "",
+        "ca": ca,
+        # In one file, so that Redis never reads an old key with a new certificate.
+        "supplied_certificate": (key + b"\n" + certificate).decode() if certificate else "",
+        # If empty, TLS stays as it is for the app servers that still use it.
+        "settings": render_redis_tls(redis.group) if settings.own_redis_tls else "",
+        "renewal_texts": encoded(render_renewal(redis.group, member)),
+    }
+    succeeded = run_step(state, host, redis.run, "redis_tls", variables, BUSY_TIMEOUT + TIMEOUT)
+    # The app servers get its CA next.
+    redis.run.forget(member)
+    return succeeded
+
+
+@operation()
+def set_protocols(
+    redis: RedisRun, member: Member, is_last: bool = False, leads: bool | None = None
+) -> Commands:
+    """Enable the protocols that the app servers need, before or after the rollout.
+
+    `leads` restricts this to the primary or to the replicas.
+    """
+    group, found = redis.group, redis.facts(member).redis_tls
+    primary = redis.primary()
+    if leads is not None and leads != (member == primary):
+        return
+    wants_tls = group.settings.own_redis_tls
+    protocols = protocols_during_rollout(wants_tls, found)
+    # App servers that were left out of this run still need the old protocol.
+    if is_last and group.clients == group.every_client:
+        protocols = ALL if wants_tls else ""
+    if wants_tls:
+        supplied, _ = supplied_redis_certificate(group.settings)
+        files = redis_tls_sum(group, member)
+        ca = trusted_ca(redis.facts(primary).redis_tls)
+        done = is_tls_current(found, protocols, files, supplied, datetime.now(UTC))
+        done = done and trusted_ca(found) == ca
+    else:
+        done = protocols == (found.protocols if found else "")
+    if not done:
+        yield FunctionCommand(_set_protocols, (redis, member, protocols), {})
+
+
+def apply(redis: RedisRun, member: Member) -> None:
+    """Enable both protocols while the app servers switch from one to the other.
+
+    The primary comes first, because it has the CA of all hosts.
+    """
+    name = "Enable the Redis protocols that the app servers need"
+    if not redis.group.replicates:
+        set_protocols(name=name, redis=redis, member=member)
+    elif redis.group.settings.own_redis_tls:
+        for leads in host.loop((True, False)):
+            which = "primary" if leads else "replicas"
+            set_protocols(name=f"{name}: {which}", redis=redis, member=member, leads=leads)
+
+
+def leave(redis: RedisRun, member: Member) -> None:
+    """Disable the unused Redis protocol after the rollout."""
+    set_protocols(
+        name="Disable the unused Redis protocol", redis=redis, member=member, is_last=True
+    )

@@ -1,0 +1,52 @@
+"""The settings and limits on which the load balancers, the app and Redis must agree."""
+
+from typing import Annotated, Literal
+
+from pydantic import AfterValidator, Field, StringConstraints
+
+from roles.engine.setting_types import CookieName, Percent, RoleSettings, Seconds
+
+Profile = Literal["clustered", "sticky", "local"]
+# Fits a header of 16 KB with the rest of its line.
+HEADER_BUFFER_KB = 20
+# The number of these buffers for a request's headers.
+HEADER_BUFFERS = 2
+# The most that Tomcat gets: the visitor's headers, and those that nginx adds.
+MOST_REQUEST_HEADERS_KB = HEADER_BUFFERS * HEADER_BUFFER_KB + 4
+# Space for the other fields of a multipart request.
+FORM_ALLOWANCE_MB = 1
+UNIT_SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
+LONGEST_SESSION = 365 * UNIT_SECONDS["d"]
+
+
+def seconds_of(timeout: str) -> int:
+    return int(timeout[:-1]) * UNIT_SECONDS[timeout[-1]]
+
+
+def _bounded(timeout: str) -> str:
+    if seconds_of(timeout) > LONGEST_SESSION:
+        raise ValueError("365d at most")
+    return timeout
+
+
+SessionTimeout = Annotated[
+    str, StringConstraints(pattern=r"^[1-9][0-9]{0,8}[smhd]$"), AfterValidator(_bounded)
+]
+
+
+class SiteSettings(RoleSettings):
+    """The sessions, and the limits of requests and restarts."""
+
+    session_profile: Profile
+    session_namespace: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9:_-]+$")]
+    session_timeout: SessionTimeout
+    session_cookie: CookieName
+    upload_limit_mb: Annotated[int, Field(ge=1, le=1024)]
+    app_heap_percent: Percent
+    drain_timeout: Seconds
+    readiness_timeout: Seconds
+
+    @property
+    def session_timeout_seconds(self) -> int:
+        """The lifetime of an idle session in seconds."""
+        return seconds_of(self.session_timeout)

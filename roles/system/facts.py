@@ -1,0 +1,72 @@
+"""Facts about a host's system."""
+
+from dataclasses import dataclass
+
+from roles.engine.facts import all_of, by_name, fact, flag, number, text
+
+# How dpkg describes a package that is completely installed.
+INSTALLED = " installed"
+
+
+@dataclass(frozen=True)
+class Listener:
+    """A process that listens at a TCP port: its systemd unit and its command."""
+
+    port: int
+    unit: str
+    command: str
+
+
+@dataclass(frozen=True)
+class Neighbour:
+    """A port of another app that the kit has deployed on this host, and its setting."""
+
+    app: str
+    setting: str
+    port: int
+
+
+def _listener(value: str) -> Listener:
+    port, unit, command = value.split(" ", 2)
+    return Listener(int(port), unit, command)
+
+
+def _neighbour(value: str) -> Neighbour:
+    app, setting, port = value.split()
+    return Neighbour(app, setting, int(port))
+
+
+@dataclass(frozen=True)
+class SystemFacts:
+    """The system, its resources and its packages."""
+
+    system: str = text("unknown")
+    system_version: str = text("")
+    init: str = text("unknown")
+    user: str = text("unknown")
+    processors: int = number(1)
+    memory_mb: int = number(0)
+    available_mb: int = number(0)
+    open_files_limit: int = number(0)
+    ipv6: bool = flag()
+    max_sessions: int | None = number()
+    lacks_sftp: bool = flag()
+    free_mb: dict[str, int] = by_name(read=int)
+    free_inodes: dict[str, int] = by_name(read=int)
+    packages: tuple[str, ...] = fact(
+        lambda values: tuple(
+            value.partition(" ")[0] for value in values if value.endswith(INSTALLED)
+        ),
+        "package",
+    )
+    listeners: tuple[Listener, ...] = all_of("listener", _listener)
+    neighbours: tuple[Neighbour, ...] = all_of("neighbour", _neighbour)
+    # The deploy lock, and the seconds since its last renewal.
+    lock: str | None = text()
+    lock_age: int = number(0)
+    # The version of the kit that last changed the host, if the audit log has it.
+    kit_version: str | None = text()
+    # Stored since format 3.
+    host_format: int = number(0)
+    # The checksum of the exceptions for needrestart.
+    needrestart: str | None = text()

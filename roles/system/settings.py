@@ -1,0 +1,14 @@
+"""Settings of every host's system."""
+
+from roles.engine.setting_types import RoleSettings, Seconds
+from roles.system.paths import SystemPaths
+
+
+class SystemSettings(RoleSettings):
+    """The time limit of apt."""
+
+    apt_lock_timeout: Seconds
+
+    @property
+    def paths(self) -> SystemPaths:
+        return SystemPaths(self.app_name)

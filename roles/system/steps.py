@@ -1,0 +1,92 @@
+"""Steps for every host: its packages, and the format of its state."""
+
+from collections.abc import Collection, Sequence
+from functools import partial
+
+from pyinfra import logger
+from pyinfra.api.command import FunctionCommand
+from pyinfra.api.host import Host
+from pyinfra.api.state import State
+from pyinfra.operations import apt
+
+from roles.engine.member import Member
+from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
+from roles.engine.steps.changes import Commands, change, run_step, step, steps
+from roles.engine.steps.run import RoleRun
+from roles.engine.version import HOST_FORMAT
+from roles.system.facts import SystemFacts
+from roles.system.settings import SystemSettings
+
+HELD = "held "
+# Limit for refreshing the package lists, without the wait for other processes, in seconds.
+FETCH_TIMEOUT = 600
+SystemRun = RoleRun[SystemSettings, SystemFacts]
+
+
+def _fetch(host: Host, run: SystemRun, lock_timeout: int) -> tuple[ScriptResult, str | None]:
+    """Run package_lists.sh; also return the process whose lock has blocked it, if any."""
+    result = change(
+        run,
+        host,
+        "package_lists",
+        {"lock_timeout": str(lock_timeout)},
+        timeout=BUSY_TIMEOUT + lock_timeout + FETCH_TIMEOUT,
+    )
+    held = [line.removeprefix(HELD) for line in result.lines if line.startswith(HELD)]
+    return result, held[0] if held else None
+
+
+def refresh(state: State, host: Host, run: SystemRun) -> bool:
+    """Refresh the package lists; wait for other processes that use apt or dpkg.
+
+    A failed download is no failure: the existing lists may have the missing packages.
+    """
+    lock_timeout = run.settings.apt_lock_timeout
+    result, holder = _fetch(host, run, 0)
+    if holder:
+        host.log(f"waiting up to {lock_timeout} s for {holder}")
+        result, holder = _fetch(host, run, lock_timeout)
+    if holder:
+        message = (
+            f"gave up after {lock_timeout} s waiting for {holder}: nothing was installed. Deploy "
+            "again when that process has ended, or raise apt_lock_timeout."
+        )
+        host.log_styled(message, fg="red", log_func=logger.error)
+    elif not result.succeeded:
+        host.log_styled("\n".join(result.lines), fg="red", log_func=logger.error)
+    elif result.lines:
+        message = "some package lists could not be refreshed; using the existing ones:"
+        lines = [message, *(f"    {line}" for line in result.lines)]
+        host.log_styled("\n".join(lines), fg="yellow", log_func=logger.warning)
+    return result.succeeded
+
+
+def without_starting(command: str, units: Sequence[str]) -> str:
+    """Mask units while a command installs their packages; the roles start them later."""
+    if not units:
+        return command
+    masked = f"--runtime --quiet {' '.join(units)}"
+    return f"trap 'systemctl unmask {masked}' EXIT && systemctl mask {masked} && {{ {command}\n}}"
+
+
+def install(run: SystemRun, packages: list[str], services: Collection[str]) -> Commands:
+    """Install packages in one transaction; `services` would start before they are configured."""
+    yield FunctionCommand(refresh, (run,), {})
+    yield from steps(
+        run,
+        apt.packages._inner(
+            packages=packages,
+            no_recommends=True,
+            # Another process may have started to use dpkg.
+            extra_install_args=f"-o DPkg::Lock::Timeout={run.settings.apt_lock_timeout}",
+        ),
+        around=partial(
+            without_starting, units=[f"{name}.service" for name in packages if name in services]
+        ),
+    )
+
+
+@step("Store the format of the hosts' state")
+def mark_format(run: SystemRun, member: Member) -> Commands:
+    if run.facts(member).host_format != HOST_FORMAT:
+        yield FunctionCommand(run_step, (run, "mark_format", {"host_format": str(HOST_FORMAT)}), {})

@@ -1,0 +1,50 @@
+# shellcheck shell=sh disable=SC2154
+# Loads the sessions in $folder/sessions.rdb into an empty Redis that only this script can reach.
+
+second=
+trap '[ -z "$second" ] || kill -KILL "$second" 2>/dev/null || true; rm -rf "$work" "$folder"' EXIT
+
+give_up() {
+    say "$*"
+    exit 1
+}
+
+as_redis_writes_it() { # as_redis_writes_it COMMAND...: prints it in the format of an append-only file
+    printf '*%s\r\n' "$#"
+    for word in "$@"; do
+        printf '$%s\r\n%s\r\n' "$(printf '%s' "$word" | wc -c)" "$word"
+    done
+}
+
+# Redis moves keys over TLS only if tls-cluster is on, even without a cluster.
+tls_options() {
+    certificate=$(of_redis_tls tls-cert-file)
+    [ -z "$certificate" ] || echo "--tls-cluster yes --tls-cert-file $certificate" \
+        "--tls-key-file $certificate --tls-ca-cert-file $certificate"
+}
+
+ask_second() { "$redis_cli" -s "$folder/socket" "$@" 2>&1; }
+
+# Redis deletes expired keys as soon as it has loaded a snapshot, but not before it has run the commands of an
+# append-only file. So the first of these commands extends the sessions' expiry times.
+load() {
+    mkdir "$folder/appendonlydir"
+    mv "$folder/sessions.rdb" "$folder/appendonlydir"
+    as_redis_writes_it EVAL "$renew" 0 "$sessions" "$((($(now) - taken) * 1000))" \
+        >"$folder/appendonlydir/renew.aof"
+    printf 'file %s seq 1 type %s\n' sessions.rdb b renew.aof i \
+        >"$folder/appendonlydir/appendonly.aof.manifest"
+    chown -R "$redis_account:$redis_account" "$folder"
+    # If the host runs out of memory, this Redis is killed first.
+    # shellcheck disable=SC2046
+    setpriv --reuid "$redis_account" --regid "$redis_account" --clear-groups --pdeathsig KILL \
+        "$redis_server" --port 0 --unixsocket "$folder/socket" --dir "$folder" --logfile "$folder/log" \
+        $(tls_options) --save "" --appendonly yes --appendfsync no --auto-aof-rewrite-percentage 0 \
+        --oom-score-adj absolute --oom-score-adj-values 1000 1000 1000 9>&- &
+    second=$!
+    until [ "$(ask_second ping)" = PONG ]; do
+        kill -0 "$second" 2>/dev/null ||
+            give_up "Redis can't load the backup: $(tail -n 5 "$folder/log")"
+        rest
+    done
+}

@@ -1,0 +1,1 @@
+"""Commands that run pyinfra, cron or a monitoring check."""

@@ -1,0 +1,43 @@
+"""`session-cluster docs` and `session-cluster settings`."""
+
+import click
+
+from roles.engine.folders import KIT
+
+# The names that earlier versions had for parts of a page.
+OLD_NAMES = {
+    "architecture": ("lab",),
+    "benchmarks": ("evidence",),
+    "commands": ("lock", "operations", "verification"),
+    "firewall": ("baseline",),
+    "getting-started": ("installation",),
+    "nginx": ("virtual-address",),
+    "patching": ("new-debian", "releasing"),
+    "redis": ("redis-hosts",),
+    "releases": ("hooks", "roll"),
+    "sessions": ("rehearsal",),
+    "tls": ("redis-tls",),
+    "troubleshooting": ("drill", "failures"),
+}
+
+
+@click.command()
+def settings() -> None:
+    """List all settings, with their defaults."""
+    for group in ("all", "app", "lb", "redis"):
+        click.echo((KIT / "group_data" / f"{group}.py").read_text(encoding="utf-8"))
+
+
+@click.command()
+@click.argument("page", required=False)
+def docs(page: str | None) -> None:
+    """Show a page of the manual, or list all pages."""
+    pages = {file.stem: file for file in sorted((KIT / "docs").glob("*.md"))}
+    if page is None:
+        click.echo("\n".join(pages))
+        return
+    name = page.removeprefix("docs/").removesuffix(".md")
+    name = next((new for new, old in OLD_NAMES.items() if name in old), name)
+    if name not in pages:
+        raise click.ClickException(f"There is no page {page}: choose from {', '.join(pages)}.")
+    click.echo_via_pager(pages[name].read_text(encoding="utf-8"))

@@ -1,0 +1,1 @@
+"""The cluster: its hosts, and the roles' settings, paths and facts put together."""

@@ -1,0 +1,40 @@
+"""All facts that the roles need of a host, read in one round trip."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from roles.app.facts import AppFacts
+from roles.baseline.facts import BaselineFacts
+from roles.engine.facts import all_of, facts_in, flag, number, read_facts, text
+from roles.firewall.facts import FirewallFacts
+from roles.lb.facts import LbFacts
+from roles.monitoring.facts import MonitoringFacts
+from roles.redis.facts import RedisFacts
+from roles.virtual_ip.facts import VirtualIpFacts
+
+
+@dataclass(frozen=True)
+class HostFacts(
+    LbFacts,
+    AppFacts,
+    RedisFacts,
+    FirewallFacts,
+    VirtualIpFacts,
+    BaselineFacts,
+    MonitoringFacts,
+):
+    """A host's facts; None stands for what doesn't exist yet."""
+
+    # The inode and the size of a load balancer's access log.
+    log_end: str = text("0 0")
+    # The Unix time of the last backup, and the error if the last attempt failed.
+    backup_time: int = number(0)
+    backup_error: str | None = text()
+    backup_untested: bool = flag()
+    # The file names of this site's backups.
+    backups: tuple[str, ...] = all_of("backup")
+
+
+def parse_facts(lines: Iterable[str]) -> HostFacts:
+    """Read the output of facts.sh."""
+    return read_facts(HostFacts, facts_in(lines))

@@ -1,0 +1,103 @@
+"""Error messages for invalid settings."""
+
+from collections.abc import Mapping, Sequence
+from difflib import get_close_matches
+from typing import Any
+
+from roles.firewall.settings import ACCEPTED_PORTS
+from session_cluster.cluster.journey import journey_sentence
+
+# Accepted values, for which pydantic would show a regular expression or a Python error.
+ACCEPTED = {
+    "rolling_batch": "a number of servers, such as 2, or a percentage, such as 25%",
+    "rolling_keep": "a number of servers, such as 2, or a percentage, such as 25%",
+    "rehearsal_tolerance": "a number of sessions, such as 2, or a percentage, such as 1%",
+    "rehearsal_path": 'a path that starts with /, or "" for the journey\'s last one',
+    "patch_window": 'two times in UTC, such as "22:00-04:30", or ""',
+    "metrics_folder": 'an absolute path without spaces, or ""',
+    "without": "host names separated by commas, such as app3,lb2",
+    "minimum_version": 'a version of the kit, such as "0.2", or ""',
+    "app_name": "lower-case letters, digits and -, at most 31 characters, starting with a letter",
+    "app_java_opts": "JVM options on one line, without double quotes or control characters",
+    "app_environment": "variables (A-Z, 0-9, _) with single-line values",
+    "app_secrets": 'names of environment variables, such as ["DB_PASSWORD"]',
+    "java_package": "the name of a Debian package",
+    "java_command": 'an absolute path without spaces, or "" for the java of java_package',
+    "spring_profiles": "Spring profiles, separated by commas",
+    "session_namespace": "letters, digits and : _ -",
+    "redis_address": "the host name or IP address of an external Redis",
+    "redis_user": "the name of a Redis user",
+    "redis_password_from": "the name of an environment variable",
+    "redis_key_prefixes": 'prefixes such as ["cache:", "locks:"] of letters, digits and : . _ - /',
+    "session_timeout": "a number and a unit, such as 45s, 30m, 12h or 7d",
+    "readiness_path": 'a path that starts with /, or "" for Actuator\'s own',
+    "session_cookie": "the name of a cookie",
+    "release": "the identifier of an installed release, quoted if it looks like a number",
+    "before_roll": "a shell command for this machine, as one string",
+    "after_deploy": "a shell command for this machine, as one string",
+    "server_names": 'host names in lower case, such as ["shop.example", "*.shop.example"]',
+    "tls_certificate": 'the path of a PEM file, or "host:/…" for one on the load balancers',
+    "tls_key": 'the path of a PEM file, or "host:/…" for one on the load balancers',
+    "redis_tls_certificate": "the path of a PEM file on this machine",
+    "redis_tls_key": "the path of a PEM file on this machine",
+    "acme_directory": 'the https:// URL of an ACME directory, or ""',
+    "acme_email": 'an e-mail address, or ""',
+    "asset_paths": 'paths that start and end with /, such as ["/assets/"]',
+    "error_pages": 'files for 413, 429, 502 or 503, such as {"503": "pages/503.html"}',
+    "firewall_open": ACCEPTED_PORTS,
+    "release_label": "at most 40 letters, digits and . _ -, quoted if it looks like a number",
+}
+TYPES = {
+    "bool_type": "true or false",
+    "int_type": "a whole number",
+    "string_type": "a string",
+    "list_type": 'networks such as ["203.0.113.0/24", "2001:db8::/32"]',
+    "dict_type": 'a dictionary such as {"logging.level.root": "WARN"}',
+}
+
+
+def unknown_setting_sentence(key: str, known: Sequence[str]) -> str:
+    """Report that a key is not a setting, and suggest a similar one."""
+    close = get_close_matches(key, known, n=1)
+    hint = f"did you mean {close[0]}?" if close else "group_data/ lists the settings."
+    return f"{key} is not a setting: {hint}"
+
+
+def setting_sentence(error: Mapping[str, Any]) -> str:
+    """Report a setting's invalid value and what is accepted.
+
+    `error` is one entry of pydantic's ValidationError.errors().
+    """
+    key = str(error["loc"][0])
+    kind = str(error["type"])
+    if key == "journey" and len(error["loc"]) > 1:
+        return journey_sentence(error)
+    if kind == "missing":
+        return f"{key} is not set: set it in group_data/."
+    context = error.get("ctx", {})
+    if kind == "literal_error":
+        accepted = str(context["expected"])
+    elif kind == "value_error":
+        accepted = str(context["error"])
+    elif key in ACCEPTED:
+        accepted = ACCEPTED[key]
+    elif kind in TYPES:
+        is_list_item = isinstance(error["loc"][-1], int)
+        accepted = TYPES["list_type" if is_list_item else kind]
+    elif kind == "too_short":
+        accepted = "at least one step"
+    elif kind == "greater_than_equal":
+        accepted = f"{context['ge']} or more"
+    else:
+        accepted = f"{context['le']} or less"
+    return f"{key} is {error['input']!r}: expected {accepted}.{_quoting_hint(key, error)}"
+
+
+def _quoting_hint(key: str, error: Mapping[str, Any]) -> str:
+    """Return how to quote a list or dictionary whose inner quotes the shell has removed."""
+    given = error["input"]
+    is_collection = error["type"] in ("list_type", "dict_type")
+    if not is_collection or not isinstance(given, str) or not given.startswith(("[", "{")):
+        return ""
+    example = '["…"]' if given.startswith("[") else '{"…": "…"}'
+    return f" Quote it for the shell: --data '{key}={example}'."

@@ -1,0 +1,56 @@
+"""All settings, assembled from roles and workflows, and validated before any host is changed.
+
+Defaults and explanations are in group_data/.
+"""
+
+from typing import Annotated
+
+from pydantic import Field, StringConstraints
+
+from roles.app.settings import AppSettings
+from roles.baseline.settings import BaselineSettings
+from roles.firewall.settings import FirewallSettings
+from roles.lb.settings import LbSettings
+from roles.monitoring.settings import MonitoringSettings
+from roles.redis.settings import RedisSettings
+from roles.system.settings import SystemSettings
+from session_cluster.cluster.paths import Paths
+from session_cluster.cluster.workflow_settings import (
+    BackupSettings,
+    PatchSettings,
+    RehearsalSettings,
+    RolloutSettings,
+)
+
+
+class Settings(
+    AppSettings,
+    RolloutSettings,
+    LbSettings,
+    RedisSettings,
+    FirewallSettings,
+    SystemSettings,
+    BaselineSettings,
+    MonitoringSettings,
+    RehearsalSettings,
+    BackupSettings,
+    PatchSettings,
+):
+    """The settings of a cluster."""
+
+    minimum_version: Annotated[str, StringConstraints(pattern=r"^([0-9]+(\.[0-9]+)*)?$")]
+    lock_wait: Annotated[int, Field(ge=0, le=3600)]
+    without: Annotated[str, StringConstraints(pattern=r"^([^\s,]+(,[^\s,]+)*)?$")]
+    report_folder: str
+    staging: bool
+    drill_confirm: str
+
+    @property
+    def paths(self) -> Paths:
+        """The paths on the hosts."""
+        return Paths(self.app_name)
+
+    @property
+    def left_behind(self) -> list[str]:
+        """The names of the hosts that the run doesn't touch."""
+        return self.without.split(",") if self.without else []

@@ -1,0 +1,92 @@
+"""Validates an inventory's data before any host is touched."""
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from pydantic import ValidationError
+
+from roles.engine.errors import RefusedError
+from roles.engine.pyinfra_data import (
+    CONNECTION_KEYS,
+    STEERING_KEYS,
+    shell_error,
+    steering_sentence,
+)
+from roles.engine.version import refuse_newer_inventory
+from session_cluster.cluster.contradictions import contradiction
+from session_cluster.cluster.default_journey import SMOKE_DEFAULTS, default_journey, with_journey
+from session_cluster.cluster.setting_errors import setting_sentence, unknown_setting_sentence
+from session_cluster.cluster.settings import Settings
+
+# Data of single hosts, not of the cluster.
+HOST_KEYS = ("address", "sudo_password_from", "visitor_addresses")
+HostData = Mapping[str, Mapping[str, Any]]
+
+
+def is_cluster_setting(key: str) -> bool:
+    """Return whether a key of a host's data belongs to Settings."""
+    return key not in CONNECTION_KEYS and key not in HOST_KEYS
+
+
+def refuse_other_keys(data: Iterable[str]) -> None:
+    """Refuse keys of an inventory's data that are unknown or change how steps run."""
+    for key in data:
+        if key in SMOKE_DEFAULTS:
+            continue
+        if key in STEERING_KEYS:
+            raise RefusedError(steering_sentence(key))
+        if key not in Settings.model_fields:
+            known = [*Settings.model_fields, *HOST_KEYS, *CONNECTION_KEYS]
+            raise RefusedError(unknown_setting_sentence(key, known))
+
+
+def build_settings(data: dict[str, Any]) -> Settings:
+    """Validate merged inventory data.
+
+    Raises RefusedError with one sentence that names the key, the value and what is accepted.
+    """
+    refuse_newer_inventory(data.get("minimum_version", ""))
+    refuse_other_keys(data)
+    try:
+        settings = Settings.model_validate(with_journey(data))
+    except ValidationError as error:
+        raise RefusedError(setting_sentence(error.errors()[0])) from None
+    if reason := contradiction(settings):
+        raise RefusedError(reason)
+    # Raises RefusedError if the settings for Actuator don't fit together.
+    _ = settings.actuator
+    if not settings.journey:
+        return settings.model_copy(update={"journey": default_journey(settings)})
+    return settings
+
+
+def cluster_data(hosts: HostData) -> dict[str, Any]:
+    """Merge the cluster's settings from the data of all hosts.
+
+    Keeps unknown keys, which are refused later. Raises RefusedError if two hosts differ.
+    """
+    merged: dict[str, Any] = {}
+    source: dict[str, str] = {}
+    for name, data in hosts.items():
+        for key, value in data.items():
+            if not is_cluster_setting(key):
+                continue
+            if key in Settings.model_fields and key in merged and merged[key] != value:
+                raise RefusedError(
+                    f"{key} is {merged[key]!r} on {source[key]} and {value!r} on {name}: it "
+                    "applies to the whole cluster, so set it once, in group_data/."
+                )
+            merged[key], source[key] = value, name
+    return merged
+
+
+def check_login(hosts: HostData, app_name: str) -> None:
+    """Refuse login data of the wrong type, and an app named like the SSH user."""
+    for name, data in hosts.items():
+        if error := shell_error(data):
+            raise RefusedError(f"{name}: {error}")
+        if data.get("ssh_user") == app_name:
+            raise RefusedError(
+                f"app_name is {app_name!r}, and so is ssh_user of {name}: the app needs its own "
+                "user, without a login. Choose another app_name."
+            )

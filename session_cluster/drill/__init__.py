@@ -1,0 +1,1 @@
+"""`drill`: causes failures on a staging site."""

@@ -1,0 +1,1 @@
+"""Checks of the JAR against the site's settings."""

@@ -1,0 +1,118 @@
+"""Checks a JAR against the settings."""
+
+from roles.app.artifact import Artifact
+from roles.app.dependencies import actuator_starter, boot_is_before, boot_version
+from roles.app.environment import COOKIE, configured_cookie_value, cookie_defaults
+from roles.app.jar_properties import Property, active_properties, effective, list_elements
+from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, overrides_redis_host
+from roles.engine.errors import RefusedError
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.settings import Settings
+
+ACTIVE = "spring.profiles.active"
+EXCLUDE = "spring.autoconfigure.exclude"
+
+
+def refuse_packaged_contradictions(artifact: Artifact, settings: Settings) -> None:
+    """Raise RefusedError if a JAR's own properties contradict the kit's session settings.
+
+    The environment overrides them, except for those that Spring Boot prefers to a host and port.
+    """
+    properties = _properties(artifact, settings)
+    _refuse_another_cookie(properties, settings)
+    if settings.uses_redis:
+        _refuse_another_store(properties, settings, is_boot2=boot_is_before(artifact, 3))
+
+
+def _refuse_another_cookie(properties: list[Property], settings: Settings) -> None:
+    for attribute, default in cookie_defaults(settings.uses_tls).items():
+        name = f"{COOKIE}.{attribute}"
+        found = next(reversed(effective(properties, name)), None)
+        if not found or configured_cookie_value(settings, attribute):
+            continue
+        if str(found.value).lower() != default:
+            raise RefusedError(
+                f"app_jar has {found.name}={found.value} in {found.document.file}, but the kit "
+                f"would override it with {default}. Choose a value in spring_properties, such as "
+                f'{{"{name}": "{default}"}}.'
+            )
+
+
+def _refuse_another_store(properties: list[Property], settings: Settings, is_boot2: bool) -> None:
+    profiles = settings.active_profiles or "none"
+    advice = (
+        "Remove it, or move it to a profile that is not in spring_profiles "
+        f"({profiles}), such as application-dev.yml."
+    )
+    for found in properties:
+        name = found.name.replace("spring.redis", "spring.data.redis") if is_boot2 else found.name
+        if overrides_redis_host(name):
+            raise RefusedError(
+                f"app_jar has {found.name} in {found.document.file}, which overrides the Redis "
+                f"host and port that the kit sets. {advice}"
+            )
+    for store in effective(properties, "spring.session.store-type") if is_boot2 else []:
+        if settings.session_profile == "clustered" and "redis" not in str(store.value).lower():
+            raise RefusedError(
+                f"app_jar has {store.name}={store.value} in {store.document.file}, so its sessions "
+                f"would not be stored in Redis. {advice}"
+            )
+    exclusions = effective(properties, EXCLUDE)
+    excluded = set(list_elements(exclusions)).intersection(REDIS_AUTO_CONFIGURATIONS)
+    if excluded and settings.session_profile == "clustered":
+        raise RefusedError(
+            f"app_jar excludes {min(excluded)} ({EXCLUDE} in {exclusions[0].document.file}), so "
+            f"its sessions would not be stored in Redis. {advice}"
+        )
+
+
+def other_profiles(artifact: Artifact, settings: Settings) -> list[str]:
+    """Return a JAR's active profiles that the kit would not enable, if spring_profiles is unset."""
+    if settings.spring_profiles is not None:
+        return []
+    profiles = list_elements(effective(active_properties(artifact.documents, ""), ACTIVE))
+    return [name for name in profiles if name not in settings.active_profiles.split(",")]
+
+
+def _properties(artifact: Artifact, settings: Settings) -> list[Property]:
+    return active_properties(artifact.documents, settings.active_profiles)
+
+
+def actuator_warnings(artifact: Artifact, settings: Settings) -> list[str]:
+    """Warn if the readiness check may be sent to the app's login."""
+    if settings.readiness_path or actuator_starter(artifact) or not artifact.may_guard_actuator:
+        return []
+    return [
+        "The app's rules for Spring Security don't mention Actuator. If they require a login "
+        'there, the health check fails: add requestMatchers("/actuator/health/**").permitAll(), '
+        "or set readiness_path to a page without a login."
+    ]
+
+
+def version_error(artifact: Artifact, cluster: Cluster) -> str | None:
+    """Report a feature of the site that the app's Spring Boot lacks; None if it has all."""
+    settings = cluster.settings
+    uses_kits_redis = settings.uses_redis and not settings.redis_address
+    features = (
+        (
+            uses_kits_redis and settings.redis_tls,
+            (3, 1),
+            "trust the CA of the kit's Redis",
+            "set redis_tls to False",
+        ),
+        (cluster.redis_group.replicates, (2, 7), "log in to Sentinel", "use one Redis host"),
+        (
+            uses_kits_redis,
+            (2, 4),
+            "log in to Redis with a user name",
+            "set session_profile to sticky",
+        ),
+        (not settings.readiness_path, (2, 3), "report its readiness", "set readiness_path"),
+    )
+    for is_needed, (major, minor), feature, instead in features:
+        if is_needed and boot_is_before(artifact, major, minor):
+            return (
+                f"app_jar has Spring Boot {boot_version(artifact)}, which can't {feature}: upgrade "
+                f"it to {major}.{minor} or later, or {instead}."
+            )
+    return None

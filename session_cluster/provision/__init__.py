@@ -1,0 +1,1 @@
+"""Prepares the hosts for a rollout, and passes each role what it needs."""

@@ -1,0 +1,95 @@
+"""Steps for every host: the preflight checks, and the packages of its roles."""
+
+from pyinfra import logger
+from pyinfra.api.command import FunctionCommand
+from pyinfra.api.host import Host
+from pyinfra.api.state import State, StateStage
+from pyinfra.context import host
+
+from roles.app.java import choose_java, java_error
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.ssh.transport import send_files_by_scp, transport_of
+from roles.engine.steps.changes import Commands, refuse, step
+from roles.firewall.plan import has_firewall, lockout_error
+from roles.network.addresses import address_error
+from roles.redis.tls_plan import tls_mismatch
+from roles.system import steps as system
+from roles.system.preflight import untested
+from roles.virtual_ip.plan import address_in_use
+from session_cluster.cluster.packages import packages
+from session_cluster.cluster.peers import services
+from session_cluster.provision.preflight import needs_own_address, preflight_error
+from session_cluster.provision.redis_moves import moved_redis
+from session_cluster.run.run import Run
+
+
+@step("Check that each host can take its role")
+def check_host(run: Run, member: Member) -> Commands:
+    """Refuse a host that can't take its roles."""
+    facts = run.facts(member)
+    if facts.lacks_sftp:
+        send_files_by_scp(run.host(member))
+    upload = None if run.decision.release in facts.whole else run.decision.artifact
+    reason = preflight_error(run.cluster, member, facts, upload) or _java_error(run, member)
+    if run.needs_update(member):
+        # Imported here because the HTTP client loads slowly, and most runs restart no server.
+        from session_cluster.visits.forwarding import forwarding_refusal
+
+        transport, port = transport_of(run.host(member)), run.settings.app_port
+        reason = reason or forwarding_refusal(transport, member.address, port)
+    if run.work != "rollback":
+        reason = reason or moved_redis(run.cluster, member, facts)
+        reason = reason or lockout_error(run.settings, services(run.cluster, member), facts)
+        reason = reason or run.redis.replication_error(member)
+        # A load balancer that the run leaves out may have the address.
+        if member in run.cluster.lb and run.cluster.lb == run.cluster.every_lb:
+            reason = reason or address_in_use(
+                run.settings.virtual_ip, [run.facts(lb) for lb in run.cluster.lb]
+            )
+    else:
+        reason = reason or tls_mismatch(run.redis.group, member, facts)
+    if reason and host.state.current_stage != StateStage.Execute:
+        raise RefusedError(f"{member.name}: {reason}")
+    if reason:
+        yield FunctionCommand(refuse, (reason,), {})
+
+
+def _java_error(run: Run, member: Member) -> str | None:
+    # A rollback has no artifact: its release has already run on the host.
+    jar = run.decision.artifact
+    return (
+        java_error(run.settings, run.facts(member), jar)
+        if jar and member in run.cluster.app
+        else None
+    )
+
+
+def _read_facts_again(state: State, host: Host, run: Run, member: Member) -> bool:
+    run.forget(member)
+    reason = _java_error(run, member)
+    return refuse(state, host, reason) if reason else True
+
+
+def check(run: Run, member: Member) -> None:
+    """Refuse a host that can't take its role; every host calls this."""
+    if untested(facts := run.facts(member)):
+        host.log(f"{facts.system} {facts.system_version} is accepted, but untested")
+    if not needs_own_address(run.cluster, member, facts) and (
+        error := address_error(member, facts)
+    ):
+        host.log_styled(error, fg="yellow", log_func=logger.warning)
+    check_host(run, member)
+
+
+@step("Install the packages of each host's role")
+def install_packages(run: Run, member: Member) -> Commands:
+    facts, paths = run.facts(member), run.paths
+    firewall = has_firewall(run.settings, services(run.cluster, member), facts)
+    java = choose_java(run.settings, facts, run.decision.artifact)
+    if missing := packages(run.cluster, member, facts.packages, firewall, java.package):
+        yield from system.install(
+            run, missing, ("nginx", paths.redis_server, paths.sentinel_service)
+        )
+        # Later steps depend on installed versions, such as nginx's, and Java may only be known now.
+        yield FunctionCommand(_read_facts_again, (run, member), {})

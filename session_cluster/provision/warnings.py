@@ -1,0 +1,148 @@
+"""Finds likely problems of an app before its first deploy."""
+
+import json
+
+from roles.app.artifact import Artifact
+from roles.app.dependencies import (
+    actuator_starter,
+    keeps_own_sessions,
+    own_session_store,
+    session_starters,
+)
+from roles.certificates.pem import missing_issuer
+from roles.certificates.supplied import supplied_certificate
+from roles.engine.errors import RefusedError
+from session_cluster.cluster.default_journey import SMOKE_DEFAULTS as DEFAULTS
+from session_cluster.cluster.default_journey import smoke_journey
+from session_cluster.cluster.journey import StartPage, may_have_session
+from session_cluster.cluster.settings import Settings
+from session_cluster.jar.checks import actuator_warnings, other_profiles
+from session_cluster.jar.redis_use import redis_warnings
+from session_cluster.run.run import Run
+
+# The last page of the default journey, which only the sample app has.
+SAMPLE_PAGE = "/image/raw"
+
+
+def announced_doubts(run: Run) -> list[str]:
+    """Return warnings; raises RefusedError if a new app would fail.
+
+    An app that already runs has passed its health checks.
+    """
+    artifact, settings = run.decision.artifact, run.settings
+    if artifact is None:
+        return []
+    all_facts = [run.facts(server) for server in run.cluster.app]
+    is_new = not any(facts.healthy or facts.answered == 200 for facts in all_facts)
+    if is_new and (reason := _error(artifact, settings)):
+        raise RefusedError(reason)
+    return [
+        *_profiles(artifact, settings),
+        *(_journey(artifact, settings) + actuator_warnings(artifact, settings) if is_new else []),
+        *redis_warnings(artifact, settings),
+        *_two_stores(artifact),
+        *_smoke_settings(run),
+        *_chain(settings),
+        *_limits(run),
+    ]
+
+
+def _error(artifact: Artifact, settings: Settings) -> str | None:
+    if profiles := ",".join(other_profiles(artifact, settings)):
+        return (
+            f"app_jar has spring.profiles.active={profiles}, but the kit would start it with "
+            f"{settings.active_profiles}: set spring_profiles={profiles} or "
+            f"spring_profiles={settings.active_profiles}."
+        )
+    if actuator_starter(artifact) and not settings.readiness_path:
+        return (
+            "app_jar has no Actuator, which the health checks need: add "
+            "spring-boot-starter-actuator to the app, or set readiness_path to a page that answers "
+            "200 without a login."
+        )
+    starters = session_starters(artifact)
+    needs_redis = settings.session_profile == "clustered" and may_have_session(settings.journey)
+    if keeps_own_sessions(artifact) and needs_redis:
+        return (
+            f"app_jar stores its sessions with {own_session_store(artifact)}, not in Redis: set "
+            "session_profile to sticky, which leaves them there."
+        )
+    if starters and needs_redis:
+        return (
+            "app_jar has no Spring Session, which stores the sessions in Redis: add "
+            f"{' and '.join(each.partition(':')[2] for each in starters)} to the app, or set "
+            "session_profile to sticky. For a site without sessions, set "
+            'journey = [{"get": "/"}].'
+        )
+    return None
+
+
+def _profiles(artifact: Artifact, settings: Settings) -> list[str]:
+    profiles = ",".join(other_profiles(artifact, settings))
+    if not profiles:
+        return []
+    return [
+        f"The app runs with the profile {settings.active_profiles}, not with {profiles} as its JAR "
+        "says: set spring_profiles to choose."
+    ]
+
+
+def _two_stores(artifact: Artifact) -> list[str]:
+    store = own_session_store(artifact)
+    if not store or keeps_own_sessions(artifact):
+        return []
+    return [
+        f"app_jar has both {store} and Spring Session for Redis, so its sessions may not stay in "
+        "its own store: remove the library that you don't want."
+    ]
+
+
+def _smoke_settings(run: Run) -> list[str]:
+    data = next(iter(run.inventory)).data.dict()
+    journey = smoke_journey(data)
+    if journey is None:
+        return []
+    names = " and ".join(name for name in DEFAULTS if name in data)
+    return [f"Set journey = {json.dumps(journey)} instead of {names}: it means the same."]
+
+
+def _chain(settings: Settings) -> list[str]:
+    issuer = missing_issuer(supplied_certificate(settings) or b"")
+    if not issuer:
+        return []
+    return [
+        f"tls_certificate {settings.tls_certificate!r} lacks the certificate of {issuer}, which "
+        "browsers don't know: append it, as in fullchain.pem, unless your visitors trust it."
+    ]
+
+
+def _limits(run: Run) -> list[str]:
+    """Warn of limits that a load balancer from the kit's first version didn't have."""
+    settings, all_facts = run.settings, [run.facts(lb) for lb in run.cluster.lb]
+    warnings = []
+    if any(facts.lacks_limits for facts in all_facts) and settings.connections_per_address:
+        warnings.append(
+            f"From now on, a client address with more than {settings.connections_per_address} "
+            "simultaneous requests gets 429 (connections_per_address, uploads_per_address)."
+        )
+    if any(facts.trusts_any_proxy for facts in all_facts) and not settings.trusted_proxies:
+        warnings.append(
+            "From now on, X-Forwarded-For is ignored, and limits apply to the connecting address: "
+            "list your proxies in trusted_proxies."
+        )
+    return warnings
+
+
+def _journey(artifact: Artifact, settings: Settings) -> list[str]:
+    last = settings.journey[-1]
+    if isinstance(last, StartPage):
+        return [
+            "The health checks only request the start page. With a `journey`, they would also log "
+            "in and check that what a visitor enters is kept: docs/journey.md."
+        ]
+    if artifact.is_sample or last.path != SAMPLE_PAGE:
+        return []
+    return [
+        "The journey is the sample app's, which uploads a picture to /image. Set `journey` to how "
+        "your visitors get a session: docs/journey.md."
+    ]

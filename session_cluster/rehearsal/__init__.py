@@ -1,0 +1,1 @@
+"""Tests a release with copies of live sessions."""

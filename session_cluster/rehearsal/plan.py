@@ -1,0 +1,109 @@
+"""Judges the responses of a rehearsal, and words its result."""
+
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+NO_RESPONSE = 0
+
+
+@dataclass(frozen=True)
+class Response:
+    """The status of a page, and whether the app has replaced or ended the session."""
+
+    status: int
+    ends_session: bool = False
+
+    @property
+    def is_error(self) -> bool:
+        return self.status == NO_RESPONSE or self.status >= 500
+
+    @property
+    def is_fine(self) -> bool:
+        return 200 <= self.status < 300 and not self.ends_session
+
+    @property
+    def symptom(self) -> str:
+        """The effect on the visitor, for messages."""
+        if self.status == NO_RESPONSE:
+            return "no response"
+        is_replaced = self.ends_session and not self.is_error
+        return "a new session" if is_replaced else f"status {self.status}"
+
+
+def is_worse(response: Response, usual: Response) -> bool:
+    """Return whether a response is worse than the one that the same session gets today.
+
+    A redirect or a 404 alone means nothing: many visitors aren't logged in, or have no such page.
+    """
+    if usual.is_error or response.is_fine or response.status == 429:
+        return False
+    return response.is_error or usual.is_fine or response.ends_session > usual.ends_session
+
+
+@dataclass(frozen=True)
+class Reading:
+    """A release's results for the `tested` sessions.
+
+    `symptoms` counts the unreadable ones by what their visitors would get, `classes` by the class
+    that is the cause, if it is known. `untested` sessions allow no conclusion.
+    """
+
+    tested: int = 0
+    symptoms: Counter[str] = field(default_factory=Counter)
+    classes: Mapping[str, int] = field(default_factory=dict)
+    untested: int = 0
+
+    @property
+    def unreadable(self) -> int:
+        return self.symptoms.total()
+
+    @property
+    def sentence(self) -> str:
+        parts = [f"{self.tested - self.unreadable} of {self.tested} sessions can be read"]
+        for name, count in sorted(self.classes.items()):
+            parts.append(f"{_counted(count, 'contain')} {name} of another version")
+        if others := self.unreadable - sum(self.classes.values()):
+            parts.append(f"{_counted(others, 'get')} {' or '.join(sorted(self.symptoms))}")
+        if self.untested:
+            parts.append(f"{self.untested} more could not be compared with the running release")
+        return "; ".join(parts)
+
+
+def _counted(count: int, verb: str) -> str:
+    return f"{count} {verb}{'s' * (count == 1)}"
+
+
+@dataclass(frozen=True)
+class Verdict:
+    """The result of a rehearsal; `lines` are for the user.
+
+    `error` stops the release. `tolerates` means that it continues despite unreadable sessions.
+    """
+
+    lines: tuple[str, ...] = ()
+    error: str | None = None
+    advice: str = ""
+    tolerates: bool = False
+
+
+def verdict(reading: Reading, tolerated: int, notes: tuple[str, ...]) -> Verdict:
+    """Decide whether a release continues."""
+    if reading.unreadable > tolerated:
+        advice = (
+            "Keep the classes in sessions compatible (docs/sessions.md), or accept the loss with "
+            f"--data rehearsal_tolerance={reading.unreadable}."
+        )
+        return Verdict(notes, f"{reading.sentence}.", advice)
+    if not reading.tested:
+        reason = "no copy got a page that proves its session. Set rehearsal_path"
+        return Verdict((f"No rehearsal: {reason}.", *notes))
+    lines = [f"Rehearsal: {reading.sentence}."]
+    if reading.unreadable:
+        lines.append("The run continues, and visitors with such sessions will notice it.")
+    return Verdict((*lines, *notes), tolerates=bool(reading.unreadable))
+
+
+def without_veto(found: Verdict) -> Verdict:
+    """Return a verdict that only reports its error: a rollback is too urgent to be stopped."""
+    return Verdict((f"Rehearsal: {found.error}", *found.lines)) if found.error else found

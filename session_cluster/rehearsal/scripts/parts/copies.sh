@@ -1,0 +1,39 @@
+# shellcheck shell=sh disable=SC2154
+# Calls copies.lua. Session IDs are as secret as passwords, so they are never arguments of a program.
+
+# `client` is $redis_cli with its options, which contain no spaces.
+# shellcheck disable=SC2086
+redis() { $client "$@" | tr -d '\r'; }
+
+give_up() { # give_up REPLY
+    say "Redis answered: ${1:-nothing}" >&2
+    exit 1
+}
+
+# Every Redis host runs the script, because the primary can change at any time.
+connect_if_primary() {
+    REDISCLI_AUTH=$(sh -c "$password")
+    [ -z "$REDISCLI_AUTH" ] || export REDISCLI_AUTH
+    ! redis info replication | grep -qx role:slave || exit 0
+    loaded=$(printf '%s' "$lua" | redis -x script load)
+    case "$loaded" in "" | *[!0-9a-f]*) give_up "$loaded" ;; esac
+}
+
+call() { sed "s/^/evalsha $loaded 0 $namespace /" | redis; } # each line of its input is an action
+
+scan() { # scan ACTION [ARGUMENTS]: repeats an action until it has seen all keys
+    cursor=0
+    while :; do
+        echo "$1 $cursor ${2:-}" | call >"$work/reply"
+        read -r cursor <"$work/reply" || cursor=
+        case "$cursor" in "" | *[!0-9]*) give_up "$cursor" ;; esac
+        tail -n +2 "$work/reply"
+        [ "$cursor" != 0 ] || break
+    done
+}
+
+delete_copies() {
+    scan delete >"$work/deleted"
+    indexed=$(awk '$3 { printf "%s ", $1 }' "$work/deleted")
+    [ -z "$indexed" ] || scan unindex "$indexed"
+}

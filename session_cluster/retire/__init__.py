@@ -1,0 +1,1 @@
+"""`retire`: cleans up a host that has left the inventory."""

@@ -1,0 +1,57 @@
+# shellcheck shell=sh
+# Removes an app's services and secrets from a host. action=look only prints what it finds: `user NAME`,
+# `serves WHAT` if the app is still in use, `delete WHAT` for what it would remove, `knows` if the app was
+# ever deployed here, and `other APP` for each other app. action=apply removes it, and prints `left PATH`
+# for what stays.
+. engine/scripts/parts/common.sh
+. engine/scripts/parts/reverting.sh
+. lb/scripts/parts/nginx.sh
+. virtual_ip/scripts/parts/keepalived.sh
+. app/scripts/parts/retire.sh
+. certificates/scripts/parts/acme_leave.sh
+. lb/scripts/parts/retire.sh
+. redis/scripts/parts/redis_cli.sh
+. redis/scripts/parts/sentinel_host.sh
+. redis/scripts/parts/redis_tls.sh
+. redis/scripts/parts/retire.sh
+. baseline/scripts/parts/baseline.sh
+. firewall/scripts/parts/firewall.sh
+. monitoring/scripts/parts/metrics.sh
+# Clients before their servers: a load balancer before the app, the app before Redis.
+roles="metrics lb app redis baseline firewall needrestart"
+
+has_needrestart() { [ -e "$needrestart_file" ]; }
+print_needrestart() { say "delete the exceptions for needrestart"; }
+remove_needrestart() { rm "$needrestart_file"; }
+
+print_others() {
+    for folder in "${state%/*}"/*/; do
+        other=$(basename "$folder")
+        case "$other" in
+        "$app_name" | "$(basename "$redis_state")" | "$(basename "$nginx_state")" | "*") ;;
+        *) say "other $other" ;;
+        esac
+    done
+}
+
+if [ "$action" = look ]; then
+    say "user $(id -un)"
+    ! [ -e "$audit_log" ] || say "knows"
+    print_others
+    for role in $roles; do
+        if "has_$role"; then
+            "print_$role"
+        fi
+    done
+    exit 0
+fi
+
+wait_for_other_runs "$state" "$busy_timeout"
+for role in $roles; do
+    if "has_$role"; then
+        "remove_$role"
+    fi
+done
+for path in $data_folders "$configuration" "$home" "$unit_file.d"; do
+    [ ! -e "$path" ] || say "left $path"
+done

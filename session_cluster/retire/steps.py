@@ -1,0 +1,156 @@
+"""Removes an app from a host: stops its services and deletes its secrets."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+from functools import cache
+
+from pyinfra import logger
+from pyinfra.api.command import FunctionCommand
+from pyinfra.api.host import Host
+from pyinfra.api.inventory import Inventory
+from pyinfra.api.operation import operation
+from pyinfra.api.state import State
+from pyinfra.context import host
+
+from roles.engine.errors import RefusedError
+from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult, run_script
+from roles.engine.steps.changes import Commands, refuse, show, trial_place
+from roles.engine.steps.holding import under_own_lock
+from roles.engine.steps.lock import new_id
+from roles.engine.steps.run import SESSIONS_LOST
+from session_cluster.cluster.paths import Paths
+from session_cluster.retire.settings import Retirement, build_retirement
+from session_cluster.run.inventory import inventory_hosts
+
+# Words that retire.sh prints: what is still in use, what it would remove, that the app was ever
+# deployed there, another app, the user that runs the script, and what it has left.
+SERVES, DELETE, KNOWS, OTHER, USER, LEFT = "serves ", "delete ", "knows", "other ", "user ", "left "
+LOOK_TIMEOUT = 30
+# Time for an app to finish its requests, in seconds, in addition to the wait for other runs.
+STOP_TIMEOUT = 180
+
+
+@dataclass(frozen=True)
+class Look:
+    """An app's traces on a host, as retire.sh has found them."""
+
+    user: str
+    serves: tuple[str, ...]
+    deletes: tuple[str, ...]
+    was_here: bool
+    others: tuple[str, ...]
+
+    def refusal(self, app_name: str) -> str | None:
+        """Report why the app can't be removed, and what to do; None if it can."""
+        if self.user != "root":
+            return (
+                f"commands run as {self.user}: expected root; add --sudo for an SSH user with sudo."
+            )
+        if self.serves:
+            return (
+                f"it is still in use for {app_name}: {'; '.join(self.serves)}. Remove it from the "
+                "inventory and deploy first. If no visitor depends on it, stop the service by hand "
+                "and run this again."
+            )
+        if not self.deletes and not self.was_here:
+            found = f"only {' and '.join(self.others)}" if self.others else "nor any other app"
+            return f"{app_name} was never deployed there, {found}: set --data app_name=NAME."
+        return None
+
+    def plan(self, host: str, app_name: str) -> str:
+        """Report what will be removed."""
+        if not self.deletes:
+            return f"{host}: {app_name} is already removed."
+        return f"{host}: will stop and remove {', '.join(self.deletes)}. Data and logs stay."
+
+
+def read_look(lines: Sequence[str]) -> Look:
+    """Parse the output of retire.sh with action=look."""
+
+    def all_of(word: str) -> tuple[str, ...]:
+        return tuple(line.removeprefix(word) for line in lines if line.startswith(word))
+
+    return Look(
+        next(iter(all_of(USER)), "unknown"),
+        all_of(SERVES),
+        all_of(DELETE),
+        KNOWS in lines,
+        all_of(OTHER),
+    )
+
+
+def summary(look: Look, lines: Sequence[str], app_name: str, audit_log: str) -> str:
+    """Report what was removed and what is left."""
+    paths = [line.removeprefix(LEFT) for line in lines if line.startswith(LEFT)]
+    left = ["the packages", f"the user {app_name}", audit_log, *paths]
+    return f"Removed {', '.join(look.deletes)}. Left: {', '.join(left)}."
+
+
+class RetireAction(StrEnum):
+    """The actions of retire.sh: print what it would remove, or remove it."""
+
+    LOOK = "look"
+    APPLY = "apply"
+
+
+def _run(host: Host, paths: Paths, action: RetireAction, lock_id: str) -> ScriptResult:
+    limits = {RetireAction.LOOK: LOOK_TIMEOUT, RetireAction.APPLY: 2 * BUSY_TIMEOUT + STOP_TIMEOUT}
+    variables = {
+        **paths.variables,
+        "action": action,
+        "data_folders": " ".join([paths.app_state, paths.app_logs, paths.app_cache]),
+        "trial": trial_place("firewall"),
+        "busy_timeout": str(BUSY_TIMEOUT),
+        "lock_id": lock_id,
+    }
+    return run_script(host, "retire", variables, timeout=limits[action])
+
+
+def _look(host: Host, paths: Paths) -> Look:
+    result = _run(host, paths, RetireAction.LOOK, new_id())
+    if not result.succeeded:
+        raise RefusedError(f"{host.name} could not be read: {' / '.join(result.lines[-3:])}.")
+    return read_look(result.lines)
+
+
+def _take(state: State, host: Host, paths: Paths, look: Look) -> bool:
+    result = under_own_lock(
+        host, paths, "retire", lambda lock: _run(host, paths, RetireAction.APPLY, lock.id)
+    )
+    if not result.succeeded:
+        return show(host, result)
+    host.log(summary(look, result.lines, paths.app_name, paths.audit_log))
+    return True
+
+
+def announce(retirement: Retirement) -> None:
+    """Report what will be removed; raises RefusedError if that isn't possible."""
+    look = _look(host, Paths(retirement.app_name))
+    if reason := look.refusal(retirement.app_name):
+        raise RefusedError(f"Nothing was changed. {host.name}: {reason}")
+    logger.info(f"    {look.plan(host.name, retirement.app_name)}", extra={SESSIONS_LOST: None})
+
+
+@operation()
+def retire(retirement: Retirement) -> Commands:
+    """Stop an app's services on a host and delete its secrets; its data stays."""
+    paths = Paths(retirement.app_name)
+    look = _look(host, paths)
+    if reason := look.refusal(retirement.app_name):
+        yield FunctionCommand(refuse, (reason,), {})
+    elif look.deletes:
+        yield FunctionCommand(_take, (paths, look), {})
+
+
+def apply(retirement: Retirement) -> None:
+    """Remove the app from a host; every host calls this."""
+    # With -y, pyinfra doesn't evaluate operations before it runs them.
+    announce(retirement)
+    retire(name=f"Stop {retirement.app_name} and take its secrets", retirement=retirement)
+
+
+@cache
+def retirement_of(inventory: Inventory) -> Retirement:
+    """Return the settings for hosts that have left their cluster."""
+    return build_retirement(inventory_hosts(inventory))

@@ -1,0 +1,1 @@
+"""A run: its hosts' facts, and the desired state."""

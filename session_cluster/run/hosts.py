@@ -1,0 +1,74 @@
+"""The hosts of an inventory with their facts, which are read at the same time, once per stage."""
+
+from gevent import Greenlet, spawn
+from pyinfra.api.inventory import Inventory
+from pyinfra.api.state import StateStage
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.steps.run import Hosts
+from session_cluster.cluster.facts import HostFacts
+from session_cluster.cluster.paths import Paths
+from session_cluster.run.gathering import fact_variables, gather_facts
+from session_cluster.run.inventory import cluster_of
+
+
+class ClusterHosts(Hosts):
+    """The hosts of an inventory, with their cluster, its settings and their facts."""
+
+    paths: Paths
+    # Its files are verified, like those of the running release.
+    desired_release = ""
+
+    def __init__(self, inventory: Inventory) -> None:
+        """Read the cluster; raises RefusedError."""
+        self.cluster = cluster_of(inventory)
+        self.settings = self.cluster.settings
+        super().__init__(inventory, self.cluster.members, self.settings.paths)
+        self._facts: dict[StateStage, dict[str, Greenlet[..., HostFacts | RefusedError]]] = {}
+        # Each host's first facts in the latest stage, from before the run changed it.
+        self.first_facts: dict[Member, HostFacts] = {}
+
+    def facts(self, member: Member) -> HostFacts:
+        """Return a host's facts; raises RefusedError if they can't be read."""
+        found = self.facts_or_error(member)
+        if isinstance(found, RefusedError):
+            raise found
+        return found
+
+    def facts_or_error(self, member: Member) -> HostFacts | RefusedError:
+        if self.stage not in self._facts:
+            self.first_facts.clear()
+        jobs = self._facts.setdefault(self.stage, {})
+        if member.name not in jobs:
+            for each in self.members:
+                if each.name not in jobs:
+                    jobs[each.name] = spawn(self._try_to_read, each)
+        return jobs[member.name].get()
+
+    def forget(self, member: Member) -> None:
+        """Discard a host's facts, because the host has changed."""
+        self._facts.get(self.stage, {}).pop(member.name, None)
+
+    def refresh(self, member: Member) -> None:
+        """Read a host again, but keep its last facts if that fails."""
+        job = spawn(self._try_to_read, member)
+        if isinstance(job.get(), HostFacts):
+            self._facts.setdefault(self.stage, {})[member.name] = job
+
+    def used_redis(self) -> set[str]:
+        """Return the addresses at which app servers without Sentinel keep their sessions."""
+        return {
+            app.session_redis[0].rpartition(":")[0].strip("[]")
+            for app in map(self.facts, self.cluster.app)
+            if app.answers and app.sessions == "clustered" and len(app.session_redis) == 1
+        }
+
+    def _try_to_read(self, member: Member) -> HostFacts | RefusedError:
+        variables = fact_variables(self.cluster, member, self.desired_release)
+        try:
+            facts = gather_facts(self, member, variables)
+        except RefusedError as error:
+            return error
+        self.first_facts.setdefault(member, facts)
+        return facts

@@ -1,0 +1,93 @@
+# shellcheck shell=sh
+# Prints facts about the host and the last deploy, one `key value` per line.
+. system/scripts/parts/found_files.sh
+. network/scripts/parts/facts.sh
+. lb/scripts/parts/nginx.sh
+. app/scripts/parts/revisions.sh
+. engine/scripts/parts/basics.sh
+. app/scripts/parts/actuator.sh
+. app/scripts/parts/slots.sh
+. app/scripts/parts/earlier_formats.sh
+. app/scripts/parts/java.sh
+. app/scripts/parts/facts.sh
+. lb/scripts/parts/facts.sh
+. certificates/scripts/parts/facts.sh
+. virtual_ip/scripts/parts/facts.sh
+. redis/scripts/parts/facts.sh
+. redis/scripts/parts/redis_cli.sh
+. firewall/scripts/parts/facts.sh
+. redis/scripts/parts/sentinel_host.sh
+. redis/scripts/parts/sentinel_facts.sh
+. redis/scripts/parts/redis_tls.sh
+. monitoring/scripts/parts/metrics.sh
+
+print_room() {
+    disks=
+    for folder in $folders; do
+        # A missing folder will be created on the file system of /.
+        [ -e "$folder" ] || folder=/
+        disks="$disks $folder"
+    done
+    # File systems that create inodes on demand report 0 or -.
+    # shellcheck disable=SC2086
+    df -B1M --output=avail,itotal,iavail $disks | {
+        read -r _
+        for folder in $folders; do
+            read -r free inodes free_inodes
+            echo "free_mb $folder $free"
+            case "$inodes" in 0 | -) ;; *) echo "free_inodes $folder $free_inodes" ;; esac
+        done
+    }
+}
+
+print_system() {
+    # shellcheck source=/dev/null
+    . /etc/os-release
+    read -r init </proc/1/comm
+    read -r _ memory _ </proc/meminfo
+    echo "system $ID"
+    echo "system_version ${VERSION_ID:-}"
+    echo "init $init"
+    echo "user $(id -un)"
+    echo "processors $(nproc)"
+    echo "memory_mb $((memory / 1024))"
+    awk '/^MemAvailable:/ { print "available_mb", int($2 / 1024) }' /proc/meminfo
+    # PID 1 has raised its own limit to the host's maximum.
+    sed -n 's/^Max open files *[0-9]* *\([0-9]*\) .*/open_files_limit \1/p' /proc/1/limits
+    sshd -T 2>/dev/null | awk '
+        $1 == "maxsessions" { print "max_sessions", $2 }
+        /^subsystem sftp/ { has_sftp = 1 }
+        END { if (NR && !has_sftp) print "lacks_sftp yes" }'
+    ! eval "$opens_ipv6_socket" 2>/dev/null || echo "ipv6 yes"
+    print_room
+    # shellcheck disable=SC2086
+    dpkg-query -W -f 'package ${Package} ${Status}\n' $packages 2>/dev/null
+    # Version 0.1.0 left out its own.
+    grep -sv '^{"outcome": "abandoned"' "$audit_log" | tail -n 1 |
+        sed 's/.*"kit_version": "\([0-9.]*\)".*/kit_version \1/; t; s/.*/kit_version 0.1.0/'
+    [ ! -e "$baseline_mark" ] || print_sum baseline "$sshd_baseline" "$kernel_baseline"
+}
+
+# print_sockets compares these with the sockets at the end of the script.
+earlier=$(ss -Hlunp)
+export earlier
+print_system
+print_addresses
+print_holder
+print_neighbours
+print_app_facts
+print_redis_facts
+print_sentinel_facts
+print_nginx
+print_keepalived
+print_certificate
+print_shown
+print_metrics_facts
+[ ! -e "$needrestart_file" ] || print_sum needrestart "$needrestart_file"
+[ ! -e "$state/backups" ] || cat "$state/backups"
+print_line backup_error "$state/backup-error"
+[ ! -e "$access_log" ] || stat -c 'log_end %i %s' "$access_log"
+print_line host_format "$state/format"
+print_sockets
+print_firewall
+true

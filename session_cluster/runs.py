@@ -1,0 +1,27 @@
+"""Starts the run of one of the kit's scripts."""
+
+from functools import cache, partial
+
+from pyinfra.api.inventory import Inventory
+from pyinfra.context import host
+
+from roles.engine.member import Member
+from roles.engine.steps.failures import stop_at_failures
+from session_cluster.hooks.steps import after_deploy
+from session_cluster.reports.steps import write_report
+from session_cluster.run.run import Run, Work
+
+
+@cache
+def run_of(hosts: Inventory, work: Work) -> Run:
+    """Return the run of a pyinfra inventory; all its hosts share one."""
+    stop_at_failures(hosts.state)
+    run = Run(hosts, work)
+    run.at_end += [partial(write_report, run), partial(after_deploy, run)]
+    return run
+
+
+def begin(work: Work) -> tuple[Run, Member]:
+    """Return the run, and the host for which pyinfra is reading the script."""
+    run = run_of(host.inventory, work)
+    return run, run.cluster.member(host.name)

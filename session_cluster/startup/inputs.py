@@ -1,0 +1,110 @@
+"""Replaces how pyinfra reads inventories, group_data and --data.
+
+pyinfra prints a traceback for a file with an unexpected encoding, ignores files and settings that
+it doesn't know, and turns texts into numbers. It also reads no defaults outside the current folder.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from os.path import isfile
+from pathlib import Path
+from typing import Any
+
+import click
+from pyinfra.api.inventory import Inventory
+from pyinfra.context import ctx_inventory, state
+
+from roles.engine.errors import RefusedError
+from roles.engine.folders import KIT
+from roles.engine.pyinfra_internals import replace_readers
+from roles.engine.ssh.known_hosts import known_hosts
+from roles.engine.ssh.route import read_configuration
+from session_cluster.cluster.settings import Settings
+from session_cluster.run.inventory import cluster_of
+from session_cluster.startup.local_files import (
+    KNOWN_HOSTS,
+    group_with_files_of,
+    typed_files,
+    with_files_of,
+)
+from session_cluster.startup.operator_files import (
+    groups_of,
+    misnamed_file,
+    run_file,
+    settings_of,
+    stray_settings,
+)
+
+TEXTS = {
+    name for name, field in Settings.model_fields.items() if field.annotation in (str, str | None)
+}
+# Settings in an inventory file, where they have no effect, with that file.
+_stray: dict[str, tuple[str, Any]] = {}
+GROUP_DATA = "group_data"
+
+
+def _folder() -> Path:
+    """Return the inventory's folder, where its relative paths are looked up first."""
+    return Path(click.get_current_context().params["inventory"]).absolute().parent
+
+
+def _groups(inventory: str) -> dict[str, Any]:
+    names = run_file(Path(inventory))
+    _stray.update((name, (inventory, value)) for name, value in stray_settings(names).items())
+    groups = groups_of(Path(inventory), names)
+    return {name: group_with_files_of(_folder(), group) for name, group in groups.items()}
+
+
+def refuse_stray_settings(settings: Settings) -> None:
+    """Refuse settings in an inventory file that differ from those in effect."""
+    for name, (inventory, value) in _stray.items():
+        if getattr(settings, name) != value:
+            raise RefusedError(
+                f"{inventory} has {name}, but settings only have an effect in group_data/: move it "
+                f"to group_data/{Path(inventory).stem}.py."
+            )
+
+
+def validate_cluster(inventory: Inventory) -> None:
+    """Refuse an inventory that can't be deployed, or has settings without effect."""
+    refuse_stray_settings(cluster_of(inventory).settings)
+
+
+def _group_data(folder: str) -> dict[str, dict[str, Any]]:
+    """Return the settings of each group; the kit's defaults precede those of the current folder."""
+    given = {
+        group: with_files_of(_folder(), settings) for group, settings in _settings_in(Path(folder))
+    }
+    here = Path(state.cwd or "")
+    if Path(folder) != here / GROUP_DATA or here.samefile(KIT):
+        return given
+    defaults = dict(_settings_in(KIT / GROUP_DATA))
+    if not isfile(defaults["all"][KNOWN_HOSTS]):
+        # The default is for a checkout, which has its inventories in a folder.
+        defaults["all"][KNOWN_HOSTS] = "known_hosts"
+    defaults["all"] = with_files_of(_folder(), defaults["all"])
+    return given | {group: defaults[group] | given.get(group, {}) for group in defaults}
+
+
+def _settings_in(path: Path) -> Iterator[tuple[str, dict[str, Any]]]:
+    if path.is_file():
+        yield path.stem, settings_of(run_file(path))
+        return
+    if error := misnamed_file(path, set(ctx_inventory.get().groups)):
+        raise RefusedError(error)
+    # macOS adds files such as ._production.py to archives and shared disks.
+    for file in sorted(path.glob("[!.]*.py")) if path.is_dir() else []:
+        yield file.stem, settings_of(run_file(file))
+
+
+def _command_line_data(typed: Sequence[str], parsed: Mapping[str, Any]) -> dict[str, Any]:
+    """Restore texts, because pyinfra turns 0042 into 42, and find the files that they name."""
+    raw = dict(item.split("=", 1) for item in typed)
+    texts = {
+        name: raw[name] if name in TEXTS and name in raw and not isinstance(value, str) else value
+        for name, value in parsed.items()
+    }
+    return typed_files(_folder(), texts)
+
+
+def replace_pyinfra_readers() -> None:
+    replace_readers(_groups, _group_data, _command_line_data, read_configuration, known_hosts)

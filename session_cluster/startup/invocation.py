@@ -1,0 +1,123 @@
+"""Checks of the command line."""
+
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from os.path import isfile
+from pathlib import Path
+from typing import Any
+
+import click
+
+from roles.engine.errors import RefusedError
+
+# Scripts that change the cluster in a fixed order.
+DEPLOYS = {"deploy.py", "rollback.py", "drain.py", "rotate.py", "patch.py", "drill.py"}
+# Removes an app from hosts that have left its inventory.
+RETIRES = "retire.py"
+# Scripts that change hosts.
+CHANGES = {*DEPLOYS, RETIRES, "unlock.py", "restore.py"}
+# Scripts that only read hosts, and do so even if some are unreachable.
+READS = {"status.py", "backup.py"}
+# Scripts that need valid settings, unlike `pyinfra ... exec` and `fact`.
+SCRIPTS = {*CHANGES, *READS}
+REFUSED_FLAGS = {
+    "serial": "it runs every step on one host before the next host begins",
+    "no_wait": "it lets hosts run ahead of each other",
+    "limit": "it leaves out hosts that the rollout must reach",
+    "exclude": "it leaves out hosts that the rollout must reach",
+    "fail_percent": "it lets a run continue without the hosts that failed",
+}
+
+UNCONFIRMED = (
+    "Nothing was changed: the run needs a confirmation, but there is no terminal. Add -y, or --dry "
+    "for a dry run."
+)
+# What a deploy with the current command line would be refused for. While deploy files run, click's
+# options are not available.
+_errors_of_a_deploy: list[str] = []
+
+# Flags that request pyinfra's own output.
+DETAILS = (
+    *("verbosity", "debug", "debug_all", "debug_facts", "debug_operations"),
+    "json_output",
+)
+
+
+def _scripts() -> set[str]:
+    """Return the names of the scripts on the command line."""
+    operations = click.get_current_context().params["operations"]
+    return {Path(operation).name for operation in operations}
+
+
+def runs_kit_script() -> bool:
+    """Return whether the command line has one of the kit's own scripts."""
+    return bool(_scripts() & SCRIPTS)
+
+
+def only_reads() -> bool:
+    """Return whether all scripts on the command line only read the hosts."""
+    return _scripts() <= READS
+
+
+def only_retires() -> bool:
+    """Return whether the command line is only about hosts that have left their cluster."""
+    return _scripts() <= {RETIRES}
+
+
+def is_quiet() -> bool:
+    """Return whether the kit's output replaces pyinfra's.
+
+    A deploy's JSON is pyinfra's own; the status prints the kit's.
+    """
+    parameters = click.get_current_context().params
+    requested = {name for name in DETAILS if parameters[name]}
+    return runs_kit_script() and requested <= ({"json_output"} if only_reads() else set())
+
+
+def must_ask() -> bool:
+    """Return whether the run asks for confirmation before it changes something."""
+    parameters = click.get_current_context().params
+    return not (parameters["yes"] or parameters["dry"])
+
+
+def can_ask() -> bool:
+    """Return whether there is a terminal for questions."""
+    return sys.stdin is not None and sys.stdin.isatty()
+
+
+def refuse_unsafe_invocation() -> None:
+    """Raise RefusedError for a command line that is invalid or would break the rollout.
+
+    These are --data without a value, flags that break the rollout, an inventory that isn't a file, and
+    a run that needs a confirmation but has no terminal. pyinfra itself would print a traceback for
+    the first and the last, and continue and exit with 0 for the others.
+    """
+    parameters = click.get_current_context().params
+    for item in parameters["data"]:
+        if "=" not in item:
+            raise RefusedError(f"--data {item} has no value: write --data {item}=VALUE.")
+    deploy_errors = list(_deploy_errors(parameters))
+    unconfirmed = [UNCONFIRMED] if must_ask() and not can_ask() else []
+    _refuse(deploy_errors if _scripts() & DEPLOYS else [])
+    _refuse(unconfirmed if _scripts() & CHANGES else [])
+    _errors_of_a_deploy[:] = [*deploy_errors, *unconfirmed]
+
+
+def refuse_unsafe_inclusion() -> None:
+    """Raise RefusedError if the command line of another deploy file would break the rollout."""
+    _refuse(_errors_of_a_deploy)
+
+
+def _refuse(errors: Sequence[str]) -> None:
+    if errors:
+        raise RefusedError(errors[0])
+
+
+def _deploy_errors(parameters: Mapping[str, Any]) -> Iterator[str]:
+    for flag, reason in REFUSED_FLAGS.items():
+        if parameters[flag]:
+            name = flag.replace("_", "-")
+            yield f"--{name} is refused: {reason}, and sessions would be lost. Remove the flag."
+    inventory = parameters["inventory"]
+    if not isfile(inventory):
+        yield f"The inventory {inventory} is not a file: use one such as production.py."

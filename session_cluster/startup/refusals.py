@@ -1,0 +1,18 @@
+"""Shows the kit's errors on the command line."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import click
+
+
+@contextmanager
+def showing_refusals() -> Iterator[None]:
+    """Report a RefusedError without a traceback."""
+    # Imported here because it loads pyinfra, which `--help` doesn't need.
+    from roles.engine.errors import RefusedError
+
+    try:
+        yield
+    except RefusedError as error:
+        raise click.ClickException(str(error)) from None

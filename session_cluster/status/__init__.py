@@ -1,0 +1,1 @@
+"""`status`, and what counts as healthy."""

@@ -1,0 +1,88 @@
+"""Decides whether hosts are healthy, and how urgent their problems are."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from datetime import UTC, datetime
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from session_cluster.backups.plan import backed_up, backup_problem
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.facts import HostFacts
+from session_cluster.status.rows import StatusRow
+
+Found = Mapping[str, HostFacts | RefusedError]
+
+
+def service_problem(role: str, facts: HostFacts | RefusedError) -> str | None:
+    """Report why a host doesn't serve in a role; None if it does."""
+    if isinstance(facts, RefusedError):
+        return "it can't be read"
+    if role == "lb":
+        return None if facts.sends_to else "nginx does not serve the site"
+    if role == "app":
+        return None if facts.ready else "the app is not ready"
+    redis = facts.redis_replication
+    if not facts.redis_answers or redis is None:
+        return "Redis does not answer"
+    return None if redis.leads or redis.hears else "Redis does not follow the primary"
+
+
+def role_problem(
+    cluster: Cluster, member: Member, role: str, facts: HostFacts | RefusedError
+) -> str | None:
+    """Report why a host doesn't serve in a role, or couldn't take over from another."""
+    if (problem := service_problem(role, facts)) or isinstance(facts, RefusedError):
+        return problem
+    if role == "lb" and cluster.settings.virtual_ip and not facts.keepalived.runs:
+        return "keepalived does not run"
+    if role == "redis" and cluster.redis_group.replicates and (redis := facts.redis_replication):
+        primary = member.address if redis.leads else redis.follows
+        if facts.sentinel_primary != primary:
+            return "Sentinel is down, or names another primary"
+    return None
+
+
+def backup_warning(cluster: Cluster, found: Found) -> str | None:
+    """Report a failed or overdue backup; a host may have missed the last one."""
+    all_facts = [found[member.name] for member in backed_up(cluster)]
+    read = [each for each in all_facts if isinstance(each, HostFacts)]
+    newest = max(read, key=lambda each: each.backup_time, default=None)
+    return backup_problem(cluster.settings, newest, datetime.now(UTC)) if newest else None
+
+
+def _is_down(cluster: Cluster, role: str, rows: Sequence[StatusRow], found: Found) -> bool:
+    """Return whether too few hosts of a role are left to serve visitors."""
+    serving = [
+        row
+        for row in rows
+        if row.role == role
+        and not service_problem(role, found[row.host])
+        and False not in (row.in_rotation, row.has_virtual_ip)
+    ]
+    return len(serving) < (cluster.redis_group.majority if role == "redis" else 1)
+
+
+def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> list[StatusRow]:
+    """Add problems and states: critical if visitors are affected, otherwise a warning."""
+    backup = backup_warning(cluster, found)
+
+    def judge(row: StatusRow) -> StatusRow:
+        member, facts = cluster.member(row.host), found[row.host]
+        if row.role not in cluster.roles(member):
+            return row
+        is_slow = row.role == "app" and isinstance(facts, HostFacts) and facts.wants_archive
+        candidates = (
+            role_problem(cluster, member, row.role, facts),
+            "it is out of rotation" if row.in_rotation is False else None,
+            *(row.drift or ()),
+            "its Java has no class archive: patch or deploy" if is_slow else None,
+            backup if [member] == backed_up(cluster)[:1] else None,
+        )
+        problems = list(dict.fromkeys(filter(None, candidates)))
+        has_expired = any("has ended" in each for each in row.drift or ())
+        is_critical = has_expired or _is_down(cluster, row.role, rows, found)
+        state = "critical" if is_critical else "warning"
+        return replace(row, state=state if problems else "ok", problems=problems)
+
+    return list(map(judge, rows))

@@ -1,0 +1,1 @@
+"""Access to a deployed site, for `verify`, `init` and `host-keys`."""

@@ -1,0 +1,59 @@
+"""Reads the load balancers' JSON access log."""
+
+import json
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass
+from datetime import datetime
+
+from session_cluster.cluster.cluster import Cluster
+
+# nginx's separators between the servers that it tried; " : " follows an internal redirect.
+SEPARATOR = re.compile(r", | : ")
+
+
+@dataclass(frozen=True)
+class LogEntry:
+    """A request: the visitor's ID for it, and the servers that nginx tried; the last one responded.
+
+    `client` is the visitor's address, `ended` the time of the response, `seconds` the duration.
+    """
+
+    request: str
+    servers: tuple[str, ...]
+    status: int
+    client: str
+    ended: datetime
+    seconds: float
+
+    @property
+    def server(self) -> str:
+        """Return the server that responded."""
+        return self.servers[-1]
+
+
+def log_lines(content: bytes) -> list[str]:
+    """Return the lines of the log; requested paths may have any encoding."""
+    return content.decode(errors="replace").splitlines()
+
+
+def parse_log(lines: Iterable[str], cluster: Cluster) -> list[LogEntry]:
+    """Parse lines of the log; the cluster's app servers get their names from the inventory."""
+    ports = (cluster.settings.app_port, cluster.settings.second_port)
+    names = {f"{each.url_address}:{port}": each.name for each in cluster.app for port in ports}
+    entries = []
+    for line in lines:
+        fields = json.loads(line)
+        tried = SEPARATOR.split(fields["upstream"])
+        servers = tuple(names.get(server, server) for server in tried)
+        entries.append(
+            LogEntry(
+                request=fields["visitor_request_id"],
+                servers=servers,
+                status=fields["status"],
+                client=fields["client"],
+                ended=datetime.fromisoformat(fields["time"]),
+                seconds=fields["seconds"],
+            )
+        )
+    return entries

@@ -1,0 +1,60 @@
+"""Reads the results of a verification from its JUnit file."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from xml.etree import ElementTree
+
+from roles.engine.errors import RefusedError
+
+# The name of the JUnit properties that contain the findings.
+SAW = "saw"
+
+
+@dataclass(frozen=True)
+class Check:
+    """A check; `failure` has the expected and the actual result, and is empty if it passed."""
+
+    name: str
+    failure: str = ""
+
+
+@dataclass(frozen=True)
+class Verification:
+    """The checks that ran, and the findings in sentences."""
+
+    checks: Sequence[Check]
+    seen: Sequence[str]
+
+    @property
+    def failed(self) -> list[Check]:
+        """Return the failed checks."""
+        return [check for check in self.checks if check.failure]
+
+
+def read_verification(file: Path, command: str) -> Verification:
+    """Read a report.
+
+    Raises RefusedError, with the `command` that writes a report, if it can't be read.
+    """
+    try:
+        report = ElementTree.parse(file)
+    except (OSError, ElementTree.ParseError) as error:
+        raise RefusedError(
+            f"Can't read the verification's report ({error}). Create it first: {command}"
+        ) from None
+    ran = [case for case in report.iter("testcase") if case.find("skipped") is None]
+    return Verification(
+        checks=[Check(_name(case), _failure(case)) for case in ran],
+        seen=[each.get("value", "") for each in report.iter("property") if each.get("name") == SAW],
+    )
+
+
+def _name(case: ElementTree.Element) -> str:
+    name, _, host = case.get("name", "").removeprefix("test_").partition("[")
+    return f"{host.rstrip(']')}: {name.replace('_', ' ')}".removeprefix(": ")
+
+
+def _failure(case: ElementTree.Element) -> str:
+    failures = [*case.findall("failure"), *case.findall("error")]
+    return "\n".join(each.get("message") or "failed" for each in failures)

@@ -1,0 +1,32 @@
+"""Runs commands as root on hosts whose sudo needs a password."""
+
+import shlex
+import subprocess
+from typing import Any
+
+from testinfra.backend.base import CommandResult
+from testinfra.backend.ssh import SshBackend
+
+from roles.engine.ssh.sudo import ASKING
+
+
+class SshWithPassword(SshBackend):  # type: ignore[misc]
+    """testinfra's OpenSSH backend, with sudo's password passed through standard input."""
+
+    def __init__(self, hostspec: str, password: str, **options: Any) -> None:
+        super().__init__(hostspec, sudo=True, **options)
+        self._password = password
+
+    def get_sudo_command(self, command: str, sudo_user: str | None) -> str:
+        return f"{ASKING} /bin/sh -c {shlex.quote(command)}"
+
+    def run_local(self, command: str, *args: str) -> CommandResult:
+        encoded = self.encode(self.quote(command, *args))
+        ended = subprocess.run(
+            encoded,
+            shell=True,
+            input=self.encode(f"{self._password}\n"),
+            capture_output=True,
+            check=False,
+        )
+        return self.result(ended.returncode, encoded, ended.stdout, ended.stderr)

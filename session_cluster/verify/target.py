@@ -1,0 +1,168 @@
+"""Reads a cluster from its inventory and connects to its hosts, without a deploy."""
+
+import os
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from dataclasses import dataclass
+from functools import cached_property
+from pathlib import Path
+
+import testinfra
+from testinfra.host import Host
+
+from roles.engine.errors import RefusedError
+from roles.engine.inventory_file import read_inventory
+from roles.engine.member import InventoryHost, Member, url_address
+from roles.engine.scripts import script_text
+from roles.engine.ssh.login import SshLogin, render_ssh_config, ssh_folder
+from roles.engine.ssh.route import read_route
+from roles.engine.ssh.sudo import sudo_password
+from session_cluster.cluster.cluster import Cluster, build_cluster
+from session_cluster.cluster.paths import Paths
+from session_cluster.verify.root import SshWithPassword
+
+
+@dataclass(frozen=True)
+class Target:
+    """A cluster, its hosts in the inventory, and their SSH logins."""
+
+    cluster: Cluster
+    hosts: Mapping[str, InventoryHost]
+    logins: Mapping[str, SshLogin]
+
+    @property
+    def paths(self) -> Paths:
+        """Return the paths on the hosts."""
+        return self.cluster.settings.paths
+
+    @cached_property
+    def _connections(self) -> dict[str, Host]:
+        return {name: self._connection(name, login) for name, login in self.logins.items()}
+
+    def _connection(self, name: str, login: SshLogin) -> Host:
+        name_in_url, options = url_address(login.route.end.name), {"ssh_config": str(login.config)}
+        sudo = bool(self.hosts[name].data.get("_sudo"))
+        if sudo and login.sudo_password:
+            return Host(SshWithPassword(name_in_url, login.sudo_password, timeout=5, **options))
+        return testinfra.get_host(f"ssh://{name_in_url}", sudo=sudo, timeout=5, **options)
+
+    def host(self, member: Member) -> Host:
+        """Return testinfra's connection to a member; its commands run as root."""
+        return self._connections[member.name]
+
+    def ask(self, member: Member, script: str, variables: Mapping[str, str]) -> list[str]:
+        """Run one of the kit's scripts, with variables that are no secrets; return its lines."""
+        output: str = self.host(member).run("sh -c %s", script_text(script, variables)).stdout
+        return output.splitlines()
+
+    def visible_address(self, member: Member) -> str:
+        """Return a member's address for URLs, as this machine's SSH configuration resolves it."""
+        return url_address(self.logins[member.name].route.end.address)
+
+    def visitors_address(self, lb: Member) -> str:
+        """Return the address for visitors: the virtual one, or else the load balancer's."""
+        virtual_ip = self.cluster.settings.virtual_ip
+        return url_address(virtual_ip) if virtual_ip else self.visible_address(lb)
+
+    def visitors_certificate(self, lb: Member) -> bytes | None:
+        """Return the certificates that visitors may get.
+
+        With a virtual address, it may be that of any load balancer.
+        """
+        if not (self.cluster.settings.virtual_ip and self.cluster.settings.uses_tls):
+            return self.certificate(lb)
+        return b"".join(self.certificate(each) or b"" for each in self.cluster.lb)
+
+    def certificate(self, lb: Member) -> bytes | None:
+        """Return the site's certificate on a load balancer, with its chain; None without TLS.
+
+        The private key in the same file never leaves the host. Raises RefusedError if there is no
+        certificate yet.
+        """
+        settings = self.cluster.settings
+        if not settings.uses_tls:
+            return None
+        if lb.name not in self._certificates:
+            file, _ = settings.certificate_files(self.paths.certificate_file)
+            certificates = shlex.quote("/^-----BEGIN CERT/,/^-----END CERT/p")
+            command = f"sed -n {certificates} {shlex.quote(file)}"
+            pem = self.host(lb).run(command).stdout
+            if not pem:
+                raise RefusedError(
+                    f"{lb.name} has no certificate at {file}: deploy with the same settings first."
+                )
+            self._certificates[lb.name] = f"{pem.strip()}\n".encode()
+        return self._certificates[lb.name]
+
+    @cached_property
+    def _certificates(self) -> dict[str, bytes]:
+        return {}
+
+    def visitor_addresses(self, member: Member) -> list[str]:
+        """Return this machine's addresses that a load balancer sees as different networks."""
+        return list(self.hosts[member.name].data.get("visitor_addresses", []))
+
+    def connect(self) -> list[str]:
+        """Connect to all hosts in parallel; return an error message for each unreachable one."""
+        return connect_all(self.logins)
+
+    def hang_up(self) -> None:
+        """Close the shared connections."""
+        for login in self.logins.values():
+            login.hang_up()
+
+
+def connect_all(logins: Mapping[str, SshLogin]) -> list[str]:
+    with ThreadPoolExecutor(len(logins)) as pool:
+        errors = zip(logins, pool.map(SshLogin.connect, logins.values()), strict=True)
+        return [f"{name} can't be reached over SSH: {error}" for name, error in errors if error]
+
+
+def read_target(
+    inventory: str,
+    data: Sequence[str],
+    folder: Path,
+    environment: Mapping[str, str] | None = None,
+) -> Target:
+    """Read an inventory like pyinfra, with the overrides in `data`, without connecting to a host.
+
+    The SSH configurations are written to `folder`. Raises RefusedError for invalid settings.
+    """
+    all_hosts = read_inventory(inventory, data, environment)
+    cluster = build_cluster(all_hosts)
+    hosts = [host for host in all_hosts if host.name not in cluster.without]
+    logins = write_logins(hosts, folder, os.environ if environment is None else environment)
+    return Target(cluster, {host.name: host for host in hosts}, logins)
+
+
+def write_logins(
+    hosts: Sequence[InventoryHost], folder: Path, environment: Mapping[str, str]
+) -> dict[str, SshLogin]:
+    """Write each host's SSH configuration to a folder, and return the logins by name."""
+    logins = {}
+    for number, host in enumerate(hosts):
+        route = read_route(host.name, host.data)
+        # One file per host: two may have the same ssh_hostname, with different ports.
+        config = folder / f"ssh_config_{number}"
+        config.write_text(render_ssh_config(host, route, folder))
+        password = sudo_password(host.name, host.data, environment)
+        logins[host.name] = SshLogin(route, host.data.get("ssh_user"), config, password)
+    return logins
+
+
+@contextmanager
+def open_target(
+    inventory: str, data: Sequence[str] = (), environment: Mapping[str, str] | None = None
+) -> Iterator[Target]:
+    """Read an inventory, and close its connections at the end.
+
+    Raises RefusedError for invalid settings.
+    """
+    with ssh_folder() as folder:
+        target = read_target(inventory, data, Path(folder), environment)
+        try:
+            yield target
+        finally:
+            target.hang_up()

@@ -1,0 +1,1 @@
+"""Test visitors who follow the journey."""

@@ -1,0 +1,264 @@
+"""Health checks with test visitors, from this machine, before a server returns to the rotation.
+
+The new release must read a session of the previous one, and a new visitor must get a session,
+which must be in Redis if the profile stores sessions there.
+"""
+
+import re
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from time import monotonic
+
+from gevent import Timeout
+from tenacity import (
+    RetryCallState,
+    Retrying,
+    retry_if_exception,
+    stop_after_attempt,
+    stop_after_delay,
+    wait_fixed,
+)
+
+from roles.engine.member import Member
+from roles.engine.ssh.transport import transport_of
+from session_cluster.cluster.journey import StartPage, may_have_session
+from session_cluster.cluster.secrets import journey_secrets
+from session_cluster.reports.record import record_of
+from session_cluster.run.run import Run
+from session_cluster.visits.clients import server_client
+from session_cluster.visits.in_redis import Forgotten, forget, refused_sessions
+from session_cluster.visits.sessions import expects_session, session_cookies, session_keys
+from session_cluster.visits.visitor import Visitor
+from session_cluster.visits.walk import StepFailedError
+
+# The names of these checks. The host itself checks "start" and "readiness".
+SESSIONS, SMOKE = "sessions", "smoke"
+RETRY_SECONDS = 0.5
+# On a small, busy host, the first request to a new JVM alone may outlast the timeout.
+LEAST_ATTEMPTS = 3
+# Longer, because an app may lock a user after many failed logins.
+STARTING_RETRY_SECONDS = 3
+# A JVM is slow after its start: better for the test visitor than for real ones. It is warm when the
+# last looks were about as fast as the ones before, and in any case after the most.
+LAST_LOOKS, MOST_LOOKS = 4, 30
+AS_FAST = 0.9
+OLD_SESSION = "a session of the previous release can't be read"
+
+
+def is_warm(seconds: Sequence[float]) -> bool:
+    """Return whether a server no longer gets faster; `seconds` has the duration of each look."""
+    last, before = seconds[-LAST_LOOKS:], seconds[:-LAST_LOOKS]
+    return len(before) >= LAST_LOOKS and min(last) >= AS_FAST * min(before)
+
+
+@dataclass
+class Tried:
+    """The result of a check: the error if it `failed`, and other lines for the user (`said`)."""
+
+    failed: str | None = None
+    said: list[str] = field(default_factory=list)
+    has_timed_out: bool = False
+
+
+def keep_trying(
+    check: str, seconds: int, attempt: Callable[[], None], is_starting: bool = False
+) -> Tried:
+    """Repeat a check until it passes or the time is up, as long as its error may be temporary.
+
+    The first requests after a start may be too slow: the app connects to Redis, and its code isn't
+    compiled yet. Other errors are final, unless the app may still be starting.
+    """
+    errors: list[str] = []
+
+    def keep_error(state: RetryCallState) -> None:
+        assert state.outcome is not None
+        errors.append(str(state.outcome.exception()))
+
+    trying = Retrying(
+        stop=stop_after_delay(seconds) & stop_after_attempt(LEAST_ATTEMPTS),
+        wait=wait_fixed(STARTING_RETRY_SECONDS if is_starting else RETRY_SECONDS),
+        retry=retry_if_exception(
+            lambda error: isinstance(error, StepFailedError) and (error.is_passing or is_starting)
+        ),
+        before_sleep=keep_error,
+        reraise=True,
+    )
+    began = monotonic()
+    try:
+        trying(within, seconds, attempt)
+    except StepFailedError as error:
+        times = f"; tried {len(errors) + 1} times in {monotonic() - began:.0f} s" if errors else ""
+        return Tried(f"{check}: {error}{times}", has_timed_out=error.is_passing)
+    if not errors:
+        return Tried()
+    attempt_number = len(errors) + 1
+    return Tried(said=[f"passed on attempt {attempt_number}; last error: {check}: {errors[-1]}"])
+
+
+def within(seconds: int, attempt: Callable[[], None]) -> None:
+    """Limit the duration of an attempt.
+
+    httpx's own timeouts apply to each read, so a response that trickles in would never end. The
+    HTTP client reports this TimeoutError like its own.
+    """
+    with Timeout(2 * seconds, TimeoutError(f"not complete after {2 * seconds} s")):
+        attempt()
+
+
+class Visits:
+    """The test visitors of one slot; `said` has their lines for the user."""
+
+    def __init__(self, run: Run, member: Member, port: int) -> None:
+        self.run, self.member, self.settings = run, member, run.settings
+        self.port = port
+        self.said: list[str] = []
+        # The server gave errors or no answer for all of smoke_timeout.
+        self.has_timed_out = False
+        self._since = monotonic()
+        self._secrets = journey_secrets(self.settings.journey)
+        self._visitors: list[Visitor] = []
+        self._probe: Visitor | None = None
+        # The probe may get another session later.
+        self._probe_keys = set[str]()
+        self._probe_cookies = dict[str, str]()
+
+    def write_probe(self) -> None:
+        """Create a session with the running release, for the next one to read."""
+        facts, seconds = self.run.facts(self.member), self.settings.session_gate_timeout
+        if not facts.active or not may_have_session(self.settings.journey):
+            return
+        probe = self._visitor(facts.port or self.settings.app_port, seconds)
+        try:
+            within(seconds, probe.arrive)
+            if expects_session(self.settings, probe.cookies):
+                self._probe, self._probe_keys = probe, set(self._keys(probe))
+                self._probe_cookies = session_cookies(self.settings, probe.cookies)
+        except StepFailedError as error:
+            self.said.append(f"no test session from the running release: {error}")
+        finally:
+            # The server is drained next, which waits for open connections.
+            probe.client.close()
+
+    def failed_check(self, keeps_in_redis: bool, warms_up: bool = True) -> str | None:
+        """Return the check that the server fails, with the error; None if it passes all.
+
+        The old session is checked first, because an app may end it at the next login of the same
+        user. A server that fails both checks reports smoke, since no visitor can use it.
+        """
+        unread = self._session_check()
+        began = monotonic()
+        smoke, failed = self._smoke_check()
+        if smoke and warms_up and not unread:
+            self._warm_up(smoke)
+        forgotten = self.forget()
+        if smoke and keeps_in_redis and expects_session(self.settings, smoke.cookies):
+            failed = self._redis_check(smoke, forgotten)
+        record_of(self.run).note_check(self.member.name, SMOKE, began, not failed)
+        return failed or unread
+
+    @property
+    def _sees_start_page(self) -> bool:
+        return isinstance(self.settings.journey[-1], StartPage)
+
+    def unreadable(self, visitor: Visitor) -> str | None:
+        """Return the error of a visitor who comes from another release; None if there is none."""
+        if not expects_session(self.settings, visitor.cookies):
+            return None
+        seconds = self.settings.session_gate_timeout
+        self._probe, self._probe_cookies = visitor, session_cookies(self.settings, visitor.cookies)
+        self._probe_keys = set(self._keys(visitor))
+        visitor.client.close()
+        visitor.move_to(self._visitor(self.port, seconds))
+        try:
+            within(seconds, self._look_again)
+        except StepFailedError as error:
+            # The visitor may have another session now.
+            self.forget()
+            return str(error)
+        return None
+
+    def forget(self) -> Forgotten:
+        """Delete the sessions of these visitors, if they are in Redis."""
+        keys = self._probe_keys | {key for each in self._visitors for key in self._keys(each)}
+        for each in self._visitors:
+            each.client.close()
+        self._visitors.clear()
+        return forget(self.run, keys)
+
+    def _keys(self, visitor: Visitor) -> dict[str, str]:
+        return session_keys(self.settings, visitor.cookies)
+
+    def _visitor(self, port: int, seconds: int) -> Visitor:
+        transport = transport_of(self.run.host(self.member))
+        client = server_client(self.run.cluster, self.member, port, transport, seconds)
+        visitor = Visitor(client, self.settings.journey, self._secrets)
+        self._visitors.append(visitor)
+        return visitor
+
+    def _session_check(self) -> str | None:
+        if self._probe is None:
+            return None
+        seconds, probe = self.settings.session_gate_timeout, self._probe
+        # The new release may use another port.
+        probe.move_to(self._visitor(self.port, seconds))
+        began = monotonic()
+        tried = keep_trying(f"{SESSIONS}: {OLD_SESSION}", seconds, self._look_again)
+        record_of(self.run).note_check(self.member.name, SESSIONS, began, not tried.failed)
+        self.said += tried.said
+        return tried.failed
+
+    def _look_again(self) -> None:
+        """Repeat the probe's last request; a start page shows only by its cookie what it lost."""
+        assert self._probe is not None
+        self._probe.look()
+        cookies = session_cookies(self.settings, self._probe.cookies)
+        if self._sees_start_page and cookies != self._probe_cookies:
+            step = self.settings.journey[-1]
+            raise StepFailedError(1, step, "the same session", "a new one", is_passing=False)
+
+    def _smoke_check(self) -> tuple[Visitor | None, str | None]:
+        visitor, tried = self.new_session(self.port)
+        self.said += tried.said
+        self.has_timed_out = tried.has_timed_out
+        if not tried.failed:
+            return visitor, None
+        refused = refused_sessions(self.run, monotonic() - self._since)
+        return None, f"{tried.failed}; {refused}" if refused else tried.failed
+
+    def new_session(self, port: int) -> tuple[Visitor | None, Tried]:
+        """Get a session, with a new visitor for each attempt."""
+        seconds, passed = self.settings.smoke_timeout, list[Visitor]()
+
+        def arrive() -> None:
+            visitor = self._visitor(port, seconds)
+            visitor.arrive()
+            passed.append(visitor)
+
+        # Unlike Actuator, a page answers before the app's start-up tasks have ended.
+        page = self.settings.readiness_path
+        is_starting = bool(page) and not re.search("/health|/readyz", page)
+        tried = keep_trying(SMOKE, seconds, arrive, is_starting)
+        return passed[0] if passed else None, tried
+
+    def _redis_check(self, smoke: Visitor, forgotten: Forgotten) -> str | None:
+        if forgotten.trouble:
+            return f"{SMOKE}: {forgotten.trouble}"
+        if forgotten.keys.intersection(self._keys(smoke)):
+            return None
+        names = ", ".join(sorted(smoke.cookies)) or "none"
+        return (
+            f"{SMOKE}: the test visitor has no session in the kit's Redis under "
+            f"{self.settings.session_namespace}:sessions: (its cookies: {names}). Check that the "
+            "JAR has Spring Session's Redis starter, that its code sets no other namespace or "
+            "Redis, and that the journey creates a session."
+        )
+
+    def _warm_up(self, visitor: Visitor) -> None:
+        seconds = list[float]()
+        try:
+            while len(seconds) < MOST_LOOKS and not is_warm(seconds):
+                began = monotonic()
+                within(self.settings.smoke_timeout, visitor.look)
+                seconds.append(monotonic() - began)
+        except StepFailedError as error:
+            self.said.append(f"failed while warming up: {error}")

@@ -1,0 +1,23 @@
+"""Records the scripts of a role's steps instead of running them."""
+
+from collections.abc import Mapping
+
+import pytest
+
+from roles.engine.scripts import ScriptResult
+from roles.engine.steps import changes, run
+
+Calls = list[tuple[str, str, Mapping[str, str]]]
+
+
+def record_scripts(patch: pytest.MonkeyPatch, results: Mapping[str, ScriptResult]) -> Calls:
+    """Return the list of each script, its host and variables; those not in `results` succeed."""
+    calls: Calls = []
+
+    def record(host, script, variables, timeout=None):
+        calls.append((script, host.name, variables))
+        return results.get(script, ScriptResult(True, []))
+
+    for module in (changes, run):
+        patch.setattr(module, "run_script", record)
+    return calls

@@ -1,0 +1,163 @@
+"""The revision that a rollback selects, and the error if there is none."""
+
+import pytest
+
+from roles.app.facts import AppFacts, Revision
+from roles.app.revisions import has_kept, revision_to_go_back_to, revision_to_stay_with
+from roles.engine.errors import RefusedError
+from tests.unit.doubles.role import role_facts
+
+# r2 has two revisions, because its settings changed.
+ALL = ("r1.1", "r2.1", "r2.2", "r3.2")
+
+
+def server(
+    running: str | None = "r3.2",
+    history: tuple[str, ...] = ALL,
+    kept: tuple[str, ...] = ALL,
+    rolled_back: tuple[str, ...] = (),
+    installed: tuple[str, ...] = ("r1", "r2", "r3"),
+) -> AppFacts:
+    revisions = tuple(
+        Revision(name, name.partition(".")[0], f"sum of {name}", "clustered") for name in kept
+    )
+    return role_facts(
+        AppFacts,
+        revision=running,
+        history=history,
+        revisions=revisions,
+        rolled_back=rolled_back,
+        installed=installed,
+    )
+
+
+NEW = server(running=None, history=(), kept=(), installed=())
+
+
+def target_of_rollback(servers: list[AppFacts], named: str = "") -> str:
+    all_facts = {f"app{number}": found for number, found in enumerate(servers, start=1)}
+    return revision_to_go_back_to(all_facts, named).name
+
+
+def refusal(servers: list[AppFacts], named: str = "") -> str:
+    with pytest.raises(RefusedError) as refused:
+        target_of_rollback(servers, named)
+    return str(refused.value)
+
+
+@pytest.mark.parametrize(
+    ("servers", "expected"),
+    [
+        # A change of settings is a revision too.
+        ([server(), server()], "r2.2"),
+        ([server(running="r2.2"), server(running="r2.2")], "r2.1"),
+        # The order of the deploys counts, not that of the names.
+        ([server(running="r1.1", history=("r3.2", "r2.1", "r1.1"))], "r2.1"),
+        # After a complete rollback, the next one goes further back.
+        ([server(running="r2.2", rolled_back=("r3.2",))] * 2, "r2.1"),
+        ([server(running="r2.1", rolled_back=("r3.2", "r2.2"))] * 2, "r1.1"),
+        # An interrupted rollback continues with the same target.
+        ([server(running="r2.2", rolled_back=("r3.2",)), server()], "r2.2"),
+        ([server(running="r1.1", rolled_back=("r3.2", "r2.2", "r2.1")), server()], "r1.1"),
+        # An interrupted deploy is rolled back.
+        ([server(), server(running="r2.2", history=ALL[:3])], "r2.2"),
+        # A revision that was rolled back is skipped, even after later deploys.
+        (
+            [
+                server(
+                    history=(*ALL, "r4.2"),
+                    kept=(*ALL, "r4.2"),
+                    running="r4.2",
+                    rolled_back=("r3.2",),
+                    installed=("r1", "r2", "r3", "r4"),
+                )
+            ],
+            "r2.2",
+        ),
+        # A revision that isn't kept any more is skipped.
+        ([server(kept=("r1.1", "r3.2"))], "r1.1"),
+        # A server that was away for long has a longer history, but not the current revisions.
+        (
+            [
+                server(),
+                server(),
+                server(running="0.9", history=("0.1", "0.2", "0.3", "0.4", "0.5", "0.9")),
+            ],
+            "r2.2",
+        ),
+        ([server(), server(running="r3.2", history=("r3.2",))], "r2.2"),
+    ],
+)
+def test_rollback_selects_the_previous_revision(servers: list[AppFacts], expected: str) -> None:
+    assert target_of_rollback(servers) == expected
+
+
+def test_rollback_after_a_failed_one_has_the_same_target() -> None:
+    # The server was restored with its history, so no revision counts as rolled back.
+    assert target_of_rollback([server(), server()]) == "r2.2"
+
+
+@pytest.mark.parametrize(
+    ("named", "expected"), [("r1", "r1.1"), ("r2", "r2.2"), ("r2.1", "r2.1"), ("r3.2", "r3.2")]
+)
+def test_rollback_to_a_named_release_uses_its_latest_settings(named: str, expected: str) -> None:
+    assert target_of_rollback([server(rolled_back=("r1.1",)), server()], named) == expected
+
+
+@pytest.mark.parametrize("named", ["", "r2"])
+@pytest.mark.parametrize(
+    "incomplete", [NEW, server(kept=("r3.2",)), server(installed=("r3",), running="r3.2")]
+)
+def test_rollback_is_possible_if_one_server_has_kept_the_revision(
+    incomplete: AppFacts, named: str
+) -> None:
+    assert not has_kept(incomplete, "r2.2")
+    assert target_of_rollback([server(), incomplete, server()], named) == "r2.2"
+    assert target_of_rollback([incomplete, incomplete, server()], named) == "r2.2"
+
+
+def test_rollback_is_refused_if_no_server_has_the_release() -> None:
+    assert refusal([server(installed=("r3",)), server(installed=("r3", "r1"))]) == (
+        "The rollback would restore r2.2, which is no longer complete on any app server. Deploy "
+        "its JAR instead (--data app_jar=…)."
+    )
+
+
+def test_unknown_release_is_refused_with_the_available_revisions() -> None:
+    assert refusal([server(), server()], "r9") == (
+        "release is 'r9', but no app server has it. Available, oldest first: "
+        "r1.1, r2.1, r2.2, r3.2."
+    )
+
+
+@pytest.mark.parametrize(
+    "servers",
+    [
+        [server(history=("r3.2",))],
+        [server(history=())],
+        [NEW],
+        [server(running="r1.1", rolled_back=("r2.1", "r2.2", "r3.2"))],
+        [server(kept=("r3.2",))],
+    ],
+)
+def test_rollback_is_refused_without_an_earlier_revision(servers: list[AppFacts]) -> None:
+    assert refusal(servers).startswith("There is no earlier revision to roll back to. ")
+
+
+def test_refused_rollback_lists_the_revisions() -> None:
+    servers = [server(running="r1.1", rolled_back=("r2.1", "r3.2", "r2.2"))] * 2
+    assert refusal(servers).endswith(
+        "Available, oldest first: r1.1, r2.1, r2.2, r3.2; running: r1.1; "
+        "already rolled back: r2.1, r2.2, r3.2."
+    )
+
+
+def test_servers_keep_their_revisions_only_with_the_same_profile() -> None:
+    all_facts = {"app1": server(running="r2.1"), "app2": server()}
+    assert revision_to_stay_with(all_facts, "clustered").name == "r2.1"
+    with pytest.raises(
+        RefusedError, match="app1 runs with session_profile clustered, but sticky is"
+    ):
+        revision_to_stay_with(all_facts, "sticky")
+    with pytest.raises(RefusedError, match="app3 has no healthy revision yet: deploy first"):
+        revision_to_stay_with({**all_facts, "app3": NEW}, "clustered")

@@ -1,0 +1,38 @@
+"""The baseline settings of sshd and the kernel: deploy and documentation."""
+
+import pytest
+
+from roles.baseline import steps as baseline
+from roles.baseline.facts import BaselineFacts
+from roles.baseline.files import baseline_sum, kernel_settings, sshd_options
+from roles.baseline.settings import BaselineSettings
+from roles.engine.member import Member
+from tests.unit.doubles.executed_steps import executed
+from tests.unit.doubles.role import PROJECT, OneRole, role_facts, role_settings
+
+DOCUMENT = (PROJECT / "docs/firewall.md").read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize(
+    ("enabled", "found", "actions"),
+    [
+        (False, [], []),
+        (True, [], ["try"]),
+        (True, [f"baseline {baseline_sum()}"], []),
+        (True, ["baseline ofanotherversion"], ["try"]),
+        (False, [f"baseline {baseline_sum()}"], ["leave"]),
+    ],
+)
+def test_baseline_is_applied_or_removed_as_configured(
+    enabled: bool, found: list[str], actions: list[str]
+) -> None:
+    facts = {Member("app1", "192.0.2.11"): role_facts(BaselineFacts, *found)}
+    run = OneRole(role_settings(BaselineSettings, baseline=enabled), facts)
+    scripts = executed(run, baseline.apply)
+    assert [each["action"] for name, each in scripts.items() if name != "confirm"] == actions
+
+
+def test_documentation_lists_every_baseline_setting() -> None:
+    documented = DOCUMENT.partition("## What is left out")[0].replace(" = ", " ").lower()
+    for name, value in {**sshd_options(), **kernel_settings()}.items():
+        assert f"`{name} {value}`".lower() in documented

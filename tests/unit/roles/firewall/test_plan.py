@@ -1,0 +1,90 @@
+"""Deciding which hosts get a firewall, and refusing one that would lock out the operator."""
+
+from functools import partial
+from typing import Any
+
+import pytest
+
+from roles.firewall.facts import FirewallFacts, FoundFirewall
+from roles.firewall.plan import (
+    Service,
+    asks_for_firewall,
+    has_firewall,
+    lockout_error,
+    no_firewall_reason,
+)
+from roles.firewall.settings import FirewallSettings
+from tests.unit.doubles.role import role_facts, role_settings
+
+SSH = {"ssh_ports": (22,), "ssh_from": "198.51.100.7"}
+settings = partial(role_settings, FirewallSettings)
+
+
+def found(**changes: Any) -> FirewallFacts:
+    """Return the facts of a new host with these changes to its firewall."""
+    return FirewallFacts(FoundFirewall(**SSH | changes))
+
+
+def reason(host: FirewallFacts, port: int = 8080, **changes: object) -> str | None:
+    return no_firewall_reason(settings(**changes), [Service("app_port", f"{port}/tcp", [])], host)
+
+
+def test_new_host_gets_firewall() -> None:
+    assert reason(found()) is None
+    assert asks_for_firewall(settings(), [], found())
+
+
+@pytest.mark.parametrize(
+    ("changes", "message"),
+    [
+        (
+            {"another": "nft list table ip filter"},
+            "another firewall is active (nft list table ip filter)",
+        ),
+        ({"open_ports": {"9100/tcp": "node_exporter"}}, "it would block node_exporter at 9100:"),
+        ({"open_ports": {"51820/udp": "the kernel"}}, "the kernel at 51820/udp"),
+        ({"other_apps": {"blog": "unknown"}}, "blog on the same host has no firewall rules"),
+    ],
+)
+def test_auto_enables_no_firewall_that_would_affect_others(
+    changes: dict[str, Any], message: str
+) -> None:
+    assert message in (reason(found(**changes)) or "")
+    for mode, is_enabled in {"auto": False, "on": True, "off": False}.items():
+        assert asks_for_firewall(settings(firewall=mode), [], found(**changes)) is is_enabled
+
+
+def test_ports_of_cluster_and_firewall_open_allow_firewall() -> None:
+    ports = {"8080/tcp": "java", "9100/tcp": "node_exporter"}
+    assert reason(found(open_ports=ports), firewall_open={"9100": ["10.0.0.5"]}) is None
+    # An app server that moves to another port.
+    moved = role_facts(FirewallFacts, "open_port 8080/tcp java", "port 8080")
+    assert reason(moved, port=9090) is None
+
+
+def test_existing_firewall_stays_enabled_next_to_another() -> None:
+    assert reason(found(files="sum", another="iptables -S INPUT")) is None
+
+
+def test_firewall_of_one_app_applies_to_whole_host() -> None:
+    off = settings(firewall="off")
+    assert has_firewall(off, [], found(other_apps={"blog": "asks"}))
+    assert not has_firewall(off, [], found(other_apps={"blog": "allows"}))
+
+
+@pytest.mark.parametrize(
+    ("allowed", "origin", "is_refused"),
+    [
+        (["203.0.113.0/24"], "198.51.100.7", True),
+        (["198.51.100.0/24"], "198.51.100.7", False),
+        (["203.0.113.0/24", "2001:db8::/32"], "2001:db8::7", False),
+        (["203.0.113.0/24"], None, False),
+        ([], "198.51.100.7", False),
+    ],
+)
+def test_ssh_allow_that_would_lock_out_operator_is_refused(
+    allowed: list[str], origin: str | None, is_refused: bool
+) -> None:
+    host = found(ssh_from=origin)
+    assert bool(lockout_error(settings(ssh_allow=allowed), [], host)) is is_refused
+    assert lockout_error(settings(ssh_allow=allowed, firewall="off"), [], host) is None

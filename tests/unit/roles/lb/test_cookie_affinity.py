@@ -1,0 +1,150 @@
+"""`sticky_by = "cookie"`: visitors keep their server, even if their address changes."""
+
+from collections import Counter
+from collections.abc import Iterable
+from contextlib import contextmanager
+from http.cookies import SimpleCookie
+from pathlib import Path
+
+import pytest
+
+from tests.unit.doubles import loopback_site
+from tests.unit.doubles.loopback_site import Edge, edge
+
+COOKIE = "image_studio_server"
+VISITORS = 40
+# ip_hash does not distribute so few visitors from different networks exactly evenly.
+ALMOST_EVEN = 0.98
+
+
+@contextmanager
+def visitor(site, **options):
+    """Provide a visitor of an app whose session IDs name no slot."""
+    with loopback_site.visitor(site, **options) as client:
+        client.headers["X-Set-Cookie"] = "own=1"
+        yield client
+
+
+def jain(counts: Iterable[int]) -> float:
+    """Return Jain's fairness index: 1 if all have the same, 1/n if one has everything."""
+    counts = list(counts)
+    return sum(counts) ** 2 / (len(counts) * sum(count**2 for count in counts))
+
+
+def count_visitors(site: Edge, sources: Iterable[str]) -> Counter[str]:
+    """Send a visitor from each source, and count the visitors of each server."""
+    found = Counter(dict.fromkeys((app.name for app in site.apps), 0))
+    for source in sources:
+        with visitor(site, source=source) as client:
+            servers = {client.get("/").json()["server"] for _ in range(4)}
+            assert len(servers) == 1, "a visitor was sent to another server"
+            found.update(servers)
+    return found
+
+
+NEIGHBOURING_NETWORKS = [f"127.0.{number}.1" for number in range(VISITORS)]
+DIFFERENT_NETWORKS = [
+    f"127.{number * 37 % 251}.{number * 91 % 253}.1" for number in range(1, VISITORS + 1)
+]
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("sources", "by_address"),
+    [
+        (["127.0.0.9"] * VISITORS, 0.5),
+        (NEIGHBOURING_NETWORKS, 1.0),
+        (DIFFERENT_NETWORKS, ALMOST_EVEN),
+    ],
+    ids=["one address", "neighbouring networks", "different networks"],
+)
+def test_cookie_distributes_visitors_evenly_from_any_network(
+    tmp_path: Path, sources: list[str], by_address: float
+) -> None:
+    fairness = {}
+    for balancing in ("ip_hash", "cookie"):
+        with edge(tmp_path / balancing, balancing=balancing) as site:
+            fairness[balancing] = round(jain(count_visitors(site, sources).values()), 2)
+    assert fairness == {"ip_hash": by_address, "cookie": 1.0}
+
+
+def test_cookie_is_http_only_and_set_once(tmp_path: Path) -> None:
+    with edge(tmp_path, balancing="cookie") as site, visitor(site) as client:
+        first, second = client.get("/"), client.get("/")
+    cookie = SimpleCookie(first.headers.get_list("Set-Cookie")[-1])[COOKIE]
+    assert (cookie["path"], cookie["samesite"], cookie["httponly"]) == ("/", "Lax", True)
+    assert not cookie["secure"]
+    assert "127.0.0" not in cookie.value and "app" not in cookie.value
+    assert COOKIE not in second.cookies
+
+
+def test_cookie_is_secure_behind_https_proxy(tmp_path: Path) -> None:
+    trusted = ["127.0.0.0/8"]
+    with (
+        edge(tmp_path, balancing="cookie", trusted_proxies=trusted) as site,
+        visitor(site) as client,
+    ):
+        response = client.get("/", headers={"X-Forwarded-Proto": "https"})
+    assert SimpleCookie(response.headers.get_list("Set-Cookie")[-1])[COOKIE]["secure"]
+
+
+def test_visitor_keeps_server_if_address_changes(tmp_path: Path) -> None:
+    with edge(tmp_path, balancing="cookie") as site:
+        with visitor(site) as client:
+            server, cookies = client.get("/").json()["server"], client.cookies
+        for number in range(8):
+            with visitor(site, source=f"127.1.{number}.1", cookies=cookies) as client:
+                assert client.get("/").json()["server"] == server
+
+
+@pytest.mark.parametrize("failure", ["is marked down", "is stopped"])
+def test_visitors_of_unavailable_server_move_to_the_other(tmp_path: Path, failure: str) -> None:
+    jars = []
+    with edge(tmp_path, balancing="cookie") as site:
+        for _ in range(8):
+            with visitor(site) as client:
+                jars.append((client.get("/").json()["server"], client.cookies))
+        if failure == "is stopped":
+            site.stop(0)
+        else:
+            site.mark_down("app1")
+        for _, cookies in jars:
+            with visitor(site, cookies=cookies) as client:
+                assert client.get("/").json()["server"] == "app2"
+                new_cookie = client.get("/").cookies.get(COOKIE)
+                assert new_cookie is None, "an earlier response has already set it"
+        assert {server for server, _ in jars} == {"app1", "app2"}
+
+
+@pytest.mark.thorough
+def test_visitors_keep_server_after_change_from_ip_hash(tmp_path: Path) -> None:
+    sources = [f"127.0.{number}.1" for number in range(16)]
+    servers = {}
+    for balancing in ("ip_hash", "cookie"):
+        with edge(tmp_path / balancing, balancing=balancing) as site:
+            for source in sources:
+                cookies = {"a": "b", "JSESSIONID": "made before"}
+                with visitor(site, source=source, cookies=cookies) as client:
+                    found = {client.get("/").json()["server"] for _ in range(4)}
+                servers[source, balancing] = found
+    assert all(servers[source, "ip_hash"] == servers[source, "cookie"] for source in sources)
+    assert len({server for found in servers.values() for server in found}) == 2
+
+
+@pytest.mark.parametrize("value", ["", "nonsense", "image-studio-once", "997c7ba"])
+def test_cookie_that_names_no_server_is_replaced(tmp_path: Path, value: str) -> None:
+    with (
+        edge(tmp_path, balancing="cookie") as site,
+        visitor(site, cookies={COOKIE: value}) as client,
+    ):
+        response = client.get("/")
+    assert response.status_code == 200 and COOKIE in response.headers["Set-Cookie"]
+
+
+def test_cookie_comes_with_the_session_and_has_its_attributes(tmp_path):
+    session = {"X-Set-Cookie": "JSESSIONID=1; Max-Age=600; Secure; SameSite=None"}
+    with edge(tmp_path, balancing="cookie") as site, loopback_site.visitor(site) as client:
+        assert "Set-Cookie" not in client.get("/").headers
+        response = client.get("/status/401", headers=session)
+    cookie = SimpleCookie(response.headers.get_list("Set-Cookie")[-1])[COOKIE]
+    assert (cookie["samesite"], cookie["max-age"], cookie["secure"]) == ("None", "600", True)

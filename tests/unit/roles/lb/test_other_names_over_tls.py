@@ -1,0 +1,58 @@
+"""TLS handshakes and requests with different host names."""
+
+import os
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import httpx
+import pytest
+import trustme
+
+from roles.lb.paths import LbPaths
+from tests.unit.doubles.loopback_nginx import unused_port
+from tests.unit.doubles.loopback_site import Edge, edge
+
+NAME = "shop.example"
+TICKET_KEY_BYTES = 80
+
+
+@dataclass(frozen=True)
+class SecureSite:
+    """A site with a certificate from a CA that its visitors trust."""
+
+    site: Edge
+    ca: trustme.CA
+
+    def status(self, host: str, handshake: str = NAME) -> int:
+        """Return the status of a request; the TLS handshake may have another host name."""
+        trust = httpx.create_ssl_context()
+        self.ca.configure_trust(trust)
+        url = f"https://127.0.0.1:{self.site.settings.https_port}/"
+        with httpx.Client(verify=trust) as client:
+            extensions = {"sni_hostname": handshake}
+            return client.get(url, headers={"Host": host}, extensions=extensions).status_code
+
+
+@pytest.fixture
+def secure(tmp_path: Path) -> Iterator[SecureSite]:
+    ca = trustme.CA()
+    certificate = tmp_path / "certificate.pem"
+    ca.issue_cert(NAME).private_key_and_cert_chain_pem.write_to_path(str(certificate))
+    (tmp_path / Path(LbPaths.ticket_key).name).write_bytes(os.urandom(TICKET_KEY_BYTES))
+    settings: dict[str, Any] = {"server_names": [NAME], "tls": "files", "https_port": unused_port()}
+    settings |= dict.fromkeys(("tls_certificate", "tls_key"), f"host:{certificate}")
+    with edge(tmp_path, **settings) as site:
+        yield SecureSite(site, ca)
+
+
+def test_request_for_another_name_than_in_handshake_is_refused(secure: SecureSite) -> None:
+    assert secure.status(NAME) == 200
+    assert secure.status("evil.example") == 421
+    assert secure.site.begun("GET /") == 1
+
+
+def test_handshake_for_unknown_name_is_refused(secure: SecureSite) -> None:
+    with pytest.raises(httpx.ConnectError, match="unrecognized name"):
+        secure.status(NAME, handshake="evil.example")

@@ -1,0 +1,117 @@
+"""The announcement of a restart of Redis: its reasons, duration and effects."""
+
+import pytest
+from pyinfra.api.state import StateStage
+from pyinfra.context import ctx_host
+
+from roles.engine.scripts import ScriptResult
+from roles.redis.restart import (
+    FOLDERS,
+    KEYS_A_SECOND,
+    MEGABYTE,
+    MEGABYTES_A_SECOND,
+    START_SECONDS,
+    RedisRestart,
+    read_restart,
+    restart_sentences,
+    several_restart,
+)
+from roles.redis.steps import announced_restart, configure
+from roles.redis.variables import RedisAction, redis_variables
+from tests.unit.doubles.recorded_scripts import record_scripts
+from tests.unit.doubles.redis_group import (
+    REDIS1,
+    redis_facts,
+    redis_group,
+    redis_run,
+)
+
+PORT = "port from 6379 to 6390"
+ANNOUNCEMENT = f"Redis on redis1 restarts ({PORT}): requests that need a session fail until"
+
+
+@pytest.mark.parametrize(
+    ("keys", "size", "end"),
+    [
+        (7, 90 * MEGABYTE, "it has loaded its 7 keys (90 MB), which takes up to 2 s"),
+        (1, 1, "it has loaded its 1 key (1 MB), which takes up to 2 s"),
+        (0, 0, "it responds again"),
+        (None, None, "it has loaded its keys"),
+        (7, None, "it has loaded its 7 keys"),
+    ],
+)
+def test_restart_is_announced_with_reasons_and_duration(
+    keys: int | None, size: int | None, end: str
+) -> None:
+    reasons = ("logfile from a to b", "supervised from auto to systemd")
+    assert restart_sentences("redis1", RedisRestart(reasons, keys, size)) == [
+        "Redis on redis1 restarts (logfile from a to b, supervised from auto to systemd): "
+        f"requests that need a session fail until {end}."
+    ]
+
+
+def test_announcement_covers_several_hosts_that_restart_one_by_one() -> None:
+    restart = RedisRestart((PORT,), 7, 1)
+    assert several_restart({"redis1": restart, "redis2": restart}) == (
+        f"Redis on redis1, redis2 restarts ({PORT}), one host after the other. Before the primary "
+        "restarts, a replica takes over, and writes wait for a second."
+    )
+
+
+def test_duration_depends_on_number_and_size_of_keys() -> None:
+    many = RedisRestart((PORT,), 10 * KEYS_A_SECOND, 0)
+    large = RedisRestart((PORT,), 0, 10 * MEGABYTES_A_SECOND * MEGABYTE)
+    assert many.seconds == large.seconds == START_SECONDS + 10
+
+
+def test_announced_outage_lasts_until_all_servers_know_new_port() -> None:
+    (sentence,) = restart_sentences("redis1", RedisRestart((PORT,), 7, 1))
+    assert sentence == f"{ANNOUNCEMENT} every app server is updated."
+
+
+@pytest.mark.parametrize(
+    ("keys", "lost"),
+    [
+        (7, ["It leaves its 7 keys (1 MB) in the old location: sessions there are lost."]),
+        (None, ["It leaves its keys (1 MB) in the old location: sessions there are lost."]),
+        (0, []),
+    ],
+)
+@pytest.mark.parametrize("directive", sorted(FOLDERS))
+def test_loss_of_keys_in_old_folder_is_announced(
+    directive: str, keys: int | None, lost: list[str]
+) -> None:
+    first, *rest = restart_sentences(
+        "redis1", RedisRestart((f"{directive} from /a to /b",), keys, 9)
+    )
+    assert first.endswith("fail until it responds again.") and rest == lost
+
+
+def test_output_of_check_is_parsed() -> None:
+    lines = ["restart port from 1 to 2", "restart dir from a to b", "holds 34", "occupies 56"]
+    assert read_restart(lines) == RedisRestart(("port from 1 to 2", "dir from a to b"), 34, 56)
+    refused = ["restart it can't be asked", "holds NOAUTH Authentication required.", "occupies "]
+    assert read_restart(refused) == RedisRestart(("it can't be asked",), None, None)
+    assert read_restart([]) is read_restart(["the connection to redis1 was lost"]) is None
+
+
+def test_announcement_and_preparation_share_one_check(monkeypatch: pytest.MonkeyPatch) -> None:
+    results = {"redis": ScriptResult(False, [f"restart {PORT}", "holds 7"])}
+    calls = record_scripts(monkeypatch, results)
+    redis = redis_run(redis_group(), redis_facts())
+    assert announced_restart(redis) and len(calls) == 1
+    with ctx_host.use(redis.run.host(REDIS1)):
+        assert list(configure._inner(redis, REDIS1, position=0)) and len(calls) == 1
+        # Before the actual change, it checks again.
+        redis.run.inventory.state.current_stage = StateStage.Execute
+        results.clear()
+        assert not list(configure._inner(redis, REDIS1, position=0))
+    assert [variables["action"] for _, _, variables in calls] == ["check", "check"]
+
+
+@pytest.mark.parametrize(("percent", "limit_mb"), [(60, 1200), (59, 1178)])
+def test_memory_limit_of_redis_stays_after_kernel_change(percent: int, limit_mb: int) -> None:
+    found = redis_facts("memory_mb 1998", "redis_memory_mb 1200")
+    redis = redis_run(redis_group(redis_memory_percent=percent), found)
+    variables = redis_variables(redis, REDIS1, RedisAction.CHECK)
+    assert f"\nmaxmemory {limit_mb}mb\n" in variables["configuration"]

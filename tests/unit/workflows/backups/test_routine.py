@@ -1,0 +1,75 @@
+"""Backups every day: the schedule, the removal of old ones, and the result on the hosts."""
+
+import os
+import shutil
+import subprocess
+from hashlib import sha256
+
+import pytest
+
+from lab.commands import BIN
+from roles.engine.errors import RefusedError
+from session_cluster.backups import backing_up
+from session_cluster.backups.stored import Stored
+from tests.unit.doubles.examples import INVENTORY, inventory
+from tests.unit.doubles.role import FRESH_HOST
+
+HEAD = f"bytes 1\nsha256 {sha256(b'x').hexdigest()}\nformat REDIS0010\nredis-ver 7\nused-mem 1\n"
+SNAPSHOT = f"{HEAD}ctime 1798000000\n\nx"
+OLDEST = "shop-20260101T000000Z.tar.age"
+OWN = (OLDEST, "shop-20260102T000000Z.tar")
+# The last one is from another site.
+FILES = {*OWN, "shop-20250101T000000Z.tar"}
+
+
+@pytest.fixture
+def back_up(hosts, tmp_path, monkeypatch):
+    monkeypatch.setattr(backing_up, "streaming_script", hosts.streaming_script)
+    hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), "redis_replication master"]
+    hosts.all_facts["redis1"] += ["sessions_in_redis 9", *(f"backup {name}" for name in OWN)]
+    for name in FILES:
+        (tmp_path / name).touch()
+
+    def run(output, keep):
+        hosts.streamed = output.encode()
+        site = inventory(app_name="shop", backup_folder=str(tmp_path), keep_backups=keep)
+        return backing_up.back_up(Stored(site))
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("tested", "keep", "removed"), [(True, 2, {OLDEST}), (True, 0, set()), (False, 1, {*OWN})]
+)
+def test_only_old_backups_of_this_site_go(back_up, hosts, tmp_path, tested, keep, removed):
+    said = back_up("sessions 3\n" * tested + SNAPSHOT, keep)
+    assert ("restored 3 sessions" if tested else "Only its format") in said
+    assert FILES - {file.name for file in tmp_path.iterdir()} == removed
+    assert bool(hosts.given["note_backup"]["untested"]) != tested
+
+
+@pytest.mark.parametrize("output", ["Redis can't load the backup\n", f"sessions 0\n{SNAPSHOT}"])
+def test_hosts_learn_of_a_failure(back_up, hosts, tmp_path, output):
+    with pytest.raises(RefusedError):
+        back_up(output, 1)
+    assert "redis1" in hosts.given["note_backup"]["error"]
+    assert {file.name for file in tmp_path.iterdir()} == FILES
+
+
+def test_schedule_changes_only_its_own_line(tmp_path):
+    table, other = tmp_path / "table", "0 1 * * * other"
+    table.write_text(f"{other}\n")
+    (tmp_path / "crontab").write_text('#!/bin/sh\n[ "$1" = - ] && cat >table || cat table\n')
+    (tmp_path / "crontab").chmod(0o755)
+    shutil.copy(INVENTORY, tmp_path / "100% site.py")
+
+    def schedule(time):
+        command = [BIN / "session-cluster", "schedule", "100% site.py", time]
+        path = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
+        subprocess.run(command, cwd=tmp_path, env=os.environ | path, check=True)
+        return table.read_text().splitlines()
+
+    schedule("01:00")
+    kept, line = schedule("02:17")
+    assert kept == other and line.startswith("17 2 * * * ") and r"/100\% site.py'" in line
+    assert schedule("off") == [other]

@@ -1,0 +1,200 @@
+"""`session-cluster init`: its questions, and the files that it writes."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+from zipfile import ZipFile
+
+import pytest
+from click.testing import CliRunner, Result
+
+from roles.app.artifact import read_artifact
+from roles.app.environment import COOKIE
+from session_cluster.command import cli
+from session_cluster.init import answers, writing
+from session_cluster.init.app import suggested_name
+from session_cluster.verify.target import open_target
+from tests.unit.doubles.jars import write_app
+from tests.unit.doubles.role import ARTIFACT
+
+HOSTS = {"lb": "www1=192.0.2.1", "app": "192.0.2.11 192.0.2.12", "redis": "192.0.2.21"}
+APP = {"jar": "target/shop-1.2.jar", "ssh_user": "deploy"}
+LIBRARIES = ("spring-boot-4.1.0", "spring-boot-actuator-4.1.0", "spring-session-data-redis-4.1.0")
+
+
+@pytest.fixture
+def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Return the folder of an app that was just built; no test connects to its hosts."""
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(writing, "check_hosts", lambda *arguments, **options: [])
+    (tmp_path / "target").mkdir()
+    build(tmp_path, *LIBRARIES)
+    return tmp_path
+
+
+def build(folder: Path, *libraries: str, **files: str) -> None:
+    read_artifact.cache_clear()
+    write_app(folder / APP["jar"], *libraries, **files)
+
+
+def init(given: Mapping[str, str], typed: str | None = None) -> Result:
+    options = [f"--{name.replace('_', '-')}={value}" for name, value in given.items()]
+    return CliRunner().invoke(cli, ["init", *options], input=typed)
+
+
+def test_site_without_questions_can_be_deployed(folder: Path) -> None:
+    login = {"login": "smoke", "password_from": "SMOKE_PASSWORD", "shows": "Log out"}
+    result = init({**APP, **HOSTS, **login, "domain": "shop.example"})
+    assert result.exit_code == 1, result.output
+    assert "Put the test user's password into the variable SMOKE_PASSWORD." in result.output
+    assert result.output.endswith("Then deploy: session-cluster deploy production.py\n")
+    with open_target(str(folder / "production.py")) as target:
+        cluster = target.cluster
+    assert [member.name for member in cluster.members] == [
+        *("www1", "192.0.2.11", "192.0.2.12", "192.0.2.21")
+    ]
+    settings = cluster.settings
+    assert (settings.app_name, settings.server_names) == ("shop", ["shop.example"])
+    assert settings.jar == folder / APP["jar"]
+    assert [step.request for step in settings.journey] == ["GET /login", "POST /login", "GET /"]
+    assert "SMOKE_PASSWORD" in (folder / "group_data/production.py").read_text()
+
+
+def test_questions_are_repeated_until_the_answer_is_valid(
+    folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(answers, "can_ask", lambda: True)
+    hosts = ["", "", "127.0.0.1", "192.0.2.1", "192.0.2.11", ""]
+    typed = ["", "nginx", "shop", "", *hosts, "deploy", "", ""]
+    result = init({}, "\n".join([*typed, ""]))
+    assert result.exit_code == 0, result.output
+    assert "[target/shop-1.2.jar]" in result.output
+    assert "The name can't be 'nginx'" in result.output
+    assert "The group lb needs at least one host." in result.output
+    assert "is 127.0.0.1, a loopback address" in result.output
+    assert 'session_profile = "sticky"' in (folder / "group_data/production.py").read_text()
+
+
+def test_app_with_only_a_login_needs_no_change(folder, monkeypatch):
+    monkeypatch.setenv("TEST_PASSWORD", "sesame")
+    build(folder, "spring-boot-2.7.18")
+    result = init(
+        {
+            "host": "ubuntu@192.0.2.1",
+            "login": "smoke",
+            "page": "/account",
+            "inventory": "my shop/live.py",
+        }
+    )
+    assert result.exit_code == 0 and result.output.endswith("deploy 'my shop/live.py'\n")
+    with open_target(str(folder / "my shop/live.py")) as target:
+        settings, (login,) = target.cluster.settings, target.logins.values()
+    assert (settings.session_profile, settings.readiness_path) == ("sticky", "/login")
+    assert login.user == "ubuntu" and settings.journey[-1].path == "/account"
+
+
+@pytest.mark.parametrize(
+    ("rules", "login", "path", "warns"),
+    [("", "smoke", "/login", False), ("", "", "", True), ("/actuator/**", "smoke", "", False)],
+)
+def test_actuator_behind_a_login_is_avoided_or_named(folder, rules, login, path, warns):
+    with ZipFile(folder / APP["jar"], "a") as jar:
+        jar.writestr("BOOT-INF/classes/Rules.class", f"security/web/SecurityFilterChain; {rules}")
+    assert ("permitAll()" in init({**APP, **HOSTS, "login": login}).output) == warns
+    with open_target(str(folder / "production.py")) as target:
+        assert target.cluster.settings.readiness_path == path
+
+
+def test_settings_of_the_jar_are_copied(folder: Path) -> None:
+    text = "spring.profiles.active=secure\nserver.servlet.context-path=/shop\n"
+    build(folder, *LIBRARIES, application=text)
+    init({**APP, **HOSTS, "login": "smoke"})
+    with open_target(str(folder / "production.py")) as target:
+        settings = target.cluster.settings
+    assert settings.spring_profiles == "secure"
+    assert settings.actuator.readiness == "/shop/actuator/health/readiness"
+    assert settings.journey[-1].path == "/shop/"
+
+
+def test_open_questions_about_the_jar_are_left_to_the_user(folder: Path) -> None:
+    text = "management.server.port=${PORT:9090}\n{COOKIE}.same-site=strict\n"
+    build(folder, *LIBRARIES, application=text.replace("{COOKIE}", COOKIE))
+    result = init({**APP, **HOSTS})
+    assert "set management.server.port in spring_properties in group_data/." in result.output
+    assert "cookie.same-site=strict in BOOT-INF/classes/application.properties" in result.output
+    assert (folder / "production.py").exists()
+
+
+@pytest.mark.parametrize(
+    ("build_file", "line"),
+    [
+        ("pom.xml", "<artifactId>spring-boot-starter-session-data-redis</artifactId>"),
+        (
+            "build.gradle",
+            'implementation("org.springframework.boot:spring-boot-starter-session-data-redis")',
+        ),
+    ],
+)
+def test_missing_libraries_are_shown_as_lines_for_the_build(
+    folder: Path, build_file: str, line: str
+) -> None:
+    build(folder, "spring-boot-4.1.0")
+    (folder / build_file).touch()
+    result = init({**APP, **HOSTS})
+    assert f"Add to {folder / build_file}, and build the app again:" in result.output
+    assert line in result.output and "spring-boot-starter-actuator" in result.output
+    assert result.output.endswith("Then deploy: session-cluster deploy production.py\n")
+
+
+@pytest.mark.parametrize(
+    ("given", "message"),
+    [
+        ({"jar": "no.jar"}, "there is no such file"),
+        ({"app": ""}, "The group app needs at least one host."),
+        ({"app": "nowhere.invalid"}, "nowhere.invalid has no address"),
+        ({"app": "a=192.0.2.1"}, "www1 and a have the same address"),
+        ({"name": "redis"}, "The name can't be 'redis'"),
+        ({"login": "smoke", "password_from": "se cret"}, "belongs into that variable"),
+        ({"domain": "http://shop.example"}, "is no host name: write it as in shop.example."),
+        ({"app": "a=192.0.2.2,a=192.0.2.3"}, "Two hosts of the group app have the same name."),
+        ({"app": "a=192.0.2.2,b=192.0.2.2"}, "Two hosts of the group app have the same address."),
+        ({"ssh_key": "no-key"}, "no-key is not a file."),
+        ({"app": "www1=192.0.2.2"}, "www1 has two addresses"),
+        ({"inventory": "production"}, "production can't be the inventory"),
+        ({"inventory": "app.py"}, "app.py can't be the inventory"),
+    ],
+)
+def test_wrong_option_is_refused_and_nothing_is_written(
+    folder: Path, given: dict[str, str], message: str
+) -> None:
+    result = init({**APP, **HOSTS, **given})
+    assert result.exit_code == 1 and message in result.output
+    assert not (folder / "production.py").exists()
+
+
+def test_missing_option_is_named_if_there_is_no_terminal(folder: Path) -> None:
+    result = init(APP)
+    assert result.exit_code == 1
+    assert "--host is missing, and there is no terminal to ask" in result.output
+
+
+@pytest.mark.parametrize("file", ["production.py", "group_data/production.py"])
+def test_existing_files_are_never_overwritten(folder: Path, file: str) -> None:
+    (folder / file).parent.mkdir(exist_ok=True)
+    (folder / file).write_text("mine")
+    result = init({**APP, **HOSTS})
+    assert result.exit_code == 1 and f"{file} exists and stays as it is" in result.output
+    assert (folder / file).read_text() == "mine"
+    assert init({**APP, **HOSTS, "inventory": "staging.py"}).exit_code == 0
+
+
+@pytest.mark.parametrize(
+    ("file", "name"),
+    [
+        ("spring-petclinic-4.0.0-SNAPSHOT.jar", "spring-petclinic"),
+        ("My_Shop.war", "my-shop"),
+        ("1.jar", "site"),
+    ],
+)
+def test_name_is_suggested_from_the_file(file: str, name: str) -> None:
+    assert suggested_name(replace(ARTIFACT, path=Path(file))) == name

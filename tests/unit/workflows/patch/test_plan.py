@@ -1,0 +1,73 @@
+"""The order of a patch, its window, and what its plan says."""
+
+from datetime import datetime
+
+import pytest
+
+from roles.engine.errors import RefusedError
+from session_cluster.cluster.facts import parse_facts
+from session_cluster.patch.facts import Updates
+from session_cluster.patch.plan import patch_order, restart_error, sentences
+from session_cluster.status.health import refuse_unhealthy
+from tests.unit.doubles.examples import KEPT_REVISIONS, cluster, facts, site_of
+
+KERNEL = Updates(("linux-image-amd64",))
+LB, APP, REDIS = ([f"192.0.2.{n}" for n in each] for each in ((1, 2), (3, 4), (5, 6, 7)))
+SITE = site_of(LB, APP, REDIS, virtual_ip="192.0.2.9")
+LINES = {
+    LB[0]: ["address eth0 192.0.2.9/24"],
+    REDIS[0]: ["redis_replication master", "redis_version 7.0.15"],
+    **{name: ["redis_version 8.0.2"] for name in REDIS[1:]},
+}
+FACTS = {each: parse_facts(LINES.get(each.name, [])) for each in SITE.members}
+
+
+def test_unfinished_host_comes_first_and_spares_before_those_they_replace():
+    updates = dict.fromkeys(SITE.members, KERNEL)
+    updates |= {SITE.app[0]: Updates(), SITE.redis[2]: Updates(unfinished=True)}
+    order = [each.name for each in patch_order(SITE, FACTS, updates)]
+    assert order == [REDIS[2], APP[1], REDIS[1], LB[1], LB[0], REDIS[0]]
+
+
+def test_restarts_that_would_do_harm_are_refused():
+    assert restart_error(SITE, FACTS, SITE.redis[1], "redis", KERNEL) is None
+    assert "older Redis than all others" in restart_error(
+        SITE, FACTS, SITE.redis[0], "redis", KERNEL
+    )
+    newer = Updates(redis_version="8.0")
+    assert restart_error(SITE, FACTS, SITE.redis[0], "redis", newer) is None
+    short = site_of(LB, APP[:1], REDIS, without=REDIS[2])
+    assert "reject writes" in restart_error(short, FACTS, short.redis[1], "redis", KERNEL)
+    assert "allow_downtime" in restart_error(short, FACTS, short.app[0], "app", KERNEL)
+
+
+def test_plan_names_the_cost_of_a_reboot_without_a_spare():
+    small = cluster()
+    assert "the site is down" in list(sentences(small, small.lb[0], facts(), KERNEL))[1]
+    assert "session fail" in list(sentences(small, small.redis[0], facts(), KERNEL))[1]
+    for member in SITE.members:
+        (line,) = sentences(SITE, member, facts(), KERNEL)
+        assert line.endswith("(linux-image-amd64); reboots.")
+
+
+@pytest.mark.parametrize(
+    ("window", "time", "is_open"),
+    [
+        ("", "12:00Z", True),
+        ("02:00-04:00", "02:00Z", True),
+        ("02:00-04:00", "04:00Z", False),
+        ("02:00-04:00", "12:00+09:00", True),
+        ("22:00-04:30", "00:10Z", True),
+        ("22:00-04:30", "21:59Z", False),
+    ],
+)
+def test_window_is_in_utc_and_may_include_midnight(window, time, is_open):
+    now = datetime.fromisoformat(f"2026-12-24T{time}")
+    assert (cluster(patch_window=window).settings.window_error(now) is None) == is_open
+
+
+def test_release_of_an_interrupted_deploy_is_not_started(hosts):
+    for name, files in (("app1", "sum2"), ("app2", "unchecked")):
+        hosts.all_facts[name] = [*KEPT_REVISIONS, "healthy sum2", f"fingerprint {files}"]
+    with pytest.raises(RefusedError, match="app2 has changed files"):
+        refuse_unhealthy(hosts.run("patch"), [])

@@ -1,0 +1,33 @@
+"""The firewall's steps and plan for all hosts of a site."""
+
+import pytest
+
+from roles.firewall import steps
+from session_cluster.provision.firewall import announced_firewall, shut_out
+from tests.unit.doubles.examples import RUNNING
+from tests.unit.doubles.role import FRESH_HOST
+
+
+@pytest.mark.parametrize(
+    ("store", "closed"), [("clustered", ["app1"]), ("sticky", ["app1", "redis1"])]
+)
+def test_firewall_stays_open_while_a_draining_release_needs_redis(
+    hosts, monkeypatch, store, closed
+):
+    found, inner, commands = [*FRESH_HOST.splitlines(), "ssh_port 22"], steps.shut_out._inner, {}
+    running = [line.replace("sticky", store) for line in RUNNING]
+    hosts.all_facts = {"redis1": found, "app1": [*found, *running]}
+
+    def record(run, member, *rest):
+        commands[member.name] = list(inner(run, member, *rest))
+
+    monkeypatch.setattr(steps, "shut_out", record)
+    run = hosts.run(session_profile="sticky")
+    for name in ("app1", "redis1"):
+        shut_out(run, run.cluster.member(name))
+    assert [name for name in commands if commands[name]] == closed
+
+
+def test_plan_covers_hosts_of_all_roles(run):
+    (enabled,) = announced_firewall(run)
+    assert enabled.startswith("New firewall on 192.0.2.1, app1, app2, redis1: ")

@@ -1,0 +1,86 @@
+"""Problems and warnings that the preflight check finds in an app."""
+
+from pathlib import Path
+from typing import Any
+from zipfile import ZipFile
+
+import pytest
+
+from roles.engine.errors import RefusedError
+from session_cluster.provision.warnings import announced_doubts
+from tests.unit.doubles.answering_hosts import AnsweringHosts
+from tests.unit.doubles.examples import UPLOAD
+from tests.unit.doubles.jars import write_jar
+from tests.unit.doubles.role import FRESH_HOST
+
+PROFILES = "BOOT-INF/classes/application.yml", "spring.profiles.active: secure"
+BOOT = "BOOT-INF/lib/spring-boot-4.0.0.jar", ""
+ACTUATOR = "BOOT-INF/lib/spring-boot-actuator-4.0.0.jar", ""
+SESSION = "BOOT-INF/lib/spring-session-data-redis-4.0.0.jar", ""
+
+
+def app(folder: Path, *files: tuple[str, str]) -> str:
+    jar = write_jar(folder / "shop.jar")
+    with ZipFile(jar, "a") as archive:
+        for name, text in files:
+            archive.writestr(name, text)
+    return str(jar)
+
+
+@pytest.mark.parametrize(
+    ("files", "data", "message"),
+    [
+        ([PROFILES], {}, "app_jar has spring.profiles.active=secure, but the kit would start it"),
+        ([PROFILES], {"spring_profiles": "prod"}, None),
+        ([BOOT], {}, "app_jar has no Actuator"),
+        ([BOOT, SESSION], {"readiness_path": "/ready"}, None),
+        ([BOOT, ACTUATOR], {}, "app_jar has no Spring Session, which stores the sessions in Redis"),
+        ([BOOT, ACTUATOR], {"session_profile": "sticky"}, None),
+        ([BOOT, ACTUATOR], {"journey": [{"get": "/"}]}, None),
+        ([BOOT, ACTUATOR, SESSION], {}, None),
+    ],
+)
+def test_new_app_that_would_fail_is_refused(
+    hosts: AnsweringHosts,
+    tmp_path: Path,
+    files: list[tuple[str, str]],
+    data: dict[str, Any],
+    message: str | None,
+) -> None:
+    run = hosts.run(app_jar=app(tmp_path, *files), **data)
+    if message is None:
+        announced_doubts(run)
+        return
+    with pytest.raises(RefusedError) as refused:
+        announced_doubts(run)
+    assert str(refused.value).startswith(message)
+
+
+def test_running_app_is_accepted_with_a_warning(hosts: AnsweringHosts, tmp_path: Path) -> None:
+    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "healthy 0123"]
+    message = " ".join(announced_doubts(hosts.run(app_jar=app(tmp_path, PROFILES, BOOT))))
+    assert "runs with the profile prod, not with secure" in message
+    assert "journey" not in message
+
+
+def test_new_app_with_the_sample_apps_journey_gets_a_warning(
+    hosts: AnsweringHosts, tmp_path: Path
+) -> None:
+    (message,) = announced_doubts(hosts.run(app_jar=app(tmp_path), journey=UPLOAD))
+    assert message.startswith("The journey is the sample app's, which uploads a picture to /image.")
+
+
+def test_new_app_without_a_journey_is_told_what_one_would_add(
+    hosts: AnsweringHosts, tmp_path: Path
+) -> None:
+    (message,) = announced_doubts(hosts.run(app_jar=app(tmp_path)))
+    assert message.startswith("The health checks only request the start page.")
+
+
+def test_upgrade_warns_of_new_limits_and_ignored_proxies(hosts: AnsweringHosts) -> None:
+    nginx = ["lacks_limits yes", "trusts_any_proxy yes"]
+    hosts.all_facts["192.0.2.1"] = [*FRESH_HOST.splitlines(), *nginx]
+    message = " ".join(announced_doubts(hosts.run()))
+    assert (
+        "(connections_per_address, uploads_per_address)" in message and "trusted_proxies" in message
+    )

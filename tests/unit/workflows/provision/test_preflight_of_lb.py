@@ -1,0 +1,34 @@
+"""Checks of a load balancer before a deploy: TLS, and a port that another app uses."""
+
+from typing import Any
+
+import pytest
+
+from roles.system.facts import Neighbour
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.provision.preflight import preflight_error
+from tests.unit.doubles.examples import cluster, facts
+
+OLD: dict[str, Any] = {"system": "ubuntu", "system_version": "22.04"}
+SECURE: dict[str, Any] = {"tls": "self_signed", "server_names": ["shop.example"]}
+
+
+def reason(site: Cluster, **found: Any) -> str | None:
+    """Return why the first load balancer is refused; None if it is accepted."""
+    return preflight_error(site, site.lb[0], facts(**found), None)
+
+
+def test_nginx_that_cannot_reject_handshakes_is_refused_for_tls() -> None:
+    error = reason(cluster(**SECURE), **OLD)
+    assert error and error.startswith("its nginx is too old for tls")
+    assert reason(cluster(), **OLD) is None
+    site = cluster(**SECURE)
+    assert preflight_error(site, site.app[0], facts(**OLD), None) is None
+
+
+@pytest.mark.parametrize(("names", "refused"), [([], True), (["shop.example"], False)])
+def test_port_of_other_app_is_shared_only_with_server_names(
+    names: list[str], refused: bool
+) -> None:
+    neighbours = (Neighbour("blog", "http_port", 80),)
+    assert bool(reason(cluster(server_names=names), neighbours=neighbours)) is refused

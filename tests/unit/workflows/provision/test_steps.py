@@ -1,0 +1,71 @@
+"""Reasons to refuse a host before anything is changed."""
+
+from pathlib import Path
+
+import pytest
+from pyinfra.context import ctx_host
+
+from roles.app.artifact import read_artifact
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from session_cluster.provision.hosts import check_host
+from session_cluster.run.run import Run, Work
+from tests.unit.doubles.answering_hosts import AnsweringHosts
+from tests.unit.doubles.examples import KEPT_REVISIONS
+from tests.unit.doubles.jars import write_jar
+from tests.unit.doubles.role import FRESH_HOST
+
+
+@pytest.fixture
+def jar(tmp_path: Path) -> Path:
+    return write_jar(tmp_path / "site.jar")
+
+
+def refusal(run: Run, member: Member) -> str | None:
+    """Return why a host is refused; None if it is accepted."""
+    with ctx_host.use(run.host(member)):
+        try:
+            assert list(check_host._inner(run=run, member=member)) == []
+        except RefusedError as error:
+            return str(error)
+    return None
+
+
+def test_app_server_without_ssh_port_forwarding_is_refused(
+    hosts: AnsweringHosts, jar: Path
+) -> None:
+    hosts.transport.prohibited = True
+    run = hosts.run(app_jar=str(jar))
+    error = refusal(run, run.cluster.app[0])
+    assert error and error.startswith("app1: sshd forbids port forwarding")
+    assert refusal(run, run.cluster.lb[0]) is None
+
+
+@pytest.mark.parametrize(
+    ("installed", "work", "is_refused"),
+    [("another", "deploy", True), ("", "deploy", False), ("", "rollback", False)],
+)
+def test_installed_release_needs_no_disk_space(
+    hosts: AnsweringHosts, jar: Path, installed: str, work: Work, is_refused: bool
+) -> None:
+    release = installed or read_artifact(jar).release("")
+    found = FRESH_HOST.replace("/opt 9000", "/opt 1").splitlines()
+    found += [f"installed {release}", f"whole {release}", *KEPT_REVISIONS]
+    hosts.all_facts = {"app1": found, "app2": found}
+    run = hosts.run(work, app_jar=str(jar))
+    error = refusal(run, run.cluster.app[0])
+    assert (error or "").startswith("app1: /opt has 1 MB free") is is_refused
+    assert (error is not None) is is_refused
+
+
+@pytest.mark.parametrize(("work", "is_refused"), [("deploy", True), ("rollback", False)])
+def test_only_deploy_is_refused_if_sessions_would_move(
+    hosts: AnsweringHosts, jar: Path, work: Work, is_refused: bool
+) -> None:
+    app = ["active active", "answered 200", "sessions clustered", "session_redis 192.0.2.21:6379"]
+    found = [*FRESH_HOST.splitlines(), *app, "session_namespace spring:session", *KEPT_REVISIONS]
+    hosts.all_facts = {"app1": found, "app2": found}
+    run = hosts.run(work, app_jar=str(jar), redis_port=6380)
+    error = refusal(run, run.cluster.app[0])
+    assert (error or "").startswith("app1: it keeps its sessions at") is is_refused
+    assert (error is not None) is is_refused

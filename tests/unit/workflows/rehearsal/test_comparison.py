@@ -1,0 +1,109 @@
+"""A rehearsal counts the sessions that a release breaks, and only those."""
+
+import pytest
+
+from session_cluster.rehearsal.plan import without_veto
+from tests.unit.doubles.rehearsing_site import CART, SESSIONS
+
+PRIVATE = "shop.Cart of Alice"
+
+
+def fine(key, cart):
+    return [200]
+
+
+def fails_with(text, *response):
+    return lambda key, cart: response if text in cart else [200]
+
+
+@pytest.mark.parametrize(
+    "logged",
+    [
+        "Caused by: java.io.InvalidClassException: shop.Cart; local class incompatible",
+        "java.lang.ClassNotFoundException: shop.Cart",
+        "InvalidTypeIdException: Could not resolve type id 'shop.Cart' as a subtype of Alice",
+        'Unrecognized field "Alice" (class shop.Cart), not marked as ignorable',
+    ],
+)
+def test_unreadable_sessions_are_counted_by_class_and_stay_on_the_hosts(site, logged):
+    ids = site.add(3) + site.add(2, PRIVATE)
+    site.log.write_text(logged)
+    before = site.content()
+    verdict = site.rehearse(site.release(fails_with("Cart", 500)), site.release(fine))
+    assert verdict.error == "3 of 5 sessions can be read; 2 contain shop.Cart of another version."
+    assert site.content() == before
+    assert not [secret for secret in ("Alice", *ids) if secret in site.printed]
+    assert without_veto(verdict).error is None
+
+
+@pytest.mark.parametrize(
+    ("tolerance", "passes"), [(1, False), (2, True), ("49%", False), ("50%", True)]
+)
+def test_tolerance_decides(site, tolerance, passes):
+    site.add(2)
+    site.add(2, PRIVATE)
+    releases = site.release(fails_with("Cart", 500)), site.release(fine)
+    verdict = site.rehearse(*releases, rehearsal_tolerance=tolerance)
+    assert (verdict.error is None, verdict.tolerates) == (passes, passes)
+
+
+@pytest.mark.parametrize(
+    ("response", "symptom"), [([302], "status 302"), ([200, "SESSION=x; Path=/"], "a new session")]
+)
+def test_silent_logout_counts(site, response, symptom):
+    site.add(1, PRIVATE)
+    verdict = site.rehearse(site.release(fails_with("Cart", *response)), site.release(fine))
+    assert verdict.error == f"0 of 1 sessions can be read; 1 gets {symptom}."
+    assert site.pages.issued == ({f"{SESSIONS}x"} if response[1:] else set())
+
+
+@pytest.mark.parametrize("status", [302, 404, 500])
+def test_response_that_the_session_gets_today_does_not_count(site, status):
+    site.add(1)
+    site.add(1, PRIVATE)
+    release = site.release(fails_with("Cart", status))
+    verdict = site.rehearse(release, release)
+    assert verdict.error is None
+    assert ("1 more could not be compared" in verdict.lines[0]) == (status == 500)
+
+
+def test_page_that_has_moved_does_not_count(site):
+    site.add(2)
+    verdict = site.rehearse(site.release(fails_with("", 301)), site.release(fine))
+    assert verdict.lines == ("Rehearsal: 2 of 2 sessions can be read.",)
+
+
+def test_single_slow_start_does_not_count(site):
+    site.add(1)
+    statuses = iter([500, 200])
+    new = site.release(lambda key, cart: [next(statuses)])
+    assert site.rehearse(new, site.release(fine)).error is None
+
+
+def test_without_an_old_release_the_log_decides(site):
+    site.add(1, PRIVATE)
+    new = site.release(fails_with("Cart", 500))
+    for release in (new, site.release(fails_with("Cart", 302))):
+        assert site.rehearse(release, None).lines[0].startswith("No rehearsal: no copy")
+    site.log.write_text("java.lang.ClassNotFoundException: shop.Cart")
+    assert "1 contains shop.Cart" in site.rehearse(new, None).error
+
+
+def test_blocked_way_back_is_reported(site):
+    def migrates(key, cart):
+        site.redis.ask("hset", key, CART, cart.replace("Cart", "Sack"))
+        return [200]
+
+    site.add(2)
+    site.add(1, PRIVATE)
+    site.log.write_text("java.lang.ClassNotFoundException: shop.Sack")
+    verdict = site.rehearse(site.release(migrates), site.release(fails_with("Sack", 500)))
+    assert verdict.error is None and verdict.lines[1].startswith("A rollback would break")
+    assert "2 of 3 sessions can be read; 1 contains shop.Sack" in verdict.lines[1]
+
+
+def test_rehearsal_that_proves_nothing_says_so(site):
+    static = site.release(fine, loads=False)
+    assert site.rehearse(static, static).lines == ("No rehearsal: Redis has no live sessions.",)
+    site.add(2)
+    assert "doesn't use the session" in site.rehearse(static, static).lines[0]

@@ -1,0 +1,93 @@
+"""The planner's choices; the state machine checks that they are safe."""
+
+import pytest
+
+from session_cluster.rollout.observing import batch_and_kept
+from session_cluster.rollout.site import Goal
+from tests.unit.doubles.examples import cluster
+from tests.unit.workflows.rollout.model import Model
+from tests.unit.workflows.rollout.model_hosts import Host
+
+
+def site_after(*stores, servers=1, **host):
+    site = Model([Host(f"app{number}", **host) for number in range(1, servers + 1)])
+    for store in stores:
+        site.deploy(store)
+        site.arrive()
+    return site
+
+
+def plan(site, store, ports=(8080, 18080), **options):
+    return site.plan(Goal("run", ports, dict.fromkeys(site.inventory, ("new", store)), **options))
+
+
+@pytest.mark.parametrize(
+    ("before", "store", "host", "method", "waits", "losses"),
+    [
+        ("sticky", "sticky", {}, "blue-green", False, {}),
+        ("sticky sticky", "sticky", {}, "blue-green", True, {}),
+        ("clustered sticky", "sticky", {}, "in place", True, {}),
+        ("clustered sticky", "clustered", {}, "blue-green", True, {}),
+        ("sticky", "sticky", {"drawback": "log"}, "in place", True, {}),
+        ("sticky", "clustered", {"drawback": "log"}, "blue-green", False, {}),
+        ("sticky", "clustered", {"obstacle": "files"}, "in place", True, {"on app1 (blue)": 1}),
+        ("clustered", "sticky", {"obstacle": "files"}, "in place", True, {"in Redis": 1}),
+    ],
+)
+def test_release_goes_to_the_slot_that_keeps_most_sessions(
+    before, store, host, method, waits, losses
+):
+    planned = plan(site_after(*before.split(), **host), store)
+    assert (list(planned.methods), bool(planned.held), planned.losses) == ([method], waits, losses)
+
+
+def test_slot_with_unsaveable_sessions_keeps_draining():
+    site = site_after("sticky", drawback="log")
+    site.arrive(is_saveable=False)
+    site.deploy("sticky")
+    planned = plan(site, "sticky")
+    assert [slot.name for slot in planned.slots("start")] == ["green"] and not planned.losses
+
+
+@pytest.mark.parametrize(
+    ("batch", "keep", "sizes"), [(1, 1, [1] * 4), (3, 1, [3, 1]), (3, 2, [2, 2])]
+)
+def test_restarts_in_place_come_in_batches(batch, keep, sizes):
+    planned = plan(site_after("clustered", servers=4), "clustered", (8080,), batch=batch, keep=keep)
+    assert [len(step.slots) for step in planned.steps if step.action == "start"] == sizes
+    assert not planned.held and not planned.refusal
+
+
+def test_restart_that_leaves_too_few_servers_is_refused():
+    assert (
+        "rolling_keep" in plan(site_after("sticky", servers=2), "sticky", (8080,), keep=2).refusal
+    )
+
+
+def test_first_server_of_a_new_site_starts_alone():
+    steps = plan(site_after(servers=3), "sticky").steps
+    assert [len(step.slots) for step in steps if step.action == "start"] == [1, 2]
+
+
+def test_shares_of_the_servers_are_rounded_to_the_safe_side():
+    assert batch_and_kept(cluster(rolling_batch="25%", rolling_keep="25%").settings, 10) == (2, 3)
+
+
+def test_sessions_in_redis_are_counted_if_their_last_slot_leaves_the_inventory():
+    site = site_after("clustered", "sticky")
+    site.add_server()
+    site.deploy("sticky")
+    site.inventory.remove("app1")
+    assert plan(site, "sticky").losses["in Redis"] == 1
+
+
+@pytest.mark.parametrize("steps", range(20))
+def test_slot_that_has_left_redis_gets_no_sessions_from_there_after_a_kill(steps):
+    site = Model([Host("app1"), Host("app2", obstacle="files"), Host("app3", obstacle="files")])
+    site.deploy("clustered")
+    site.arrive()
+    sessions, site.fuse = set(site.in_redis), (steps, site.kill)
+    site.deploy("sticky")
+    site.wait()
+    site.check()
+    assert site.in_redis == sessions

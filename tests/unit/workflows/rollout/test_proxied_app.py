@@ -1,0 +1,43 @@
+"""The app's paths that nginx blocks during a run."""
+
+import re
+from pathlib import Path
+
+from roles.lb.steps import Routing, installed_files
+from session_cluster.rollout.observing import proxied_app
+from session_cluster.run.run import Run
+from tests.unit.doubles.answering_hosts import AnsweringHosts
+from tests.unit.doubles.examples import KEPT_REVISIONS
+from tests.unit.doubles.jars import write_jar
+from tests.unit.doubles.lb import backends
+from tests.unit.doubles.role import FRESH_HOST
+
+SHOP = {"server.servlet.context-path": "/shop"}
+
+
+def blocked(run: Run, is_final: bool = False) -> set[str]:
+    """Return the Actuator paths that nginx blocks, of those in these tests."""
+    routing = Routing(run.cluster.lb, backends(), proxied_app(run, is_final), is_final=is_final)
+    _, site, *_ = installed_files(run, run.cluster.lb[0], routing)
+    patterns = re.findall(r'location ~ "(.*)"', site.text)
+    paths = ("/actuator", "/shop/actuator", "/old")
+    return {path for path in paths for pattern in patterns if re.search(pattern, path)}
+
+
+def test_old_actuator_paths_stay_blocked_during_the_rollout(
+    hosts: AnsweringHosts, tmp_path: Path
+) -> None:
+    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "actuator :8080/old"]
+    hosts.all_facts["app2"] = [*FRESH_HOST.splitlines(), "actuator 127.0.0.1:9090/actuator"]
+    run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")), spring_properties=SHOP)
+    assert blocked(run) == {"/shop/actuator", "/old"}
+    assert blocked(run, is_final=True) == {"/shop/actuator"}
+
+
+def test_rollback_blocks_actuator_path_of_restored_revision(hosts: AnsweringHosts) -> None:
+    kept = [f"{line} :8080/old" if line.startswith("kept 0ld") else line for line in KEPT_REVISIONS]
+    for server in ("app1", "app2"):
+        hosts.all_facts[server] = [*FRESH_HOST.splitlines(), *kept, "actuator :8080/shop/actuator"]
+    run = hosts.run("rollback", spring_properties=SHOP)
+    assert blocked(run) == {"/shop/actuator", "/old"}
+    assert blocked(run, is_final=True) == {"/old"}

@@ -1,0 +1,156 @@
+"""The state of each app server, from the facts and the configuration."""
+
+from pathlib import Path
+
+import pytest
+
+from roles.app.files import app_fingerprint
+from roles.engine.errors import RefusedError
+from session_cluster.rollout.observing import goal_of
+from session_cluster.rollout.runner import Runner
+from session_cluster.run.run import Run
+from tests.unit.doubles.answering_hosts import AnsweringHosts
+from tests.unit.doubles.examples import RUNNING
+from tests.unit.doubles.role import FRESH_HOST
+
+
+def deployed(run: Run, server: str) -> dict[str, str]:
+    """Return the facts of an up-to-date app server."""
+    release, files = run.decision.release, run.decision.app_files(run.cluster.member(server))
+    fingerprint = app_fingerprint(*files.values(), release)
+    for member in run.cluster.members:
+        run.forget(member)
+    return {
+        "release": release,
+        "installed": release,
+        "sessions": "clustered",
+        "fingerprint": fingerprint,
+        "healthy": fingerprint,
+        "active": "active",
+        "answered": "200",
+        "port": "8080",
+        "whole": release,
+        "blue_state": "active",
+        "blue_store": "clustered",
+        "blue_port": "8080",
+        "blue_process": "7",
+        "blue_is_fresh": "yes",
+        "blue_fingerprint": fingerprint,
+    }
+
+
+def set_facts(hosts: AnsweringHosts, host: str, facts: dict[str, str], *lines: str) -> None:
+    facts = [f"{key} {value}" for key, value in facts.items()]
+    hosts.all_facts[host] = [*FRESH_HOST.splitlines(), *facts, *lines]
+
+
+def started(run):
+    return tuple(slot.server for slot in Runner(run, goal_of(run)).plan.slots("start"))
+
+
+@pytest.mark.parametrize(
+    ("store", "memory", "available", "used", "method"),
+    [
+        ("sticky", 1024, 600, 240, "in place"),
+        ("clustered", 1024, 300, 240, "in place"),
+        ("sticky", 2048, 1500, 240, "blue-green"),
+        ("sticky", 2048, 600, 1200, "in place"),
+        ("clustered", 2048, 600, 1200, "blue-green"),
+    ],
+)
+def test_second_jvm_needs_memory_for_as_long_as_both_run(
+    hosts, store, memory, available, used, method
+):
+    sizes = [f"memory_mb {memory}", f"available_mb {available}", f"blue_mb {used}"]
+    running = [line.replace("sticky", store) for line in RUNNING]
+    hosts.all_facts["app1"] = [*sizes, "blue_start_mb 220", *FRESH_HOST.splitlines(), *running]
+    run = hosts.run(session_profile=store, without="app2")
+    assert list(Runner(run, goal_of(run)).plan.methods) == [method]
+
+
+def test_host_of_a_newer_format_is_refused(hosts):
+    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "host_format 4", "kit_version 9.0"]
+    run = hosts.run()
+    with pytest.raises(RefusedError, match=r"format 4.*install version 9\.0"):
+        run.found_lock(run.cluster.app[0])
+
+
+@pytest.mark.parametrize(
+    ("key", "value"),
+    [
+        ("fingerprint", "changed since the last good deploy"),
+        ("healthy", "another"),
+        ("healthy", ""),
+        ("blue_process", "0"),
+        ("blue_is_fresh", "no"),
+        ("exposed", "yes"),
+        ("whole", "another"),
+        ("release", ""),
+    ],
+)
+def test_server_needs_a_start_if_anything_differs(
+    hosts: AnsweringHosts, run: Run, key: str, value: str
+) -> None:
+    set_facts(hosts, "app1", deployed(run, "app1"))
+    set_facts(hosts, "app2", deployed(run, "app2") | {key: value})
+    assert started(run) == ("app2",)
+
+
+def test_server_needs_a_start_if_its_java_has_changed(
+    hosts: AnsweringHosts, run: Run, tmp_path: Path
+) -> None:
+    for server in ("app1", "app2"):
+        set_facts(hosts, server, deployed(run, server))
+    # A new package has another path: the app was never tested with the Java of its next start.
+    set_facts(hosts, "app2", deployed(run, "app2") | {"java": "/usr/lib/jvm/java-21/bin/java"})
+    assert started(hosts.run(app_jar=str(tmp_path / "site.jar"))) == ("app2",)
+
+
+def test_changed_setting_makes_every_server_pending(
+    hosts: AnsweringHosts, run: Run, tmp_path: Path
+) -> None:
+    for server in ("app1", "app2"):
+        set_facts(hosts, server, deployed(run, server))
+    changed = hosts.run(app_jar=str(tmp_path / "site.jar"), session_timeout="1h")
+    assert started(changed) == ("app1", "app2")
+
+
+def test_changed_redis_password_makes_every_server_pending(
+    hosts: AnsweringHosts, run: Run, tmp_path: Path
+) -> None:
+    for server in ("app1", "app2"):
+        set_facts(hosts, server, deployed(run, server))
+    hosts.answers["redis_password"] = ["another"]
+    assert started(hosts.run(app_jar=str(tmp_path / "site.jar"))) == (
+        "app1",
+        "app2",
+    )
+
+
+def test_error_of_a_lost_connection_is_not_used_as_password(
+    hosts: AnsweringHosts, run: Run, tmp_path: Path
+) -> None:
+    hosts.failing.add("redis_password")
+    hosts.answers["redis_password"] = ["the connection to redis1 was lost: timed out"]
+    disconnected = hosts.run(app_jar=str(tmp_path / "site.jar"))
+    assert disconnected.decision.redis_password() is None
+    # The next call tries again, because the host may be back.
+    hosts.failing.clear()
+    hosts.answers["redis_password"] = ["5e55ion"]
+    assert disconnected.decision.redis_password() == "5e55ion"
+
+
+def test_redis_password_is_not_read_for_sticky_sessions(
+    hosts: AnsweringHosts, run: Run, tmp_path: Path
+) -> None:
+    assert run.decision.redis_password() == "5e55ion"
+    hosts.given.clear()
+    sticky = hosts.run(app_jar=str(tmp_path / "site.jar"), session_profile="sticky")
+    assert sticky.decision.redis_password() is None
+    assert "redis_password" not in hosts.given
+
+
+def test_skipped_server_stays_in_the_upstream_out_of_rotation(hosts):
+    run = hosts.run(without="app1")
+    backends = Runner(run, goal_of(run)).plan.steps[-1].backends
+    assert [each.in_rotation for each in backends] == [False, True]

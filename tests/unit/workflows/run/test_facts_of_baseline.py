@@ -1,0 +1,17 @@
+"""Facts about the hardening of a host."""
+
+from pathlib import Path
+
+from roles.baseline.files import baseline_files, baseline_sum
+from session_cluster.cluster.paths import Paths
+from tests.unit.doubles.folder_host import FolderHost
+
+
+def test_facts_have_checksum_of_installed_baseline(host: FolderHost) -> None:
+    texts = baseline_files()
+    Path(host.paths["state"]).mkdir()
+    host.write("etc/sshd.conf", texts[Paths.sshd_baseline])
+    host.write("etc/kernel.conf", texts[Paths.kernel_baseline])
+    assert host.facts().baseline is None
+    host.write("state/baseline", "")
+    assert host.facts().baseline == baseline_sum()

@@ -1,0 +1,155 @@
+"""Every shell script gets the variables that it uses."""
+
+import re
+from collections.abc import Mapping
+from functools import cache
+from pathlib import Path
+
+import pytest
+from pyinfra.context import ctx_host
+
+from roles.app import steps as app
+from roles.baseline import steps as baseline
+from roles.engine.folders import PACKAGES
+from roles.engine.scripts import PART, script_text
+from roles.engine.steps import changes, holding, waiting
+from roles.engine.steps.lock import LockAction, new_lock
+from roles.firewall import steps as firewall
+from roles.lb import steps as lb
+from roles.lb.upstream import ProxiedApp
+from roles.redis import cache_eviction
+from roles.redis import steps as redis
+from roles.redis import tls_steps as redis_tls
+from roles.system import steps as package_lists
+from session_cluster.cluster.connections import opening_advice
+from session_cluster.cluster.paths import Paths
+from session_cluster.cluster.peers import services
+from session_cluster.provision import differences
+from session_cluster.retire import steps as retiring
+from session_cluster.retire.settings import Retirement
+from session_cluster.visits import in_redis
+from tests.unit.doubles.answering_hosts import AnsweringHosts
+from tests.unit.doubles.jars import write_jar
+from tests.unit.doubles.lb import backends
+from tests.unit.doubles.steps_of_redis import back_up_and_restore, keep_on_several, renew
+from tests.unit.doubles.steps_of_servers import (
+    bring,
+    get_certificates,
+    patch_and_monitor,
+    rehearse,
+    share_an_address,
+    start_a_slot,
+)
+
+NAMES = sorted(path.stem for each in PACKAGES for path in each.glob("**/scripts/*.sh"))
+USED_NAME = re.compile(r"\$\{?([a-z][a-z0-9_]*)")
+ASSIGNED_NAME = re.compile(r"\b([a-z][a-z0-9_]*)=|\bfor (\w+) in\b|\bread (?:-r )?([\w ]+)")
+# awk has variables of its own.
+AWK = re.compile(r"awk '[^']*'")
+COMMENT = re.compile(r"(?:^| )# .*$", re.MULTILINE)
+FUNCTION = re.compile(r"^(\w+)\(\) (?:\{ [^\n]* \}$|[{(]$.*?^[})]$)", re.MULTILINE | re.DOTALL)
+
+
+def without_unused_functions(text: str) -> str:
+    """Return a script without the functions of its parts that it doesn't call."""
+    text = COMMENT.sub("", text)
+    for name, body in {found[1]: found[0] for found in FUNCTION.finditer(text)}.items():
+        # slot.sh calls these by the name of its action.
+        if not name.startswith("do_") and len(re.findall(rf"\b{name}\b", text)) == 1:
+            return without_unused_functions(text.replace(body, ""))
+    return text
+
+
+@cache
+def used(script: str) -> set[str]:
+    """Return the variables that a script uses with its parts."""
+    return set(USED_NAME.findall(without_unused_functions(AWK.sub("", script_text(script, {})))))
+
+
+@pytest.fixture
+def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping[str, str]]:
+    """Return the variables that the kit passes to each script, by the script's name."""
+    hosts = AnsweringHosts(monkeypatch)
+    monkeypatch.setattr(changes, "reconnect", lambda host: None)
+    hosts.answers["retire"] = ["user root", "knows"]
+    run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")))
+    lb1, server, redis_host = run.cluster.lb[0], run.cluster.app[0], run.cluster.every_redis[0]
+    host = run.host(server)
+    run.inventory.state.config.DIFF = True
+    routing, artifact = lb.Routing([lb1], backends(), ProxiedApp()), run.decision.artifact
+    differences.show_differences(run, routing)
+    lb.load(run, lb1, routing)
+    in_redis.forget(run, ["spring:session:sessions:1"])
+    in_redis.refused_sessions(run, 1)
+    package_lists.refresh(host.state, host, run)
+    changes.run_step(host.state, host, run, "command", {"command": "true"})
+    monkeypatch.setattr(changes, "reconnect", lambda host: None)
+    with ctx_host.use(host):
+        (apply_rules,) = firewall.shut_out._inner(
+            run, server, services(run.cluster, server), lambda: False
+        )
+        apply_rules.execute(host.state, host, {})
+    waiting.current_holder(run, server)
+    holding.lock_script(host, run.paths, new_lock("deploy"), LockAction.TAKE)
+    with ctx_host.use(host):
+        *_, unpack = app.install_release._inner(run, server, artifact)
+        unpack.execute(host.state, host, {})
+        (archive,) = app.archive_classes._inner(run, server, artifact)
+        archive.execute(host.state, host, {})
+    hosts.script_text("addresses", {})
+    opening_advice(lambda *asked: run.ask(*asked).lines, lb1, [80], None)
+    bring(hosts)
+    rehearse(hosts)
+    patch_and_monitor(hosts, monkeypatch)
+    start_a_slot(hosts)
+    with ctx_host.use(host):
+        with_baseline = hosts.run(app_jar=str(tmp_path / "site.jar"), baseline=True)
+        (apply_baseline,) = baseline.apply._inner(run=with_baseline, member=server)
+        apply_baseline.execute(host.state, host, {})
+    get_certificates(hosts, str(tmp_path / "site.jar"))
+    with ctx_host.use(host):
+        list(retiring.retire._inner(retirement=Retirement(app_name="site")))
+    share_an_address(hosts, monkeypatch)
+    keep_on_several(hosts, monkeypatch, str(tmp_path / "site.jar"))
+    back_up_and_restore(hosts, monkeypatch)
+    encrypted = hosts.run(app_jar=str(tmp_path / "site.jar"), redis_tls=True)
+    renew(hosts, str(tmp_path / "site.jar"))
+    with ctx_host.use(run.host(redis_host)):
+        list(redis.configure._inner(run.redis, redis_host, position=0))
+        (set_protocols,) = redis_tls.set_protocols._inner(encrypted.redis, redis_host, is_last=True)
+        set_protocols.execute(host.state, host, {})
+        (keep_room,) = cache_eviction.keep_room._inner(run.redis, redis_host)
+        keep_room.execute(host.state, host, {})
+    return hosts.given
+
+
+def test_every_script_gets_the_variables_that_it_uses(passed: dict[str, Mapping[str, str]]) -> None:
+    assert sorted(passed) == NAMES
+    for script in NAMES:
+        assigned = ASSIGNED_NAME.findall(script_text(script, {}))
+        own = {name for names in assigned for group in names for name in group.split()}
+        assert used(script) <= {*passed[script], *own}, script
+
+
+def test_no_script_gets_variables_that_it_does_not_use(
+    passed: dict[str, Mapping[str, str]],
+) -> None:
+    # Every script that changes a host gets these.
+    common = {*Paths("site").variables, "lock_id", "busy_timeout"}
+    for script in NAMES:
+        words = re.findall(r"\w+", script_text(script, {}))
+        assert set(passed[script]) - common <= set(words), script
+
+
+def test_every_part_is_included_by_a_script() -> None:
+    parts = {
+        str(path.relative_to(each))
+        for each in PACKAGES
+        for path in each.glob("**/scripts/parts/*.sh")
+    }
+    texts = [
+        path.read_text(encoding="utf-8")
+        for each in PACKAGES
+        for path in each.glob("**/scripts/**/*.sh")
+    ]
+    assert {part for text in texts for part in PART.findall(text) if "/parts/" in part} == parts

@@ -1,0 +1,120 @@
+"""Python and the scripts use the same keywords."""
+
+import ast
+import re
+from collections import Counter
+
+import pytest
+
+from roles.engine.folders import PACKAGES
+from roles.engine.scripts import PART, _part, script_file
+from roles.engine.steps.lock import ABANDONED, FREED, HELD, LOST, LockAction
+from roles.firewall.files import ASKS
+from roles.firewall.steps import FirewallAction
+from roles.redis.password_rotation import RenewalStep
+from roles.redis.restart import HOLDS, OCCUPIES, RESTART
+from roles.redis.variables import RedisAction
+from roles.system import steps as package_lists
+from session_cluster.backups.restoring import READY, WHOLE
+from session_cluster.retire.steps import DELETE, KNOWS, LEFT, OTHER, SERVES, USER, RetireAction
+
+
+def text_of(script: str) -> str:
+    return script_file(script).read_text(encoding="utf-8")
+
+
+def part_text(name: str) -> str:
+    return _part(name).read_text(encoding="utf-8")
+
+
+LOCK, REDIS = text_of("lock.sh"), text_of("redis.sh")
+BASICS = part_text("engine/scripts/parts/basics.sh")
+RETIRE = text_of("retire.sh")
+RETIRE_KEYWORDS = (SERVES, DELETE, KNOWS, OTHER, USER, LEFT)
+PACKAGE_LISTS = part_text("system/scripts/parts/package_lists.sh")
+
+
+def test_lock_sh_prints_locks_after_the_expected_keywords() -> None:
+    assert set(re.findall(r'echo "(.*)\$\(cat "\$lock_file"\)"', LOCK)) == {HELD, ABANDONED, FREED}
+
+
+def test_basics_sh_prints_the_message_for_a_lost_lock() -> None:
+    assert [line for line in re.findall(r'echo "(.*)"', BASICS) if "$" not in line] == [LOST]
+
+
+def test_lock_sh_supports_every_action() -> None:
+    assert re.findall(r"^(\w+)\)$", LOCK, re.MULTILINE) == list(LockAction)
+
+
+def test_redis_sh_prints_the_reasons_and_the_data_size_of_a_restart() -> None:
+    assert re.findall(r"sed 's/\^/(.*)/' \"\$work/reasons\"$", REDIS, re.MULTILINE) == [RESTART]
+    assert re.findall(r'echo "(.*)\$\(ask_redis dbsize\)"', REDIS) == [HOLDS]
+    assert re.findall(r'echo "(.*)\$\(occupied\)"', REDIS) == [OCCUPIES]
+
+
+def test_redis_sh_supports_every_action() -> None:
+    assert re.findall(r'"\$action" = (\w+)', REDIS) == [RedisAction.USERS, RedisAction.CHECK]
+    assert set(re.findall(r"\baction=(\w+)", REDIS)) == set(RedisAction)
+
+
+def test_firewall_sh_supports_every_action() -> None:
+    script = text_of("firewall.sh")
+    assert re.findall(r'"\$action" = (\w+)', script) == [FirewallAction.OPEN]
+    assert set(re.findall(r"\baction=(\w+)", script)) == set(FirewallAction)
+
+
+def test_firewall_scripts_find_apps_that_enable_the_firewall() -> None:
+    for part in ("facts", "firewall"):
+        text = part_text(f"firewall/scripts/parts/{part}.sh")
+        assert f"grep -q '^{ASKS}'" in text.replace("-qs", "-q")
+
+
+def test_rotate_passwords_sh_supports_every_step() -> None:
+    known = re.findall(r"^(\w+)\)", text_of("rotate_passwords.sh"), re.MULTILINE)
+    assert known == list(RenewalStep)
+
+
+def test_retire_sh_prints_every_keyword_that_python_reads() -> None:
+    parts = map(part_text, PART.findall(RETIRE))
+    printed = re.findall(r'\bsay "(\w+ ?)', "\n".join([RETIRE, *parts]))
+    # The other lines are messages for the operator.
+    assert set(RETIRE_KEYWORDS) <= set(printed)
+
+
+def test_retire_sh_supports_every_action() -> None:
+    assert re.findall(r'"\$action" = (\w+)', RETIRE) == [RetireAction.LOOK]
+    assert set(re.findall(r"\baction=(\w+)", RETIRE)) == set(RetireAction)
+
+
+def test_package_lists_sh_prints_the_holder_of_apts_lock() -> None:
+    assert re.findall(r'say "(.*)\$found"', PACKAGE_LISTS) == [package_lists.HELD]
+
+
+def test_receive_sessions_sh_prints_its_progress() -> None:
+    assert re.findall(r"^echo (\w+)$", text_of("receive_sessions.sh"), re.MULTILINE) == [
+        *(READY, WHOLE),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("keyword", "times"),
+    # package_lists.sh prints the same keyword for apt's locks; a Redis ACL starts like USER.
+    [
+        (HELD, 2),
+        (USER, 2),
+        *(
+            (keyword, 1)
+            for keyword in (ABANDONED, FREED, LOST, RESTART, HOLDS, OCCUPIES, *RETIRE_KEYWORDS)
+            if keyword != USER
+        ),
+    ],
+)
+def test_every_keyword_is_defined_only_once_in_python(keyword: str, times: int) -> None:
+    constants = Counter(
+        node.value
+        for package in PACKAGES
+        for path in package.rglob("*.py")
+        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
+        if isinstance(node, ast.Constant) and isinstance(node.value, str)
+    )
+    assert constants[keyword] == times

@@ -1,0 +1,56 @@
+"""The state that monitoring systems get."""
+
+import subprocess
+from dataclasses import asdict
+from time import time
+
+import pytest
+
+from lab.commands import BIN
+from session_cluster.cli.monitoring import summary
+from session_cluster.cluster.facts import parse_facts
+from session_cluster.status.rows import status_rows
+from session_cluster.status.states import with_states
+from tests.unit.doubles.examples import SENDING, cluster
+
+READY = ["active active", "fresh yes", "answered 200"]
+REDIS = ["redis_answers yes", "redis_replication master"]
+BACKED_UP = [*REDIS, f"backup_time {time():.0f}"]
+HEALTHY = {"192.0.2.1": SENDING, "app1": READY, "app2": READY, "redis1": BACKED_UP}
+
+
+@pytest.mark.parametrize(
+    ("facts", "data", "expected"),
+    [
+        ({}, {}, "ok all hosts are healthy"),
+        ({"app2": []}, {}, "warning app2: the app is not ready"),
+        ({"app1": [], "app2": []}, {}, "critical app1"),
+        ({"app1": [*READY, "exposed yes"]}, {}, "warning app1: other users"),
+        ({"app1": [*READY, "wants_archive yes"]}, {}, "warning app1: its Java"),
+        ({"192.0.2.1": []}, {}, "critical 192.0.2.1: nginx"),
+        ({}, {"virtual_ip": "192.0.2.9"}, "critical 192.0.2.1: keepalived"),
+        ({"app1": [], "redis1": []}, {}, "critical redis1: Redis does not answer"),
+        ({"redis1": []}, {"session_profile": "sticky"}, "ok"),
+        ({"redis1": REDIS}, {}, "warning redis1: no backup yet"),
+        ({"redis1": REDIS}, {"backup_max_hours": 0}, "ok"),
+        ({"redis1": [*REDIS, "backup_time 1"]}, {}, "warning redis1: the last backup is "),
+        (
+            {"redis1": [*BACKED_UP, "backup_error full"]},
+            {},
+            "warning redis1: the last backup failed",
+        ),
+    ],
+)
+def test_state_is_critical_only_if_visitors_are_affected(facts, data, expected):
+    site = cluster(**data)
+    found = {name: parse_facts(lines) for name, lines in (HEALTHY | facts).items()}
+    rows = with_states(site, status_rows(site, found), found)
+    assert " ".join(summary(list(map(asdict, rows)))).startswith(expected)
+
+
+def test_wrong_command_line_is_unknown():
+    command = [BIN / "session-cluster", "status", "--check", "none.py"]
+    ended = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert ended.returncode == 3 and ended.stdout.startswith(
+        "UNKNOWN: Error: The inventory none.py"
+    )

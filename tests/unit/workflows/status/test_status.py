@@ -1,0 +1,141 @@
+"""The rows of the status, including hosts that can't be read."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+from datetime import UTC, datetime
+from typing import Any
+
+import pytest
+
+from roles.app.facts import SlotFacts
+from roles.engine.errors import RefusedError, UnreachableError
+from roles.engine.member import Member
+from roles.lb.facts import FoundServer
+from roles.redis.facts import FoundReplication
+from session_cluster.cluster.facts import HostFacts
+from session_cluster.status.rows import StatusRow, status_rows
+from tests.unit.doubles.certificates import make_certificate
+from tests.unit.doubles.examples import cluster, facts
+
+LB = "192.0.2.1"
+UNREACHABLE = UnreachableError("It does not answer.")
+UNREADABLE = RefusedError("It could not be read.")
+RELEASE = "0123456789ab"
+SERVING = {
+    "release": RELEASE,
+    "installed": (RELEASE,),
+    "whole": (RELEASE,),
+    "active": True,
+    "fresh": True,
+    "port": 8080,
+}
+UPSTREAM = (
+    FoundServer("192.0.2.11:8080", down=True),
+    FoundServer("192.0.2.12:8080", down=False),
+)
+
+REPLICATING = FoundReplication(leads=False, follows="192.0.2.22", hears=True)
+
+
+def rows(**found: HostFacts | RefusedError) -> Mapping[str, StatusRow]:
+    """Return the rows; hosts that aren't given are healthy, and `lb` is the load balancer."""
+    hosts: dict[str, HostFacts | RefusedError] = {
+        LB: found.pop("lb", facts(nginx_active=True)),
+        "app1": facts(**SERVING),
+        "app2": facts(**SERVING),
+        "redis1": facts(redis_answers=True),
+    }
+    return {row.host: row for row in status_rows(cluster(), hosts | found)}
+
+
+@pytest.mark.parametrize("host", ["lb", "app1", "redis1"])
+@pytest.mark.parametrize(
+    ("error", "health"), [(UNREACHABLE, "unreachable"), (UNREADABLE, "can't be read")]
+)
+def test_host_that_cannot_be_read_has_row_with_only_its_health(
+    host: str, error: RefusedError, health: str
+) -> None:
+    name, role = (LB, "lb") if host == "lb" else (host, host[:-1])
+    found = rows(**{host: error})
+    assert list(found) == [LB, "app1", "app2", "redis1"]
+    assert found[name] == StatusRow(name, role, None, (), None, health, None, None, None)
+    assert found["app2"].release == "0123456789ab" and found["app2"].drift == []
+
+
+def test_rotation_is_unknown_if_lb_or_app_server_cannot_be_read() -> None:
+    found = rows(lb=UNREADABLE)
+    assert found["app1"].in_rotation is found["app2"].in_rotation is None
+    found = rows(lb=facts(nginx_active=True, upstream=UPSTREAM), app2=UNREACHABLE)
+    assert (found["app1"].in_rotation, found["app2"].in_rotation) == (False, None)
+
+
+def test_rotation_is_read_from_reachable_load_balancers() -> None:
+    site = replace(cluster(), every_lb=(*cluster().lb, Member("lb2", "192.0.2.2")))
+    lb_facts = facts(nginx_active=True, upstream=UPSTREAM)
+    app_facts = dict.fromkeys(("app1", "app2"), facts(**SERVING))
+    hosts: dict[str, HostFacts | RefusedError] = {
+        LB: UNREACHABLE,
+        "lb2": lb_facts,
+        "redis1": UNREADABLE,
+    }
+    found = {row.host: row for row in status_rows(site, hosts | app_facts)}
+    assert (found["app1"].in_rotation, found["app2"].in_rotation) == (False, True)
+
+
+@pytest.mark.parametrize(
+    ("status", "health"),
+    [(200, "ready"), (404, "not ready (404)"), (503, "not ready (503)"), (0, "not ready")],
+)
+def test_health_of_unready_server_includes_its_status_code(status: int, health: str) -> None:
+    assert rows(app1=facts(**SERVING, answered=status))["app1"].health == health
+
+
+@pytest.mark.parametrize(
+    ("found", "health"),
+    [
+        ({}, "answers"),
+        ({"redis_answers": False}, "does not answer"),
+        ({"sentinel_primary": "192.0.2.21"}, "leads"),
+        ({"sentinel_primary": "-", "redis_replication": REPLICATING}, "follows 192.0.2.22"),
+        (
+            {"sentinel_primary": "-", "redis_replication": replace(REPLICATING, hears=False)},
+            "does not hear 192.0.2.22",
+        ),
+    ],
+)
+def test_health_of_redis_shows_primary_and_replicas(found: dict[str, Any], health: str) -> None:
+    primary = {"redis_answers": True, "redis_replication": FoundReplication(True, None, False)}
+    assert rows(redis1=facts(**primary | found))["redis1"].health == health
+
+
+def test_row_of_app_server_has_its_previous_release() -> None:
+    lingering = facts(
+        **SERVING, slots=[SlotFacts(state="draining", until=1_800_000_000, sessions=3)]
+    )
+    row = rows(app1=lingering)["app1"]
+    assert (row.previous_until, row.previous_sessions) == ("2027-01-15T08:00:00+00:00", 3)
+    assert rows()["app1"].previous_until is None
+
+
+def test_row_of_load_balancer_has_days_left_of_certificate() -> None:
+    certificate = make_certificate("shop.example", left=61.5, now=datetime.now(UTC)).certificate
+    site = cluster(server_names=["shop.example"], tls="self_signed")
+    hosts = dict.fromkeys((LB, "app1", "app2", "redis1"), facts(certificate=certificate))
+    found = {row.host: row for row in status_rows(site, hosts)}
+    assert found[LB].certificate_days == 61 and found[LB].drift == []
+    assert found["app1"].certificate_days is None
+
+
+def test_unloaded_firewall_is_reported_as_drift() -> None:
+    loaded = replace(facts().firewall, files="sum", is_loaded=True)
+    unloaded = replace(loaded, is_loaded=False)
+    assert rows(app1=facts(**SERVING, firewall=loaded))["app1"].drift == []
+    (problem,) = rows(app1=facts(**SERVING, firewall=unloaded))["app1"].drift or ()
+    assert problem == "the firewall is not what the last deploy loaded"
+
+
+def test_stopped_service_that_limits_caches_is_reported_as_drift() -> None:
+    stopped = rows(redis1=facts(redis_answers=True, redis_room="stopped"))["redis1"]
+    assert stopped.drift == [
+        "session-cluster-redis-room.service does not run: caches may take the sessions' memory"
+    ]

@@ -1,0 +1,231 @@
+"""Health checks by test visitors during a rollout, with healthy and failing releases."""
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from session_cluster.cluster.journey import StartPage
+from session_cluster.run.run import Run
+from session_cluster.visits import health_checks as visits
+from session_cluster.visits.health_checks import Visits, is_warm, keep_trying
+from session_cluster.visits.in_redis import Forgotten, forget
+from session_cluster.visits.walk import StepFailedError
+from tests.unit.doubles.answering_hosts import AnsweringHosts
+from tests.unit.doubles.examples import UPLOAD
+from tests.unit.doubles.fake_app import FakeApp, ReleaseHandler
+from tests.unit.doubles.jars import write_jar
+from tests.unit.doubles.loopback_transport import LoopbackTransport
+from tests.unit.doubles.role import FRESH_HOST
+
+UNREAD = "sessions: a session of the previous release can't be read: step 3 (GET /image/raw)"
+FAILURES = {
+    "answers 500": "smoke: step 2 (POST /image): expected status 200, found status 500; "
+    "tried # times in # s",
+    "refuses": "smoke: step 2 (POST /image): expected status 200, found status 403",
+    "swaps": "smoke: step 3 (GET /image/raw): expected {unique}, # bytes, found 7 other bytes",
+    "forgets": f"{UNREAD}: expected status 200, found status 500; tried # times in # s",
+}
+NUMBER = re.compile(r"(?<=tried )[2-9](?= times)|(?<=times in )\d+|(?<=unique}, )\d+")
+
+
+class Site:
+    """An app server on the loopback interface, and its test visitors."""
+
+    def __init__(self, folder: Path, patch: pytest.MonkeyPatch) -> None:
+        self.folder, self.transport = folder, LoopbackTransport()
+        self.release = FakeApp(folder, {})
+        self.hosts = AnsweringHosts(patch)
+        self.kept_in_redis = True
+        self.forgotten: set[str] = set()
+        patch.setattr(visits, "transport_of", lambda host: self.transport)
+        patch.setattr(visits, "forget", self.forget)
+
+    def forget(self, run: Run, keys: set[str]) -> Forgotten:
+        self.forgotten |= keys
+        return Forgotten(frozenset(keys) if self.kept_in_redis else frozenset())
+
+    def play(self, release: str, behaviour: str = "does well") -> None:
+        """Run a release with the given behaviour."""
+        folder = self.folder / "releases" / release
+        folder.mkdir(parents=True, exist_ok=True)
+        (folder / "behaviour").write_text(behaviour)
+        (self.folder / "running").write_text(f"{release} {self.release.server_port}")
+
+    def visits(self, **settings: object) -> Visits:
+        port = self.release.server_port
+        self.hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "active active", f"port {port}"]
+        jar = str(write_jar(self.folder / "site.jar"))
+        defaults = {
+            "smoke_timeout": 1,
+            "session_gate_timeout": 1,
+            "app_port": port,
+            "app_jar": jar,
+            "journey": UPLOAD,
+        }
+        run = self.hosts.run("deploy", **(defaults | settings))
+        return Visits(run, run.cluster.app[0], run.settings.app_port)
+
+
+@pytest.fixture
+def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Site]:
+    site = Site(tmp_path, monkeypatch)
+    site.play("r1")
+    yield site
+    site.release.close()
+
+
+def test_healthy_release_passes_and_keeps_no_test_sessions(site: Site) -> None:
+    visitors = site.visits()
+    visitors.write_probe()
+    site.play("r2")
+    assert visitors.failed_check(keeps_in_redis=True) is None
+    assert visitors.said == []
+    created = {f"spring:session:sessions:{session}" for session in site.release.sessions}
+    assert site.forgotten == created and len(created) == 2
+    server = visitors.run.cluster.app[0].address
+    assert set(site.transport.destinations) == {(server, site.release.server_port)}
+
+
+@pytest.mark.parametrize("behaviour", ["does well", "answers 500"])
+def test_probe_leaves_no_open_connection_that_would_delay_the_drain(
+    site: Site, behaviour: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # With HTTP/1.1 the server keeps connections open.
+    monkeypatch.setattr(ReleaseHandler, "protocol_version", "HTTP/1.1")
+    site.play("r1", behaviour)
+    site.visits().write_probe()
+    assert site.transport.channels and all(each.closed for each in site.transport.channels)
+
+
+@pytest.mark.parametrize("behaviour", FAILURES)
+def test_failing_release_reports_the_failed_check_and_its_error(site: Site, behaviour: str) -> None:
+    visitors = site.visits()
+    visitors.write_probe()
+    site.play("r2", behaviour)
+    gate = visitors.failed_check(keeps_in_redis=True)
+    assert gate and NUMBER.sub("#", gate) == FAILURES[behaviour]
+    assert site.forgotten == {f"spring:session:sessions:{each}" for each in site.release.sessions}
+
+
+def test_checks_are_repeated_if_a_release_is_slow_at_first(site: Site) -> None:
+    visitors = site.visits(smoke_timeout=20, session_gate_timeout=20)
+    visitors.write_probe()
+    site.play("r2", "slow at first")
+    assert visitors.failed_check(keeps_in_redis=True) is None
+    error = "expected status 200, found status 500"
+    assert visitors.said == [
+        f"passed on attempt 3; last error: {UNREAD}: {error}",
+        f"passed on attempt 5; last error: smoke: step 3 (GET /image/raw): {error}",
+    ]
+
+
+def test_first_requests_that_use_up_the_timeout_are_repeated(monkeypatch):
+    clock, step = [0], StartPage.model_validate({"get": "/"})
+    monkeypatch.setattr("time.monotonic", lambda: clock[0])
+
+    def attempt():
+        if clock[0] < 20:
+            clock[0] += 10
+            raise StepFailedError(1, step, "a response", "ReadTimeout", is_passing=True)
+
+    tried = keep_trying("smoke", 10, attempt)
+    assert not tried.failed and tried.said[0].startswith("passed on attempt 3")
+
+
+def test_smoke_check_fails_if_redis_lacks_the_session(site: Site) -> None:
+    site.kept_in_redis = False
+    assert site.visits().failed_check(keeps_in_redis=False) is None
+    gate = site.visits().failed_check(keeps_in_redis=True)
+    assert gate and gate.startswith("smoke: the test visitor has no session in the kit's Redis")
+    journey = [{"get": "/image"}]
+    assert site.visits(journey=journey).failed_check(keeps_in_redis=True) is None
+
+
+def test_failed_query_of_redis_is_not_reported_as_a_missing_session(
+    site: Site, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    visitors = site.visits()
+    monkeypatch.setattr(visits, "forget", forget)
+    site.hosts.answers["redis_forget"] = ["the connection to redis1 was lost: timed out"]
+    site.hosts.failing = {"redis_forget"}
+    assert visitors.failed_check(keeps_in_redis=True) == (
+        "smoke: can't query Redis from redis1 (the connection to redis1 was lost: timed out)"
+    )
+    site.hosts.failing = set()
+    site.hosts.answers["redis_forget"] = [*site.hosts.given["redis_forget"]["keys"].split(), "x"]
+    assert forget(visitors.run, ["a:1"]).keys == frozenset()
+
+
+def test_old_session_is_not_checked_if_the_old_release_created_none(site: Site) -> None:
+    site.play("r1", "answers 500")
+    visitors = site.visits()
+    visitors.write_probe()
+    (message,) = visitors.said
+    assert message.startswith("no test session from the running release: step 2 (POST /image)")
+    site.play("r2", "forgets")
+    assert visitors.failed_check(keeps_in_redis=True) is None
+
+
+@pytest.mark.parametrize(
+    ("behaviour", "keeps_in_redis", "message"),
+    [
+        ("does well", True, None),
+        ("forgets", True, "expected the same session, found a new one"),
+        ("does well", False, "the test visitor has no session in the kit's Redis"),
+        ("answers 500", True, "expected a status below 500, found status 500"),
+    ],
+)
+def test_start_page_must_keep_its_session(
+    site: Site, behaviour: str, keeps_in_redis: bool, message: str | None
+) -> None:
+    visitors = site.visits(journey=[])
+    visitors.write_probe()
+    site.play("r2", behaviour)
+    site.kept_in_redis = keeps_in_redis
+    gate = visitors.failed_check(keeps_in_redis=True)
+    assert (gate is None) if message is None else (gate and message in gate)
+    assert site.forgotten == {f"spring:session:sessions:{each}" for each in site.release.sessions}
+
+
+def test_start_page_without_a_session_is_enough(site: Site) -> None:
+    site.play("r1", "has no sessions")
+    visitors = site.visits(journey=[])
+    visitors.write_probe()
+    site.play("r2", "has no sessions")
+    assert visitors.failed_check(keeps_in_redis=True) is None
+    assert visitors.said == [] and site.forgotten == set()
+
+
+def test_ssh_server_without_tcp_forwarding_is_reported(site: Site) -> None:
+    site.transport.prohibited = True
+    gate = site.visits().failed_check(keeps_in_redis=True)
+    assert gate and "AllowTcpForwarding" in gate
+
+
+@pytest.mark.parametrize(
+    ("seconds", "warm"),
+    [
+        ([], False),
+        ([0.01] * 7, False),
+        ([0.01] * 8, True),
+        ([0.9, 0.8, 0.7, 0.6, 0.5, 0.4, 0.3, 0.2], False),
+        # A single slow look says nothing.
+        ([0.9, 0.02, 0.02, 0.02, 0.5, 0.02, 0.019, 0.02], True),
+    ],
+)
+def test_server_is_warm_when_it_no_longer_gets_faster(seconds: list[float], warm: bool) -> None:
+    assert is_warm(seconds) is warm
+
+
+@pytest.mark.parametrize(
+    ("path", "is_retried"), [("/login", True), ("", False), ("/a/actuator/health/readiness", False)]
+)
+def test_wrong_answer_is_retried_only_if_a_page_stands_in_for_actuator(
+    site, path, is_retried, monkeypatch
+):
+    monkeypatch.setattr(visits, "STARTING_RETRY_SECONDS", 0.1)
+    site.play("r1", "refuses")
+    failure = site.visits(readiness_path=path, smoke_timeout=3).failed_check(keeps_in_redis=False)
+    assert "found status 403" in failure and ("; tried" in failure) == is_retried

@@ -1,0 +1,23 @@
+"""The request to the virtual address."""
+
+import pytest
+
+from session_cluster.visits import virtual_ip
+from tests.unit.doubles.answering_hosts import AnsweringHosts
+
+ADDRESS = "192.0.2.9"
+
+
+def test_app_server_checks_address_that_this_machine_cannot_reach(
+    hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(virtual_ip, "_ask_here", lambda run: "timed out")
+    monkeypatch.setattr(virtual_ip, "PATIENCE", 0)
+    run = hosts.run(virtual_ip=ADDRESS)
+    assert virtual_ip.unanswered(run) is None
+    assert hosts.given["asks_nginx"]["url"] == f"http://{ADDRESS}:80/"
+    hosts.failing.add("asks_nginx")
+    hosts.answers["asks_nginx"] = ["000"]
+    message = virtual_ip.unanswered(run) or ""
+    assert "tried from this machine (timed out) and from app1 (000)" in message
+    assert virtual_ip.unanswered(hosts.run()) is None
