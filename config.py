@@ -11,17 +11,16 @@ sys.dont_write_bytecode = bool(sys.flags.dont_write_bytecode)
 gc.set_threshold(100_000)
 atexit.register(gc.freeze)
 
-from pyinfra import config, state
+from pyinfra import config, logger, state
 
 from roles.engine.pyinfra_internals import cache_calculations
 from roles.engine.steps.failures import keep_unreached_hosts, report_interruption, stop_at_failures
-from session_cluster.output.quiet_log import hide_machinery
-from session_cluster.output.quiet_run import replace_output
+from session_cluster.output.quiet_run import is_for_people, replace_output
 from session_cluster.retire.steps import retirement_of
 from session_cluster.startup.inputs import replace_pyinfra_readers, validate_cluster
 from session_cluster.startup.invocation import (
     is_quiet,
-    must_ask,
+    kit_command,
     only_reads,
     only_retires,
     refuse_unsafe_invocation,
@@ -42,7 +41,7 @@ elif only_retires():
 else:
     stop_at_failures(state, validate=validate_cluster if runs_kit_script() else None)
 report_interruption(state, RUN_AGAIN if runs_kit_script() else "")
-if is_quiet():
-    log = hide_machinery()
-    if not only_reads():
-        replace_output(state, log, asks=must_ask())
+if is_quiet() and only_reads():
+    logger.addFilter(is_for_people)
+elif is_quiet():
+    replace_output(state, kit_command())

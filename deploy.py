@@ -17,7 +17,6 @@ from roles.virtual_ip import steps as virtual_ip
 from session_cluster.cluster.peers import unit_patterns
 from session_cluster.hooks import steps as hooks
 from session_cluster.provision import firewall, hosts, network
-from session_cluster.provision.metrics import metrics_script
 from session_cluster.rollout import steps as rollout
 from session_cluster.runs import begin
 
@@ -58,7 +57,7 @@ if "lb" in roles:
     acme.request(run, member)
 firewall.shut_out(run, member)
 baseline.apply(run, member)
-monitoring.apply(run, member, metrics_script(cluster, member))
+monitoring.apply(run, member, hosts.metrics_script(cluster, member))
 
 locking.release(run, member)
 network.show_site_at_end(run)

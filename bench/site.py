@@ -45,7 +45,7 @@ class Kit:
     def step_times(self, *arguments: str, script: str = "deploy.py") -> dict[str, float]:
         """Return the seconds from the command to the first "start", the "cutover" and the "end"."""
         began = monotonic()
-        lines = listen(self._command(script, *arguments), lab_environment(self.topology))
+        lines = listen(self._command("-v", script, *arguments), lab_environment(self.topology))
         times = {"end": monotonic() - began}
         for (moment, line), (following, _) in pairwise(lines):
             name = line.strip().partition(":")[0]

@@ -7,11 +7,11 @@ from dataclasses import dataclass, field, replace
 from bench.floors import ready_again_seconds
 from bench.machine import machine_facts
 from bench.site import Site, bare_site
+from evidence.batches import read_batches
 from evidence.findings import Findings
 from evidence.hosts import describe
 from evidence.sizes import Sized
 from evidence.sizing import measure_sizes
-from evidence.turns import read_turns
 from evidence.visit import Event, Phase, Visit
 from lab.commands import BIN, LAB_INVENTORY, lab_environment
 from lab.ledger.traffic import Traffic
@@ -102,7 +102,7 @@ class Story:
                 lambda line: output.append((traffic.elapsed, line)),
             )
             traffic.last(AFTER_SECONDS)
-        self._keep(profile, event, traffic, *read_turns(output))
+        self._keep(profile, event, traffic, *read_batches(output))
 
     def _deploy(
         self, profile: Profile, title: str, on_line: Callable[[str], None] = lambda line: None
@@ -114,7 +114,7 @@ class Story:
             "release_label": f"evidence-{self.releases}",
         }
         overrides = [part for item in data.items() for part in ("--data", "=".join(item))]
-        command = [str(BIN / "pyinfra"), "-y", str(LAB_INVENTORY), "deploy.py", *overrides]
+        command = [str(BIN / "pyinfra"), "-y", "-v", str(LAB_INVENTORY), "deploy.py", *overrides]
         self.phases.run(title, command, lab_environment(self.site.topology), on_line)
 
     def _keep(self, profile: Profile, event: Event, traffic: Traffic, *phases: Phase) -> None:

@@ -98,9 +98,10 @@ baseline = False
 backup_folder = "backups"
 backup_public_key = ""
 
-# How many backups to keep in backup_folder; 0 keeps all. The status and the alerts report a last
-# backup that is older than backup_max_hours; 0 expects no backups.
+# How many backups to keep in backup_folder; 0 keeps all.
 keep_backups = 0
+
+# The status and the alerts report a last backup that is older than this; 0 expects no backups.
 backup_max_hours = 26
 
 # For `restore` and `drill`: the backup file, and the private key file that decrypts it.

@@ -51,8 +51,9 @@ rollback_on_failure = "fleet"
 # Whether `patch` may restart the only app server. A reboot can outlast its held requests.
 allow_downtime = False
 
-# How app servers change to another release, profile or other settings. "side_by_side" is
-# blue-green: the new one starts in the other slot, on all servers at once, and gets the new
+# How app servers change to another release, profile or other settings: "side_by_side" (blue-green),
+# "in_place", or "auto" to let the kit choose.
+# With blue-green, the new one starts in the other slot, on all servers at once, and gets the new
 # visitors when it has passed all health checks. This needs memory for both and a second port
 # (app_port + 10000, or - 10000 above 22767). "in_place": the servers restart one after the other,
 # with their sessions. "auto": blue-green where that is possible; the plan gives the reason if not.

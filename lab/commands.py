@@ -108,9 +108,7 @@ def printed_changes(output: str) -> int:
 
 def host_keys(topology: Topology, inventory: Path = LAB_INVENTORY) -> Outcome:
     """Show the hosts' SSH keys."""
-    return _run(
-        topology, [str(BIN / "python"), "-m", "session_cluster.verify.host_keys", str(inventory)]
-    )
+    return _run(topology, [str(BIN / "python"), "-m", "verify.host_keys", str(inventory)])
 
 
 def verify(

@@ -3,7 +3,7 @@
 lb, app, redis          nginx, the app's two slots, and Redis with Sentinel and TLS
 certificates            self-signed, supplied by the operator, or from an ACME CA
 firewall, virtual_ip, baseline (hardening), monitoring
-system, network         every host's packages, resources and addresses
+system                  every host's packages, resources and addresses
 site.py                 the settings that several roles share
 engine                  scripts, steps, the lock and SSH; it knows no role
 

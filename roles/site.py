@@ -1,9 +1,10 @@
-"""The settings and limits on which the load balancers, the app and Redis must agree."""
+"""The settings, limits and paths on which the load balancers, the app and Redis must agree."""
 
 from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field, StringConstraints
 
+from roles.engine.paths import AppPath, EnginePaths
 from roles.engine.setting_types import CookieName, Percent, RoleSettings, Seconds
 
 Profile = Literal["clustered", "sticky", "local"]
@@ -48,5 +49,16 @@ class SiteSettings(RoleSettings):
 
     @property
     def session_timeout_seconds(self) -> int:
-        """The lifetime of an idle session in seconds."""
         return seconds_of(self.session_timeout)
+
+
+class SitePaths(EnginePaths):
+    """The files on an app server that concern both the app and Redis."""
+
+    unit = AppPath("{app}.service")
+    # The active slot's; it contains the Redis password.
+    environment_file = AppPath("/etc/{app}/{app}.env")
+    # Closes the app's connections to a demoted primary.
+    follower_script_file = AppPath("/etc/{app}/follow-redis.sh")
+    follower_unit = AppPath("session-cluster-{app}-redis.service")
+    follower_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-redis.service")

@@ -180,5 +180,4 @@ def host_keys(arguments: Sequence[str]) -> None:
 
 
 def main() -> None:
-    """Run the command line."""
     cli(prog_name="session-cluster")

@@ -61,10 +61,7 @@ def path_on_site_port(url: str) -> str | None:
 
 
 def find_actuator(
-    app_port: int,
-    readiness_port: int | None,
-    readiness_path: str,
-    *properties: Mapping[str, Any],
+    app_port: int, readiness_port: int | None, readiness_path: str, *properties: Mapping[str, Any]
 ) -> Actuator:
     """Return an app's Actuator from the settings and Spring's properties; later ones win.
 

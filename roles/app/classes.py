@@ -60,7 +60,6 @@ class RedisCode:
 
 
 def own_classes(archive: ZipFile) -> dict[str, bytes]:
-    """Return the app's own classes by name."""
     return {
         name.split("/", 2)[2].removesuffix(".class").replace("/", "."): archive.read(name)
         for name in archive.namelist()

@@ -15,7 +15,7 @@ from roles.app.facts import Revision
 from roles.app.revisions import has_kept
 from roles.app.steps import AppRun, incoming_file, upload
 from roles.engine.member import Member
-from roles.engine.steps.changes import Commands, refuse, run_step
+from roles.engine.steps.changes import Commands, refuse, script_step
 
 # In seconds, for a release of some hundred megabytes over a slow line.
 GIVE_TIMEOUT = 600
@@ -55,13 +55,12 @@ def bring_revision(
             "sha256": sha256(archive).hexdigest(),
             "address": member.address,
         }
-        yield FunctionCommand(run_step, (run, "receive", variables), {})
+        yield script_step(run, "receive", variables)
 
 
 def apply(
     run: AppRun, member: Member, servers: Sequence[Member], desired: Callable[[], Revision]
 ) -> None:
-    """Ensure that an app server has the revision of a rollback."""
     bring_revision(
         name=f"Copy {desired().name} to servers that lack it",
         run=run,

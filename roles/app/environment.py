@@ -7,7 +7,6 @@ from roles.app.actuator import LOOPBACK
 from roles.app.artifact import Artifact
 from roles.app.dependencies import boot_is_before, keeps_own_sessions
 from roles.app.jar_properties import active_properties, effective, list_elements
-from roles.app.old_boot import boot2_variables
 from roles.app.proxies import internal_proxies
 from roles.app.settings import AppSettings
 from roles.app.spring import (
@@ -16,6 +15,7 @@ from roles.app.spring import (
     SESSION_AUTO_CONFIGURATIONS,
     SHUTDOWN_PHASE,
     SHUTDOWN_SECONDS,
+    boot2_variables,
     canonical,
     configured_names,
     configured_values,

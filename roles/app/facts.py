@@ -137,7 +137,6 @@ class AppFacts(SystemFacts):
 
     @property
     def ready(self) -> bool:
-        """Return whether the app reported that it is ready."""
         return self.answered == 200
 
     @property

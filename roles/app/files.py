@@ -1,4 +1,4 @@
-"""An app server's environment, properties and unit, as text."""
+"""An app server's environment, properties and units, and the files that its slots share."""
 
 from collections.abc import Mapping
 from hashlib import sha256
@@ -11,7 +11,9 @@ from roles.app.paths import AppPaths
 from roles.app.settings import AppSettings
 from roles.app.spring import shutdown_seconds, stop_seconds
 from roles.engine.member import Member
-from roles.engine.templates import render
+from roles.engine.scripts import script_text
+from roles.engine.steps.lock import SILENCE_SECONDS
+from roles.engine.templates import TEMPLATES, render
 
 # Sandbox options for the app and for the code that release.sh runs.
 COMMON_SANDBOX = (
@@ -41,6 +43,10 @@ COMMON_SANDBOX = (
     "UMask=0077",
 )
 SANDBOX = (*COMMON_SANDBOX, "RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX")
+# Settings change more often than releases, so `keep_releases` doesn't limit the revisions.
+MOST_REVISIONS = 50
+# With less available memory, a host stops its second JVM.
+LEAST_MB = 48
 
 
 def unpacking_sandbox(paths: AppPaths) -> tuple[str, ...]:
@@ -85,7 +91,6 @@ Quoting.add_representer(
 
 
 def render_properties(settings: AppSettings) -> str:
-    """Render spring_properties as YAML."""
     # Quoted, because Spring's YAML parser takes more strings for numbers than this one.
     properties = yaml.dump(
         settings.spring_properties, Dumper=Quoting, sort_keys=True, width=float("inf")
@@ -120,3 +125,36 @@ def revision_name(release: str, environment: str, properties: str, unit: str) ->
     """Return the name of a release with its settings, which is the same on every server."""
     settings = sha256("\0".join([environment, properties, unit]).encode()).hexdigest()
     return f"{release}.{settings[:SETTINGS_LENGTH]}"
+
+
+def slot_variables(settings: AppSettings, url_address: str) -> dict[str, str]:
+    return {
+        "url_address": url_address,
+        "readiness": settings.actuator.urls["readiness"],
+        "start_timeout": str(settings.start_timeout),
+        "readiness_timeout": str(settings.readiness_timeout),
+    }
+
+
+def shared_files(settings: AppSettings, url_address: str) -> dict[str, str]:
+    """Return each file's text by its path, in the order of their checksum in facts.sh."""
+    paths = settings.paths
+    limits = {
+        "session_seconds": str(settings.session_timeout_seconds),
+        "silence_seconds": str(SILENCE_SECONDS),
+        "least_mb": str(LEAST_MB),
+    }
+
+    def unit(template: str) -> str:
+        return render(f"app/systemd/system/{template}.j2", **paths.variables)
+
+    return {
+        paths.unit_file: unit("app.service"),
+        paths.unit_options: unit("app.service.d/zz-log.conf"),
+        paths.slot_options: unit("app@.service.d/00-slot.conf"),
+        paths.slot_beans: (TEMPLATES / "app/etc/slot.xml").read_text(encoding="utf-8"),
+        paths.supervisor_unit_file: unit("supervisor.service"),
+        paths.supervisor_script: script_text(
+            "supervisor", paths.variables | slot_variables(settings, url_address) | limits
+        ),
+    }

@@ -47,7 +47,6 @@ def choose_java(settings: AppSettings, facts: AppFacts, artifact: Artifact | Non
 
 
 def java_path(settings: AppSettings, facts: AppFacts, artifact: Artifact | None) -> str:
-    """Return the path of the Java that runs the app on a host."""
     return settings.java_command or choose_java(settings, facts, artifact).path or ANY_JAVA
 
 

@@ -1,14 +1,14 @@
 """Paths on an app server."""
 
-from roles.engine.paths import AppPath, EnginePaths
+from roles.engine.paths import AppPath
+from roles.site import SitePaths
 
 SLOTS = ("blue", "green")
 
 
-class AppPaths(EnginePaths):
+class AppPaths(SitePaths):
     """The app's unit, configuration, releases and data folders."""
 
-    unit = AppPath("{app}.service")
     # A pattern for both slots.
     slot_units = AppPath("{app}@*.service")
     supervisor_unit = AppPath("session-cluster-{app}-slots.service")
@@ -16,8 +16,6 @@ class AppPaths(EnginePaths):
     archive_unit = AppPath("session-cluster-{app}-archive")
     unit_file = AppPath("/etc/systemd/system/{app}.service")
     configuration = AppPath("/etc/{app}")
-    # The active slot's; it contains the Redis password.
-    environment_file = AppPath("/etc/{app}/{app}.env")
     properties_file = AppPath("/etc/{app}/application.yml")
     home = AppPath("/opt/{app}")
     releases = AppPath("/opt/{app}/releases")

@@ -6,23 +6,29 @@ from hashlib import sha256
 from pathlib import Path
 from shlex import quote
 
-from pyinfra.api.command import FileUploadCommand, FunctionCommand
+from pyinfra.api.command import FileUploadCommand
 from pyinfra.api.operation import operation
 from pyinfra.operations import files, server
 
 from roles.app.artifact import Artifact
 from roles.app.delta import delta
 from roles.app.facts import AppFacts
-from roles.app.files import unpacking_sandbox
+from roles.app.files import shared_files, unpacking_sandbox
 from roles.app.java import java_path
 from roles.app.paths import SLOTS, AppPaths
 from roles.app.settings import AppSettings
-from roles.app.slots import shared_files
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical
 from roles.engine.installed_files import InstalledFile, encoded, environment, plain, properties
 from roles.engine.member import Member
 from roles.engine.scripts import script_text
-from roles.engine.steps.changes import Commands, run_step, step, step_variables, steps, under_lock
+from roles.engine.steps.changes import (
+    Commands,
+    script_step,
+    step,
+    step_variables,
+    steps,
+    under_lock,
+)
 from roles.engine.steps.run import RoleRun
 
 # TCP retries before the kernel closes a connection: 6 s instead of Linux's 15 minutes. Until then,
@@ -43,7 +49,7 @@ def shorten_tcp_timeout(run: AppRun, member: Member) -> Commands:
         load = f"[ ! -w {switch} ] || sysctl -q -p {AppPaths.sysctl_of_apps}"
         line = quote(f"{SYSCTL_NAME} = {SENDS_AGAIN}")
         command = f"echo {line} >{AppPaths.sysctl_of_apps} && {{ {load}; }}"
-        yield FunctionCommand(run_step, (run, "command", {"command": command}), {})
+        yield script_step(run, "command", {"command": command})
 
 
 @step("Set up the two slots")
@@ -53,7 +59,7 @@ def install_slots(run: AppRun, member: Member) -> Commands:
     checksum = sha256("".join(texts.values()).encode()).hexdigest()
     if run.facts(member).shared_by_slots != checksum:
         variables = {"texts": encoded(texts), "url_address": member.url_address}
-        yield FunctionCommand(run_step, (run, "install_slots", variables), {})
+        yield script_step(run, "install_slots", variables)
 
 
 def incoming_file(run: AppRun, kind: str) -> str:
@@ -80,7 +86,6 @@ def upload(run: AppRun, file: Path, incoming: str) -> Commands:
 
 @operation()
 def install_release(run: AppRun, member: Member, artifact: Artifact) -> Commands:
-    """Upload and unpack the release."""
     facts, incoming = run.facts(member), incoming_file(run, "jar")
     release = artifact.release(run.settings.release_label)
     if release in facts.whole:
@@ -96,11 +101,10 @@ def install_release(run: AppRun, member: Member, artifact: Artifact) -> Commands
         "sha256": artifact.sha256,
         "pieces": parts.pieces,
     }
-    yield FunctionCommand(run_step, (run, "release", variables), {})
+    yield script_step(run, "release", variables)
 
 
 def _release_variables(run: AppRun, release: str, java: str) -> dict[str, str]:
-    """Return the variables of the scripts that run code of a release."""
     return {
         "release_folder": run.settings.paths.release(release),
         "java": java,
@@ -124,9 +128,7 @@ def archive_classes(run: AppRun, member: Member, artifact: Artifact) -> Commands
     facts, release = run.facts(member), artifact.release(run.settings.release_label)
     java = java_path(run.settings, facts, artifact)
     if release not in facts.whole or facts.wants_archive or facts.running_java not in (None, java):
-        yield FunctionCommand(
-            run_step, (run, "background", archive_service(run, release, java)), {}
-        )
+        yield script_step(run, "background", archive_service(run, release, java))
 
 
 def installed_files(

@@ -7,7 +7,6 @@ from roles.engine.templates import render
 
 
 def baseline_files() -> dict[str, str]:
-    """Return each file's text by its path."""
     return {
         BaselinePaths.sshd_baseline: render("ssh/sshd_config.d/session-cluster.conf"),
         BaselinePaths.kernel_baseline: render("sysctl.d/session-cluster-baseline.conf"),

@@ -1,8 +1,6 @@
 """Hardens sshd and the kernel if configured; the host reverts a change that locks the kit out."""
 
 from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
-from pyinfra.api.state import State
 
 from roles.baseline.facts import BaselineFacts
 from roles.baseline.files import baseline_files, baseline_sum
@@ -10,22 +8,17 @@ from roles.baseline.paths import BaselinePaths
 from roles.baseline.settings import BaselineSettings
 from roles.engine.installed_files import InstalledFile, plain
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT
 from roles.engine.steps.changes import (
-    TRIAL_SECONDS,
+    TRIAL_TIMEOUT,
     Commands,
-    change,
-    confirm,
-    run_step,
-    show,
+    on_trial,
+    script_step,
     step,
     trial_place,
 )
 from roles.engine.steps.run import RoleRun
 
 BASELINE_TRIAL = trial_place("baseline")
-# It may wait for another run's step, and for another app's trial.
-BASELINE_TIMEOUT = BUSY_TIMEOUT + 2 * TRIAL_SECONDS
 BaselineRun = RoleRun[BaselineSettings, BaselineFacts]
 
 
@@ -36,13 +29,7 @@ def _variables(action: str) -> dict[str, str]:
         "sshd_text": texts[BaselinePaths.sshd_baseline],
         "kernel_text": texts[BaselinePaths.kernel_baseline],
         "trial": BASELINE_TRIAL,
-        "trial_seconds": str(TRIAL_SECONDS),
     }
-
-
-def _try(state: State, host: Host, run: BaselineRun) -> bool:
-    tried = change(run, host, "baseline", _variables("try"), BASELINE_TIMEOUT)
-    return show(host, confirm(run, host, BASELINE_TRIAL) if tried.succeeded else tried)
 
 
 @step("Apply or remove the hardening of sshd and the kernel")
@@ -51,10 +38,10 @@ def apply(run: BaselineRun, member: Member) -> Commands:
     found = run.facts(member).baseline
     if run.settings.baseline:
         if found != baseline_sum():
-            yield FunctionCommand(_try, (run,), {})
+            yield FunctionCommand(on_trial, (run, "baseline", _variables("try")), {})
     elif found:
         variables = _variables("leave")
-        yield FunctionCommand(run_step, (run, "baseline", variables, BASELINE_TIMEOUT), {})
+        yield script_step(run, "baseline", variables, TRIAL_TIMEOUT)
 
 
 def installed_files(run: BaselineRun) -> list[InstalledFile]:

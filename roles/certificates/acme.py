@@ -8,14 +8,12 @@ from base64 import b64encode
 from datetime import UTC, datetime
 from hashlib import sha256
 
-from pyinfra.api.command import FunctionCommand
-
 from roles.certificates.paths import CertificatePaths
 from roles.certificates.plan import is_renewed, needs_acme_certificate
 from roles.certificates.self_signed import CertificateRun
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT, script_file
-from roles.engine.steps.changes import Commands, run_step, step
+from roles.engine.steps.changes import Commands, script_step, step
 from roles.engine.templates import render
 
 # How long the hook waits for a deploy that is changing nginx's files, in seconds.
@@ -72,11 +70,11 @@ def request(run: CertificateRun, member: Member) -> Commands:
         "leads_here": _encoded(script_file("leads_here.py").read_text(encoding="utf-8")),
     }
     timeout = 2 * BUSY_TIMEOUT + ASK_TIMEOUT + NAME_TIMEOUT * len(settings.server_names)
-    yield FunctionCommand(run_step, (run, "acme", variables, timeout), {})
+    yield script_step(run, "acme", variables, timeout)
 
 
 @step("Stop renewing the CA's certificate")
 def forget(run: CertificateRun, member: Member) -> Commands:
     """Stop renewing a certificate that is no longer configured."""
     if run.settings.tls != "acme" and run.facts(member).acme:
-        yield FunctionCommand(run_step, (run, "acme_leave", {}, BUSY_TIMEOUT), {})
+        yield script_step(run, "acme_leave", {}, BUSY_TIMEOUT)

@@ -4,13 +4,11 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 from ipaddress import ip_address
 
-from pyinfra.api.command import FunctionCommand
-
 from roles.certificates.facts import CertificateFacts
 from roles.certificates.plan import needs_self_signed
 from roles.certificates.settings import CertificateSettings
 from roles.engine.member import Member
-from roles.engine.steps.changes import Commands, run_step, step
+from roles.engine.steps.changes import Commands, script_step, step
 from roles.engine.steps.run import RoleRun
 
 # The longest lifetime that browsers accept (CA/Browser Forum's rule until March 2026, which some of
@@ -37,8 +35,5 @@ def _is_address(name: str) -> bool:
 def make_certificate(run: CertificateRun, member: Member) -> Commands:
     """Create a self-signed certificate on a load balancer that needs one."""
     if needs_self_signed(run.settings, run.facts(member), datetime.now(UTC)):
-        variables = {
-            "alternatives": alternatives(run.settings.server_names),
-            "days": str(DAYS),
-        }
-        yield FunctionCommand(run_step, (run, "certificates", variables, TIMEOUT), {})
+        variables = {"alternatives": alternatives(run.settings.server_names), "days": str(DAYS)}
+        yield script_step(run, "certificates", variables, TIMEOUT)

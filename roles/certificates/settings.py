@@ -62,7 +62,6 @@ class CertificateSettings(RoleSettings):
 
     @property
     def acme_url(self) -> str:
-        """Return the ACME directory that certificates are requested from."""
         return self.acme_directory or LETS_ENCRYPT
 
     def certificate_files(self, kit_file: str) -> tuple[str, str]:

@@ -31,8 +31,7 @@ def read_facts(kind: type[Facts], found: Found) -> Facts:
 def fact(read: Callable[[Sequence[str]], Any], name: str = "") -> Any:
     """Declare a field that is read from the values of `name`, by default its own name."""
     return field(
-        default=read(()),
-        metadata={"read": lambda own, found: read(found.get(name or own, ()))},
+        default=read(()), metadata={"read": lambda own, found: read(found.get(name or own, ()))}
     )
 
 

@@ -1,8 +1,13 @@
-"""A host of an inventory and of a cluster."""
+"""A host of an inventory and of a cluster, and the address at which the others reach it."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any
+
+from roles.engine.errors import RefusedError
+
+CURE = "set `address` in the inventory to the IP address at which the other hosts reach it."
 
 
 def url_address(address: str) -> str:
@@ -29,3 +34,54 @@ class InventoryHost:
     name: str
     groups: tuple[str, ...]
     data: Mapping[str, Any]
+
+
+def host_address(name: str, data: Mapping[str, Any]) -> str:
+    """Return a host's address: `address`, else `ssh_hostname`, else its name.
+
+    Raises RefusedError if it is not an IP address, or one that other hosts can't reach.
+    """
+    try:
+        return address_of(str(data.get("address") or data.get("ssh_hostname") or name))
+    except ValueError as error:
+        raise RefusedError(f"The address of {name} is {error}: {CURE}") from None
+
+
+def address_of(given: str) -> str:
+    """Return an IP address in its short form, and an IPv4-mapped IPv6 address as IPv4.
+
+    Raises ValueError if it is not an IP address, or one that other hosts can't reach.
+    """
+    try:
+        address = ip_address(given)
+    except ValueError:
+        raise ValueError(f"{given!r}, which is not an IP address") from None
+    if isinstance(address, IPv6Address):
+        address = address.ipv4_mapped or address
+    if kind := _unreachable_kind(address):
+        raise ValueError(f"{given}, {kind}")
+    return str(address)
+
+
+def _unreachable_kind(address: IPv4Address | IPv6Address) -> str | None:
+    if address.is_unspecified:
+        return "the wildcard address"
+    if address.is_loopback:
+        return "a loopback address"
+    if address.is_multicast:
+        return "a multicast address"
+    if isinstance(address, IPv6Address) and (address.scope_id or address.is_link_local):
+        return "which is only valid on one link"
+    return None
+
+
+def refuse_shared_addresses(addresses: Iterable[tuple[str, str]]) -> None:
+    """Refuse two hosts with the same address; takes each host's name and address."""
+    owners: dict[str, str] = {}
+    for name, address in addresses:
+        if address in owners:
+            raise RefusedError(
+                f"{owners[address]} and {name} have the same address, {address}: each host needs "
+                "its own."
+            )
+        owners[address] = name

@@ -1,6 +1,6 @@
 """pyinfra's internals that the kit replaces or relies on, because pyinfra has no hooks for them.
 
-Written for pyinfra 3.10. tests/unit/roles/engine/test_pyinfra_internals.py fails if pyinfra changes them.
+Written for pyinfra 3.10. test_pyinfra_internals.py fails if pyinfra changes them.
 """
 
 import importlib
@@ -95,30 +95,10 @@ def are_readers_replaced() -> bool:
 
 def show_only_output() -> None:
     """Print the output of commands to stdout, and of pyinfra only its warnings and errors."""
-    main, command_line = _module("pyinfra_cli.main"), _module("pyinfra_cli.cli")
-    main.set_echo = lambda echo: set_echo(lambda message=None, **options: echo(message))
-    command_line.print_results = lambda state: None
+    _module("pyinfra_cli.main").set_echo = lambda echo: set_echo(
+        lambda message=None, **options: echo(message)
+    )
     logger.addFilter(lambda record: record.levelno >= logging.WARNING)
-
-
-def confirm(question: str) -> bool:
-    """Ask the user to confirm, as pyinfra does."""
-    return bool(_module("pyinfra_cli.cli")._do_confirm(question))
-
-
-def replace_confirmation(confirmed: Callable[[], bool]) -> None:
-    """Replace pyinfra's table of changes, and its question whether to make them."""
-    command_line = _module("pyinfra_cli.cli")
-    prepare = command_line._handle_commands
-
-    def prepare_and_ask(*arguments: Any, **options: Any) -> tuple[bool, State, object]:
-        _, state, config = prepare(*arguments, **options)
-        if not confirmed():
-            command_line._exit()
-        # False: pyinfra prints no changes and asks nothing.
-        return False, state, config
-
-    command_line._handle_commands = prepare_and_ask
 
 
 def cache_calculations() -> None:

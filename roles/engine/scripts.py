@@ -66,18 +66,17 @@ def _scripts() -> Mapping[str, Path]:
 
 
 def script_file(name: str) -> Path:
-    """Find a script by its file name."""
     return _scripts()[name]
 
 
 @cache
 def _read(path: Path) -> str:
     text = path.read_text(encoding="utf-8")
-    return PART.sub(lambda part: _read(_part(part[1])), text)
+    return PART.sub(lambda part: script_part(part[1]), text)
 
 
-def _part(name: str) -> Path:
-    return next(folder / name for folder in PACKAGES if (folder / name).exists())
+def script_part(name: str) -> str:
+    return _read(next(folder / name for folder in PACKAGES if (folder / name).exists()))
 
 
 @cache

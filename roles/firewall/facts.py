@@ -30,7 +30,6 @@ class FoundFirewall:
 
     @property
     def is_used_by_others(self) -> bool:
-        """Return whether another app on the host uses the firewall."""
         return "asks" in self.other_apps.values()
 
 

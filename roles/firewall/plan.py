@@ -44,7 +44,6 @@ def has_firewall(
 def blocked_services(
     settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
 ) -> list[str]:
-    """Return the services on a host that the firewall would block."""
     allowed = {each.port for each in services if each.runs}
     allowed |= {f"{facts.firewall.app_port}/tcp", *settings.firewall_open}
     return [

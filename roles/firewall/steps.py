@@ -5,19 +5,14 @@ from collections.abc import Callable, Mapping, Sequence
 from enum import StrEnum
 
 from pyinfra.api.command import FunctionCommand, PyinfraCommand
-from pyinfra.api.host import Host
-from pyinfra.api.state import State
 
 from roles.engine.installed_files import InstalledFile, plain
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT
 from roles.engine.steps.changes import (
-    TRIAL_SECONDS,
+    TRIAL_TIMEOUT,
     Commands,
-    change,
-    confirm,
-    run_step,
-    show,
+    on_trial,
+    script_step,
     step,
     trial_place,
 )
@@ -36,8 +31,6 @@ from roles.firewall.settings import FirewallSettings
 
 CHOICES = 'Set firewall="on" to enable it anyway, or "off" to hide this message.'
 FIREWALL_TRIAL = trial_place("firewall")
-# It may wait for a step of its own app, and for another app's step and trial.
-LOAD_TIMEOUT = 2 * BUSY_TIMEOUT + 2 * TRIAL_SECONDS
 FirewallRun = RoleRun[FirewallSettings, FirewallFacts]
 
 
@@ -110,7 +103,6 @@ def _variables(action: FirewallAction, rules: Sequence[str]) -> dict[str, str]:
         "action": action,
         "rules": "".join(f"{rule}\n" for rule in rules),
         "trial": FIREWALL_TRIAL,
-        "trial_seconds": str(TRIAL_SECONDS),
         "table_text": texts[FirewallPaths.firewall_table],
         "loader_text": texts[FirewallPaths.firewall_loader],
         "unit_text": texts[FirewallPaths.firewall_unit_file],
@@ -120,13 +112,7 @@ def _variables(action: FirewallAction, rules: Sequence[str]) -> dict[str, str]:
 
 def _open(run: FirewallRun, rules: Sequence[str]) -> PyinfraCommand:
     variables = _variables(FirewallAction.OPEN, rules)
-    return FunctionCommand(run_step, (run, "firewall", variables, LOAD_TIMEOUT), {})
-
-
-def _try(state: State, host: Host, run: FirewallRun, rules: Sequence[str]) -> bool:
-    variables = _variables(FirewallAction.TRY, rules)
-    tried = change(run, host, "firewall", variables, LOAD_TIMEOUT)
-    return show(host, confirm(run, host, FIREWALL_TRIAL) if tried.succeeded else tried)
+    return script_step(run, "firewall", variables, TRIAL_TIMEOUT)
 
 
 @step("Open the firewall to new hosts")
@@ -155,7 +141,8 @@ def shut_out(
     is_current = rules_during(found, wanted) == wanted
     if has_firewall(run.settings, services, facts):
         if not (is_current and found.is_loaded and found.files == firewall_sum()):
-            yield FunctionCommand(_try, (run, wanted), {})
+            variables = _variables(FirewallAction.TRY, wanted)
+            yield FunctionCommand(on_trial, (run, "firewall", variables), {})
     elif found.files is None and not is_current:
         yield _open(run, wanted)
 
@@ -163,7 +150,6 @@ def shut_out(
 def installed_files(
     run: FirewallRun, member: Member, services: Sequence[Service]
 ) -> list[InstalledFile]:
-    """Return the host's firewall files after the run."""
     if not (rules := _rules(run, member, services)):
         return []
     texts = {run.settings.paths.firewall_rules: "".join(f"{rule}\n" for rule in rules)}

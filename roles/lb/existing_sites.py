@@ -53,7 +53,6 @@ class _Block:
 
 
 def read_nginx(text: str) -> Iterator[NginxSite | NginxUpstream]:
-    """Yield the sites and upstreams of all files."""
     _, *parts = FILE.split(text)
     for file, content in zip(parts[::2], parts[1::2], strict=True):
         yield from _read_file(file, content)

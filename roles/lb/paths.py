@@ -33,5 +33,4 @@ class LbPaths(CertificatePaths):
 
 
 def nginx_default_file(port: int) -> str:
-    """Return the path of a port's default server."""
     return LbPaths.nginx_default_files.replace("*", str(port))

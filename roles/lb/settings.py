@@ -3,11 +3,7 @@
 from collections.abc import Mapping
 from typing import Annotated, Any, Literal
 
-from pydantic import (
-    BeforeValidator,
-    Field,
-    StringConstraints,
-)
+from pydantic import BeforeValidator, Field, StringConstraints
 
 from roles.certificates.settings import CertificateSettings
 from roles.engine.setting_types import FilePath, Network, Port, Seconds
@@ -63,7 +59,6 @@ class LbSettings(CertificateSettings, VirtualIpSettings):
 
     @property
     def visitor_port(self) -> int:
-        """Return the port that serves the site."""
         return self.https_port if self.uses_tls else self.http_port
 
     @property

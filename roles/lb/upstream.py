@@ -31,13 +31,11 @@ class ProxiedApp:
 
 
 def is_upstream(app_name: str, name: str) -> bool:
-    """Return whether an nginx upstream's name is one of the app's."""
     own = rf"{re.escape(app_name)}(-(at|without)-[0-9a-f]+|-by-address)?({ONCE})?"
     return bool(re.fullmatch(rf"{own}|{re.escape(app_name)}-acme", name))
 
 
 def variable_name(settings: LbSettings) -> str:
-    """Return the prefix of the app's nginx variables."""
     return settings.app_name.replace("-", "_")
 
 
@@ -49,7 +47,6 @@ def _oldest(backends: Sequence[Backend], server: Backend) -> Backend:
 
 
 def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: ProxiedApp) -> str:
-    """Return nginx's upstreams."""
     servers = [each for each in backends if each.state in ("active", "out")]
     cookie = settings.session_cookie or app.cookie
     # If all are held, new visitors wait too.

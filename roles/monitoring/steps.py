@@ -2,11 +2,9 @@
 
 from hashlib import sha256
 
-from pyinfra.api.command import FunctionCommand
-
 from roles.engine.installed_files import encoded
 from roles.engine.member import Member
-from roles.engine.steps.changes import Commands, run_step, step
+from roles.engine.steps.changes import Commands, script_step, step
 from roles.engine.steps.run import RoleRun
 from roles.engine.templates import render
 from roles.monitoring.facts import MonitoringFacts
@@ -35,4 +33,4 @@ def apply(
     # As hosts compute it (parts/metrics.sh).
     checksum = sha256("".join(texts.values()).encode()).hexdigest() if texts else None
     if run.facts(member).metrics != checksum:
-        yield FunctionCommand(run_step, (run, "metrics_timer", {"texts": encoded(texts)}), {})
+        yield script_step(run, "metrics_timer", {"texts": encoded(texts)})

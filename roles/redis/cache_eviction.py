@@ -2,18 +2,15 @@
 
 from hashlib import sha256
 
-from pyinfra.api.command import FunctionCommand
-
 from roles.engine.installed_files import encoded
 from roles.engine.member import Member
-from roles.engine.steps.changes import Commands, run_step, step
+from roles.engine.steps.changes import Commands, script_step, step
 from roles.engine.templates import render
 from roles.redis.paths import RedisPaths
 from roles.redis.run import RedisRun
 
 
 def eviction_files(paths: RedisPaths) -> dict[str, str]:
-    """Return the service's files by path."""
     templates = {
         paths.redis_room_script: "redis/keep-room.sh",
         paths.redis_room_command: "redis/keep-room.lua",
@@ -28,4 +25,4 @@ def keep_room(redis: RedisRun, member: Member) -> Commands:
     # As hosts compute it (redis/scripts/parts/facts.sh).
     checksum = sha256("".join(texts.values()).encode()).hexdigest()
     if redis.facts(member).redis_room != checksum:
-        yield FunctionCommand(run_step, (redis.run, "redis_room", {"texts": encoded(texts)}), {})
+        yield script_step(redis.run, "redis_room", {"texts": encoded(texts)})

@@ -33,5 +33,4 @@ class RedisGroup:
         return len(self.every) // 2 + 1
 
     def deploys(self, member: Member) -> bool:
-        """Return whether the kit deploys Redis on this host."""
         return member in self.members and self.settings.uses_redis

@@ -1,9 +1,10 @@
 """Paths on a Redis host."""
 
-from roles.engine.paths import AppPath, EnginePaths
+from roles.engine.paths import AppPath
+from roles.site import SitePaths
 
 
-class RedisPaths(EnginePaths):
+class RedisPaths(SitePaths):
     """The files of Redis and Sentinel, which all apps share, and the app's password."""
 
     # Debian's names: the package and the service, the programs and the user.
@@ -56,11 +57,6 @@ class RedisPaths(EnginePaths):
     sentinel_script_file = "/etc/redis/demoted.sh"
     alone_script_file = "/etc/redis/alone.sh"
     handover_script_file = "/etc/redis/hand-over.sh"
-
-    # Closes the app's connections to a demoted primary.
-    follower_script_file = AppPath("/etc/{app}/follow-redis.sh")
-    follower_unit = AppPath("session-cluster-{app}-redis.service")
-    follower_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-redis.service")
 
     # TLS, in a folder of root's.
     redis_tls = "/var/lib/session-cluster/redis/tls"

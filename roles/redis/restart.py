@@ -53,7 +53,6 @@ def _number(lines: Sequence[str], word: str) -> int | None:
 
 
 def restart_sentences(host: str, restart: RedisRestart) -> list[str]:
-    """Announce the restart of a single Redis host."""
     sentences = [
         f"Redis on {host} restarts ({', '.join(restart.reasons)}): requests that need a session "
         f"fail until {_end(restart)}."

@@ -1,10 +1,8 @@
 """Steps for several Redis hosts: their secrets, the follower on app servers, and Sentinel's end."""
 
-from pyinfra.api.command import FunctionCommand
-
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.steps.changes import Commands, run_step, step
+from roles.engine.steps.changes import Commands, script_step, step
 from roles.redis.run import RedisRun
 from roles.redis.sentinel_files import follower_sum, render_follower
 
@@ -19,7 +17,7 @@ def follow_redis(redis: RedisRun, member: Member) -> Commands:
         return
     script, unit = render_follower(redis.group) if wanted else ("", "")
     variables = {"follower_script": script, "follower_unit_text": unit}
-    yield FunctionCommand(run_step, (redis.run, "follow_redis", variables), {})
+    yield script_step(redis.run, "follow_redis", variables)
 
 
 @step("Stop the unused Sentinel")
@@ -28,7 +26,7 @@ def leave_sentinel(redis: RedisRun, member: Member) -> Commands:
     if redis.group.replicates or redis.facts(member).sentinel_primary is None:
         return
     variables = {"port": str(redis.group.settings.redis_port)}
-    yield FunctionCommand(run_step, (redis.run, "sentinel_leave", variables), {})
+    yield script_step(redis.run, "sentinel_leave", variables)
 
 
 def shared_secrets(redis: RedisRun, member: Member) -> dict[str, str]:

@@ -7,13 +7,7 @@ from typing import Annotated
 from pydantic import Field, StringConstraints
 
 from roles.engine.errors import RefusedError
-from roles.engine.setting_types import (
-    FilePath,
-    KeyPrefix,
-    Milliseconds,
-    Percent,
-    UnprivilegedPort,
-)
+from roles.engine.setting_types import FilePath, KeyPrefix, Milliseconds, Percent, UnprivilegedPort
 from roles.redis.paths import RedisPaths
 from roles.site import SiteSettings
 
@@ -113,7 +107,6 @@ class RedisSettings(SiteSettings):
 
     @property
     def redis_app_port(self) -> int:
-        """The port on which the app connects to Redis."""
         return self.redis_tls_port if self.own_redis_tls else self.redis_port
 
     @property

@@ -76,7 +76,6 @@ def announced_restart(redis: RedisRun) -> list[str]:
 
 
 def announced_versions(redis: RedisRun) -> list[str]:
-    """Report different versions on several Redis hosts."""
     several = redis.group.members if redis.group.replicates else ()
     return announced_mixture({each.name: redis.facts(each) for each in several})
 

@@ -1,11 +1,25 @@
 """Facts about a host's system."""
 
 from dataclasses import dataclass
+from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
 from roles.engine.facts import all_of, by_name, fact, flag, number, text
 
 # How dpkg describes a package that is completely installed.
 INSTALLED = " installed"
+
+
+@dataclass(frozen=True)
+class HostAddress:
+    """An address with its network and interface."""
+
+    interface: str
+    network: IPv4Interface | IPv6Interface
+
+
+def _host_address(value: str) -> HostAddress:
+    interface, network = value.split()
+    return HostAddress(interface, ip_interface(network))
 
 
 @dataclass(frozen=True)
@@ -61,6 +75,9 @@ class SystemFacts:
     )
     listeners: tuple[Listener, ...] = all_of("listener", _listener)
     neighbours: tuple[Neighbour, ...] = all_of("neighbour", _neighbour)
+    addresses: tuple[HostAddress, ...] = all_of("address", _host_address)
+    # The address at which SSH arrives, after any translation.
+    ssh_to: str | None = text()
     # The deploy lock, and the seconds since its last renewal.
     lock: str | None = text()
     lock_age: int = number(0)

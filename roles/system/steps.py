@@ -11,7 +11,7 @@ from pyinfra.operations import apt
 
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
-from roles.engine.steps.changes import Commands, change, run_step, step, steps
+from roles.engine.steps.changes import Commands, change, script_step, step, steps
 from roles.engine.steps.run import RoleRun
 from roles.engine.version import HOST_FORMAT
 from roles.system.facts import SystemFacts
@@ -89,4 +89,4 @@ def install(run: SystemRun, packages: list[str], services: Collection[str]) -> C
 @step("Store the format of the hosts' state")
 def mark_format(run: SystemRun, member: Member) -> Commands:
     if run.facts(member).host_format != HOST_FORMAT:
-        yield FunctionCommand(run_step, (run, "mark_format", {"host_format": str(HOST_FORMAT)}), {})
+        yield script_step(run, "mark_format", {"host_format": str(HOST_FORMAT)})

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from roles.engine.facts import all_of, flag, part, text
-from roles.network.facts import NetworkFacts
+from roles.system.facts import SystemFacts
 
 
 @dataclass(frozen=True)
@@ -37,7 +37,7 @@ class FoundKeepalived:
 
 
 @dataclass(frozen=True)
-class VirtualIpFacts(NetworkFacts):
+class VirtualIpFacts(SystemFacts):
     """A host's keepalived."""
 
     keepalived: FoundKeepalived = part(FoundKeepalived)

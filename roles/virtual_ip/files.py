@@ -16,7 +16,6 @@ FIRST_PRIORITY = 200
 def keepalived_files(
     address: str, lbs: Sequence[Member], lb: Member, links: Links
 ) -> dict[str, str]:
-    """Return each file's text by its path."""
     # Without peers, keepalived would use multicast, which reaches other routers on the network.
     loopback = "127.0.0.1" if ip_address(address).version == 4 else "::1"
     peers = [other.address for other in lbs if other != lb]

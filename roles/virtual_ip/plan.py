@@ -49,7 +49,6 @@ def find_links(virtual_ip: str, member: Member, facts: VirtualIpFacts) -> Links 
 
 
 def has_virtual_ip(facts: VirtualIpFacts, virtual_ip: str) -> bool:
-    """Return whether a host currently has the address."""
     return bool(virtual_ip) and any(str(each.network.ip) == virtual_ip for each in facts.addresses)
 
 

@@ -6,7 +6,7 @@ from typing import Annotated
 
 from pydantic import AfterValidator
 
-from roles.engine.addresses import address_of
+from roles.engine.member import address_of
 from roles.site import SiteSettings
 
 

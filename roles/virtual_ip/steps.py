@@ -15,8 +15,7 @@ from pyinfra.context import host
 
 from roles.engine.installed_files import InstalledFile, plain
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT
-from roles.engine.steps.changes import TRIAL_SECONDS, Commands, change, confirm, show
+from roles.engine.steps.changes import Commands, on_trial
 from roles.engine.steps.run import RoleRun
 from roles.virtual_ip.facts import VirtualIpFacts
 from roles.virtual_ip.files import keepalived_files, keepalived_sum
@@ -24,8 +23,6 @@ from roles.virtual_ip.paths import VirtualIpPaths
 from roles.virtual_ip.plan import find_links
 from roles.virtual_ip.settings import VirtualIpSettings
 
-# It may wait for a step of its own app, and for another app's step and trial.
-HOLD_TIMEOUT = 2 * BUSY_TIMEOUT + 2 * TRIAL_SECONDS
 VirtualIpRun = RoleRun[VirtualIpSettings, VirtualIpFacts]
 # Requests the site at the address, and returns the error.
 Visit = Callable[[], str | None]
@@ -80,12 +77,8 @@ def _hold(
     variables = {
         "file_lines": "".join(file_lines),
         "left": " ".join(_unused_addresses(run, member)),
-        "trial_seconds": str(TRIAL_SECONDS),
     }
-    tried = change(run, host, "virtual_ip", variables, HOLD_TIMEOUT)
-    if not tried.succeeded:
-        return show(host, tried)
-    return show(host, confirm(run, host, VirtualIpPaths.virtual_ip_trial, visit))
+    return on_trial(state, host, run, "virtual_ip", variables, visit)
 
 
 @operation()

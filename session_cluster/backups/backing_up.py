@@ -28,8 +28,13 @@ from session_cluster.backups.archive import (
     write_archive,
 )
 from session_cluster.backups.encryption import ENCRYPTED, written
-from session_cluster.backups.plan import backed_up, backup_files
-from session_cluster.backups.stored import Stored, certificate_paths, second_redis
+from session_cluster.backups.stored import (
+    Stored,
+    backed_up,
+    backup_files,
+    certificate_paths,
+    second_redis,
+)
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.cluster.settings import Settings
 

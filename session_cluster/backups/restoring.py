@@ -159,7 +159,6 @@ def restore_certificates(stored: Stored, member: Member) -> Commands:
 
 @operation()
 def restore_sessions(stored: Stored, member: Member) -> Commands:
-    """Restore the sessions on the Redis primary."""
     backup = _backup_of(stored).get()
     if member in stored.cluster.redis and member == _redis(stored, backup):
         yield FunctionCommand(_restore_sessions, (stored, backup), {})

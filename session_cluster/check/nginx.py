@@ -61,7 +61,6 @@ def running_nginx(configuration: Path, port: int) -> AbstractContextManager[None
 
 
 def load_balancer(cluster: Cluster, folder: Path) -> AbstractContextManager[None]:
-    """Run the load balancer of a local cluster."""
     settings, paths = cluster.settings, cluster.settings.paths
     backends = [
         Backend(f"{port:010}", f"{server.url_address}:{port}", settings.session_profile)

@@ -9,10 +9,10 @@ from roles.app.dependencies import keeps_own_sessions, own_session_store, sessio
 from roles.engine.errors import RefusedError
 from session_cluster.check.processes import PROGRAMS, program
 from session_cluster.check.report import Finding
+from session_cluster.cluster.jar_checks import refuse_packaged_contradictions
 from session_cluster.cluster.journey import proves_sessions
+from session_cluster.cluster.redis_use import cache_changes, factory_changes
 from session_cluster.cluster.settings import Settings
-from session_cluster.jar.checks import refuse_packaged_contradictions
-from session_cluster.jar.redis_use import cache_changes, factory_changes
 
 
 def refuse_unsafe_start(artifact: Artifact, settings: Settings) -> None:

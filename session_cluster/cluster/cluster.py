@@ -5,9 +5,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from itertools import compress
 
-from roles.engine.addresses import host_address, refuse_shared_addresses
 from roles.engine.errors import RefusedError
-from roles.engine.member import InventoryHost, Member
+from roles.engine.member import InventoryHost, Member, host_address, refuse_shared_addresses
 from roles.lb.contradictions import challenges_error
 from roles.redis.group import RedisGroup
 from roles.redis.settings import redis_hosts_error
@@ -39,12 +38,10 @@ class Cluster:
 
     @cached_property
     def app(self) -> tuple[Member, ...]:
-        """The app servers of this run."""
         return self._included(self.every_app)
 
     @cached_property
     def redis(self) -> tuple[Member, ...]:
-        """The Redis hosts of this run."""
         return self._included(self.every_redis)
 
     @cached_property
@@ -68,7 +65,6 @@ class Cluster:
         return list(compress(GROUPS, runs))
 
     def uses_external_redis(self, member: Member) -> bool:
-        """Return whether this host's app uses an external Redis."""
         has_external_redis = bool(self.settings.redis_address) and self.settings.uses_redis
         return has_external_redis and member in self.app
 

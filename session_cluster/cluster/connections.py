@@ -4,7 +4,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from roles.engine.member import Member
-from roles.network.packet_filter import iptables_for, opening_command
+from roles.system.packet_filter import iptables_for, opening_command
 from session_cluster.cluster.cluster import Cluster
 
 # Runs a script as root on a host, and returns its lines.
@@ -20,7 +20,6 @@ class Blocked:
 
 
 def needed_ports(cluster: Cluster, source: Member, target: Member) -> list[int]:
-    """Return the ports of a host that another one connects to."""
     settings = []
     if source in cluster.lb:
         settings += ["app_port", "second_port"]

@@ -54,10 +54,7 @@ def _overlapping_keys(settings: Settings) -> str | None:
 
 
 def _external_redis(settings: Settings) -> str | None:
-    login = {
-        "redis_user": settings.redis_user,
-        "redis_password_from": settings.redis_password_from,
-    }
+    login = {"redis_user": settings.redis_user, "redis_password_from": settings.redis_password_from}
     return external_redis_error(settings.redis_address, login)
 
 

@@ -15,13 +15,7 @@ from roles.virtual_ip.facts import VirtualIpFacts
 
 @dataclass(frozen=True)
 class HostFacts(
-    LbFacts,
-    AppFacts,
-    RedisFacts,
-    FirewallFacts,
-    VirtualIpFacts,
-    BaselineFacts,
-    MonitoringFacts,
+    LbFacts, AppFacts, RedisFacts, FirewallFacts, VirtualIpFacts, BaselineFacts, MonitoringFacts
 ):
     """A host's facts; None stands for what doesn't exist yet."""
 
@@ -36,5 +30,4 @@ class HostFacts(
 
 
 def parse_facts(lines: Iterable[str]) -> HostFacts:
-    """Read the output of facts.sh."""
     return read_facts(HostFacts, facts_in(lines))

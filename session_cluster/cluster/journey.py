@@ -106,7 +106,6 @@ class Step(BaseModel):
         return f"status {self.status or 200}"
 
     def accepts(self, status: int) -> bool:
-        """Return whether a response may have this status."""
         return status == (self.status or 200)
 
     def texts(self) -> Iterator[str]:

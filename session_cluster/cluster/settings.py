@@ -47,7 +47,6 @@ class Settings(
 
     @property
     def paths(self) -> Paths:
-        """The paths on the hosts."""
         return Paths(self.app_name)
 
     @property

@@ -16,7 +16,7 @@ from roles.engine.steps.changes import Commands, refuse
 from roles.engine.steps.run import SESSIONS_LOST
 from session_cluster.drill.exercises import Exercise, exercises
 from session_cluster.drill.visitors import Noticed, visitors_with_sessions, watching
-from session_cluster.reports.record import record_of
+from session_cluster.reports.steps import record_of
 from session_cluster.run.run import Run
 from session_cluster.status.health import refuse_unhealthy
 
@@ -37,10 +37,7 @@ def refuse_unconfirmed(run: Run) -> None:
 def _practise(state: State, host: Host, run: Run, exercise: Exercise) -> bool:
     noticed, began, passed = Noticed(), monotonic(), True
     try:
-        with (
-            visitors_with_sessions(run) as visitors,
-            watching(run.settings, visitors) as noticed,
-        ):
+        with visitors_with_sessions(run) as visitors, watching(run.settings, visitors) as noticed:
             result = f"{exercise.act(run, visitors)}."
         if not noticed.recovered:
             raise RefusedError(f"{result} But visitors still get errors.")

@@ -12,19 +12,19 @@ from roles.engine.facts import facts_in, number, read_facts
 from roles.engine.inventory_file import read_inventory
 from roles.engine.scripts import script_text
 from roles.engine.ssh.login import SshLogin, ssh_folder
-from roles.network.addresses import candidates
-from roles.network.facts import NetworkFacts
+from roles.system.addresses import candidates
+from roles.system.facts import SystemFacts
 from session_cluster.verify.target import connect_all, write_logins
 
 
 @dataclass(frozen=True)
-class LoginFacts(NetworkFacts):
+class LoginFacts(SystemFacts):
     """A host's addresses, and its port for SSH, which is the most likely one to be open."""
 
     ssh_port: int = number(22)
 
 
-def choose_addresses(found: Mapping[str, NetworkFacts], blocked: Collection[str]) -> dict[str, str]:
+def choose_addresses(found: Mapping[str, SystemFacts], blocked: Collection[str]) -> dict[str, str]:
     """Return each host's best address that no other one has too, and that the others reach."""
     options = {name: candidates(facts) for name, facts in found.items()}
     owners = Counter(address for addresses in options.values() for address in addresses)

@@ -81,7 +81,6 @@ def _newest_jar(folder: Path) -> str | None:
 
 
 def ask_name(answers: Answers, artifact: Artifact) -> str:
-    """Return the name of the app's service."""
     question = "A short name for its service, user and folders"
     return answers.ask("name", question, suggested_name(artifact), _valid_name)
 
@@ -115,7 +114,6 @@ def _check(kind: Any, value: str, error: str) -> None:
 
 
 def ask_ssh_user(answers: Answers) -> str:
-    """Return the user for SSH."""
     return answers.ask("ssh_user", "The user for SSH, who may use sudo", getuser())
 
 

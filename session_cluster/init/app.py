@@ -6,12 +6,9 @@ from pathlib import Path
 
 from roles.app.actuator import BASE_PATH, CONTEXT_PATH, OWN_CONTEXT_PATH, PORT, SERVLET_PATH
 from roles.app.artifact import Artifact
-from roles.app.dependencies import (
-    boot_version,
-    build_lines,
-)
+from roles.app.dependencies import boot_version, build_lines
 from roles.app.jar_properties import active_properties, effective, list_elements
-from session_cluster.jar.checks import ACTIVE
+from session_cluster.cluster.jar_checks import ACTIVE
 
 # Properties in the JAR that move the health checks. The kit only reads them in its settings.
 PLACES = (CONTEXT_PATH, SERVLET_PATH, PORT, OWN_CONTEXT_PATH, BASE_PATH)
@@ -68,7 +65,6 @@ def build_file(jar: Path) -> Path:
 
 
 def description(artifact: Artifact) -> str:
-    """Describe an app in one line."""
     version = boot_version(artifact)
     kind = f"Spring Boot {version}" if version else "a Java program without Spring Boot's libraries"
     java = f", for Java {artifact.java} or newer" if artifact.java else ""

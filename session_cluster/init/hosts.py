@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from ipaddress import ip_address
 
-from roles.engine.addresses import address_of
 from roles.engine.errors import RefusedError
+from roles.engine.member import address_of
 from roles.engine.ssh.route import SSH_PORT, read_configuration, read_route
 from session_cluster.init.answers import Answers
 

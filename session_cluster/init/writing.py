@@ -18,7 +18,9 @@ from roles.app.dependencies import (
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from session_cluster.cluster.cluster import GROUPS, Cluster, build_cluster
+from session_cluster.cluster.jar_checks import actuator_warnings, refuse_packaged_contradictions
 from session_cluster.cluster.journey import variables
+from session_cluster.cluster.redis_use import redis_warnings
 from session_cluster.init.addresses import find_addresses
 from session_cluster.init.answers import (
     Answers,
@@ -40,8 +42,6 @@ from session_cluster.init.app import (
 from session_cluster.init.files import Site, render_site
 from session_cluster.init.hosts import Hosts
 from session_cluster.init.readiness import deploy_error, host_errors
-from session_cluster.jar.checks import actuator_warnings, refuse_packaged_contradictions
-from session_cluster.jar.redis_use import redis_warnings
 from session_cluster.verify.host_keys import compare
 
 

@@ -1,27 +1,41 @@
-"""Prints a run's expected changes, plan, progress and summary instead of pyinfra's output."""
+"""Prints a run's plan, phases and result instead of pyinfra's output."""
 
+import atexit
+import logging
+import os
+import re
 from collections.abc import Mapping
 from functools import partial
+from pathlib import Path
 from time import monotonic
 
 import click
-from gevent import Greenlet, spawn_later
+import pyinfra
 from pyinfra import logger
 from pyinfra.api.host import Host
 from pyinfra.api.state import State, StateStage
 
-from roles.engine.pyinfra_internals import (
-    RunCallbacks,
-    Stage,
-    confirm,
-    replace_confirmation,
-    replace_stages,
-)
-from session_cluster.output.quiet_log import QuietLog
+from roles.engine.pyinfra_internals import Stage, replace_stages
+from roles.engine.steps.run import PHASE, SESSIONS_LOST
+from session_cluster.output.phases import Phases, on_hosts, step_name
 
-# Steps that take longer, in seconds, print which hosts they wait for and how long they took.
-PATIENCE = 2
-QUESTION = "Carry out the plan? Ctrl-C leaves everything as it is; -y skips this question."
+# Without its operations, which log the differences for --diff.
+PACKAGES = Path(pyinfra.__path__[0]).parent
+MACHINERY = (f"{PACKAGES}/pyinfra/api/", f"{PACKAGES}/pyinfra_cli/")
+# pyinfra logs one of these when it has read the script for all hosts, before it asks to continue.
+PREPARED = ("--> Detected changes:", "--> Skipping change detection")
+# Errors that name no cause: after each failed step, and at the end.
+STEP_ERROR = re.compile(r"Error: .*executed \d+ commands")
+LAST_ERROR = re.compile(r"No hosts remaining!|for the reason above\.$")
+
+
+def is_for_people(record: logging.LogRecord) -> bool:
+    """Accept messages about hosts, the kit's own messages, and all warnings and errors."""
+    return (
+        record.levelno >= logging.WARNING
+        or record.funcName == Host.log.__name__
+        or not record.pathname.startswith(MACHINERY)
+    )
 
 
 def summary(changes: Mapping[str, int], seconds: float, lost: str | None) -> str:
@@ -38,119 +52,103 @@ def summary(changes: Mapping[str, int], seconds: float, lost: str | None) -> str
     return f"{'; '.join(parts)}."
 
 
-def step_name(state: State, op_hash: str) -> str:
-    return ", ".join(state.get_op_meta(op_hash).names)
+class QuietRun(logging.Filter):
+    """Keeps the plan until it is complete, and errors until the end, where people look for them.
 
+    `command` repeats the run.
+    """
 
-class Progress(RunCallbacks):
-    """Prints the steps of a run, and counts those that changed each host."""
+    def __init__(self, state: State, command: str) -> None:
+        super().__init__()
+        self.state, self.command, self.phases = state, command, Phases()
+        self.plan: list[str] | None = []
+        self.errors: list[str] = []
+        self.lost: str | None = None
+        self.began, self.seconds = monotonic(), 0.0
 
-    def __init__(self) -> None:
-        self.changes: dict[str, int] = {}
-        self._began: dict[Host, float] = {}
-        self._took: dict[Host, float] = {}
-        self._patience: Greenlet[..., None] = Greenlet()
-
-    def operation_start(self, state: State, op_hash: str) -> None:
-        self._began, self._took = {}, {}
-        self._patience = spawn_later(PATIENCE, self._log_waiting, step_name(state, op_hash))
-
-    def operation_host_start(self, state: State, host: Host, op_hash: str) -> None:
-        """Start a step on a host; called for every host, even if the step does nothing there."""
-        if op_hash in state.ops[host]:
-            self._began[host] = monotonic()
-
-    def operation_host_success(
-        self, state: State, host: Host, op_hash: str, retry_count: int = 0
-    ) -> None:
-        self._took[host] = monotonic() - self._began[host]
-
-    def operation_host_error(
-        self, state: State, host: Host, op_hash: str, retry_count: int = 0, max_retries: int = 0
-    ) -> None:
-        """Print which step failed, below its error."""
-        self.operation_host_success(state, host, op_hash)
-        host.log_styled(
-            f"failed step: {self._line(state, host, op_hash)}", fg="red", log_func=logger.error
-        )
-
-    def operation_end(self, state: State, op_hash: str) -> None:
-        """Print which hosts the step changed."""
-        self._patience.kill()
-        for host in filter(self._took.__contains__, state.inventory):
-            if state.ops[host][op_hash].operation_meta.did_change():
-                self.changes[host.name] = self.changes.get(host.name, 0) + 1
-                host.log(self._line(state, host, op_hash))
-
-    def _line(self, state: State, host: Host, op_hash: str) -> str:
-        seconds = self._took[host]
-        took = f" ({seconds:.0f} s)" if seconds > PATIENCE else ""
-        return f"{step_name(state, op_hash)}{took}"
-
-    def _log_waiting(self, name: str) -> None:
-        if waiting := [host.name for host in self._began if host not in self._took]:
-            logger.info(f"waiting for {', '.join(waiting)}: {name} …")
-
-
-class QuietRun:
-    """Prints the output of a run instead of pyinfra."""
-
-    def __init__(self, state: State, log: QuietLog, asks: bool) -> None:
-        self.state, self.log, self.asks = state, log, asks
-        self.progress = Progress()
-        self.started = monotonic()
+    def filter(self, record: logging.LogRecord) -> bool:
+        message = record.getMessage()
+        if hasattr(record, PHASE):
+            self.phases.announce(getattr(record, PHASE), message.lstrip("- "))
+        elif hasattr(record, SESSIONS_LOST):
+            self.lost = getattr(record, SESSIONS_LOST)
+            if self.plan is None:
+                # The hosts have changed, so this is a new plan.
+                return True
+            self.plan.append(message.strip())
+        elif message in PREPARED:
+            self._show_plan()
+        elif record.levelno >= logging.ERROR:
+            self.errors += [] if STEP_ERROR.search(message) else [message]
+        elif record.module == "exceptions":
+            return self._fail(message)
+        else:
+            return is_for_people(record)
+        return False
 
     def begin(self, set_stage: Stage, stage: StateStage) -> None:
-        """Start a stage, and print the results of the previous one."""
         if stage == StateStage.Connect:
-            self.state.add_callback_handler(self.progress)
+            self.state.add_callback_handler(self.phases)
         set_stage(stage)
-        if stage == StateStage.Prepare:
-            hosts = len(self.state.activated_hosts)
-            logger.info(f"Connected to {hosts} host{'s' * (hosts > 1)}")
-        elif stage == StateStage.Execute:
+        if stage == StateStage.Execute:
             logger.info("--> The run:")
+            self.began = monotonic()
+            self.phases.start()
         elif stage == StateStage.Disconnect:
-            seconds = monotonic() - self.started
-            end = summary(self.progress.changes, seconds, self.log.lost)
+            self.flush()
+            end = summary(self.phases.changes, self.seconds + monotonic() - self.began, self.lost)
             logger.info(f"--> {click.style(end, bold=True)}")
 
-    def confirmed(self) -> bool:
-        """Print the plan, ask for confirmation if needed, and return whether to continue."""
-        if self.state.check_for_changes:
-            self._show_changes()
-        self._show_plan()
-        if not self.asks:
-            return True
-        asked = monotonic()
-        confirmed = confirm(QUESTION)
-        self.started += monotonic() - asked
-        if not confirmed:
-            logger.info("Nothing was changed.")
-        return confirmed
+    def flush(self) -> None:
+        self.phases.stop()
+        while self.errors:
+            logger.warning(click.style(self.errors.pop(0).strip().replace("\n", "\n    "), "red"))
 
-    def _show_changes(self) -> None:
-        logger.info("--> The steps that change a host:")
-        order, found = self.state.get_op_order(), False
-        for host in self.state.inventory:
-            steps = self.state.ops[host]
-            for op_hash in order:
-                if op_hash in steps and steps[op_hash].operation_meta.will_change:
-                    host.log(step_name(self.state, op_hash))
-                    found = True
-        if not found:
-            logger.info("none")
+    def _fail(self, message: str) -> bool:
+        """Print the errors; return whether pyinfra's last message adds to them."""
+        is_vague = LAST_ERROR.search(message)
+        if self.errors:
+            self.phases.stop()
+            logger.info(f"--> {click.style('The run has failed:', 'red', bold=True)}")
+        self.flush()
+        if is_vague:
+            logger.info(
+                f"--> Fix the cause, then run `{self.command}` again, with the same options."
+            )
+        return not is_vague
 
     def _show_plan(self) -> None:
-        if self.log.plan:
+        if self.state.check_for_changes:
+            logger.info("--> The steps that change a host:")
+            for line in _changes(self.state) or ["none"]:
+                logger.info(line)
+        if self.plan:
             logger.info("--> The plan:")
-        for sentence in self.log.plan:
+        for sentence in self.plan or ():
             logger.info(click.style(sentence, fg="cyan", bold=True))
-        self.log.plan_shown = True
+        # The time that the user takes to confirm doesn't count.
+        self.plan, self.seconds = None, monotonic() - self.began
 
 
-def replace_output(state: State, log: QuietLog, asks: bool) -> None:
-    """Replace pyinfra's output with the kit's."""
-    run = QuietRun(state, log, asks)
+def _changes(state: State) -> list[str]:
+    return [
+        on_hosts(step_name(state, op_hash), hosts)
+        for op_hash in state.get_op_order()
+        if (
+            hosts := [
+                host.name
+                for host in state.inventory
+                if op_hash in state.ops[host]
+                and state.ops[host][op_hash].operation_meta.will_change
+            ]
+        )
+    ]
+
+
+def replace_output(state: State, command: str) -> None:
+    run = QuietRun(state, command)
+    logger.addFilter(run)
     replace_stages(state, lambda set_stage: partial(run.begin, set_stage))
-    replace_confirmation(run.confirmed)
+    atexit.register(run.flush)
+    # pyinfra's own spinner would overwrite the kit's.
+    os.environ["PYINFRA_PROGRESS"] = "off"

@@ -83,7 +83,6 @@ def _cost(cluster: Cluster, facts: HostFacts, role: str) -> str | None:
 def sentences(
     cluster: Cluster, member: Member, facts: HostFacts, updates: Updates
 ) -> Iterator[str]:
-    """Yield the plan for one host."""
     roles = cluster.roles(member)
     restarts = [role for role in roles if updates.interrupts(role)]
     names = shorten(", ".join(updates.packages), 80, placeholder=" …")

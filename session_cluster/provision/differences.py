@@ -20,9 +20,8 @@ from roles.lb import steps as lb
 from roles.lb.paths import LbPaths
 from roles.redis import variables as redis_step
 from roles.redis.app_environment import redis_defaults, redis_tls_variables
-from roles.system import needrestart
 from roles.virtual_ip import steps as virtual_ip
-from session_cluster.cluster.peers import services, unit_patterns
+from session_cluster.cluster.peers import services
 from session_cluster.run.run import Run
 
 READING_TIMEOUT = 30
@@ -71,10 +70,7 @@ def _installed_files(run: Run, member: Member, routing: lb.Routing) -> list[Inst
     if member in run.cluster.lb:
         files += lb.installed_files(run, member, routing)
     if run.work == "deploy":
-        files += [
-            *baseline.installed_files(run),
-            needrestart.installed_file(run.paths, unit_patterns(run.cluster, member)),
-        ]
+        files += baseline.installed_files(run)
     if run.work == "deploy" and member in run.cluster.lb:
         files += virtual_ip.installed_files(run, member, run.cluster.every_lb)
     # A rollback restores the files that the host has kept.

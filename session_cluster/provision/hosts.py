@@ -1,4 +1,4 @@
-"""Steps for every host: the preflight checks, and the packages of its roles."""
+"""What every host gets: the preflight checks, its roles' packages, and the script for metrics."""
 
 from pyinfra import logger
 from pyinfra.api.command import FunctionCommand
@@ -9,24 +9,27 @@ from pyinfra.context import host
 from roles.app.java import choose_java, java_error
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
+from roles.engine.scripts import script_file, script_text
 from roles.engine.ssh.transport import send_files_by_scp, transport_of
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.firewall.plan import has_firewall, lockout_error
-from roles.network.addresses import address_error
 from roles.redis.tls_plan import tls_mismatch
 from roles.system import steps as system
+from roles.system.addresses import address_error
 from roles.system.preflight import untested
 from roles.virtual_ip.plan import address_in_use
+from session_cluster.backups.stored import backed_up
+from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.packages import packages
 from session_cluster.cluster.peers import services
 from session_cluster.provision.preflight import needs_own_address, preflight_error
 from session_cluster.provision.redis_moves import moved_redis
+from session_cluster.run.gathering import fact_variables
 from session_cluster.run.run import Run
 
 
 @step("Check that each host can take its role")
 def check_host(run: Run, member: Member) -> Commands:
-    """Refuse a host that can't take its roles."""
     facts = run.facts(member)
     if facts.lacks_sftp:
         send_files_by_scp(run.host(member))
@@ -93,3 +96,20 @@ def install_packages(run: Run, member: Member) -> Commands:
         )
         # Later steps depend on installed versions, such as nginx's, and Java may only be known now.
         yield FunctionCommand(_read_facts_again, (run, member), {})
+
+
+def metrics_script(cluster: Cluster, member: Member) -> str:
+    """Return a host's script; "" if there are no metrics."""
+    settings, paths = cluster.settings, cluster.settings.paths
+    if not settings.metrics_folder:
+        return ""
+    variables = {
+        **paths.variables,
+        **fact_variables(cluster, member, desired_release=""),
+        "roles": " ".join(cluster.roles(member)),
+        "replicas": str(len(cluster.every_redis) - 1),
+        "backup_hours": str(settings.backup_max_hours) if member in backed_up(cluster) else "",
+        "metrics_file": f"{settings.metrics_folder}/{paths.metrics_unit}.prom",
+        "conversion": script_file("metrics.awk").read_text(encoding="utf-8"),
+    }
+    return script_text("write_metrics", variables)

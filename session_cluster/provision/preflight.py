@@ -6,8 +6,8 @@ from roles.app.artifact import Artifact
 from roles.certificates.plan import certificate_on_host_error
 from roles.engine.member import Member
 from roles.lb.conflicts import nginx_clash
-from roles.network.addresses import address_error
 from roles.redis.preflight import redis_error
+from roles.system.addresses import address_error
 from roles.system.preflight import disk_error, not_root, too_few_sessions, wrong_system
 from roles.virtual_ip.plan import virtual_address_error
 from session_cluster.cluster.cluster import Cluster

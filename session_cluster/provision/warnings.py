@@ -12,12 +12,12 @@ from roles.app.dependencies import (
 from roles.certificates.pem import missing_issuer
 from roles.certificates.supplied import supplied_certificate
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.default_journey import SMOKE_DEFAULTS as DEFAULTS
-from session_cluster.cluster.default_journey import smoke_journey
+from session_cluster.cluster.jar_checks import actuator_warnings, other_profiles
 from session_cluster.cluster.journey import StartPage, may_have_session
+from session_cluster.cluster.redis_use import redis_warnings
 from session_cluster.cluster.settings import Settings
-from session_cluster.jar.checks import actuator_warnings, other_profiles
-from session_cluster.jar.redis_use import redis_warnings
+from session_cluster.cluster.validation import SMOKE_DEFAULTS as DEFAULTS
+from session_cluster.cluster.validation import smoke_journey
 from session_cluster.run.run import Run
 
 # The last page of the default journey, which only the sample app has.

@@ -3,10 +3,12 @@
 import json
 import re
 from contextlib import suppress
-from dataclasses import asdict
+from dataclasses import asdict, dataclass, field
 from datetime import UTC, datetime
+from functools import cache
 from itertools import zip_longest
 from pathlib import Path
+from time import monotonic
 
 from gevent import Timeout, spawn
 from pyinfra import logger
@@ -16,13 +18,39 @@ from roles.engine.steps.run import Outcome
 from roles.engine.templates import render
 from roles.engine.version import VERSION
 from session_cluster.cluster.facts import HostFacts
-from session_cluster.reports.record import record_of
 from session_cluster.run.run import Run
 
 # The run may have failed because a host doesn't respond.
 WAIT_SECONDS = 15
 COUNTS = re.compile(r"\d+ \d+ \d+")
 Row = dict[str, object]
+
+
+@dataclass(frozen=True)
+class Check:
+    """A health check that has run."""
+
+    host: str
+    check: str
+    seconds: float
+    passed: bool
+
+
+@dataclass
+class Record:
+    """The health checks of a rollout, and the exercises of a drill."""
+
+    checks: list[Check] = field(default_factory=list)
+    exercises: list[dict[str, object]] = field(default_factory=list)
+
+    def note_check(self, host: str, check: str, began: float, passed: bool) -> None:
+        """Record a health check that has just ended; `began` is from the monotonic clock."""
+        self.checks.append(Check(host, check, round(monotonic() - began, 2), passed))
+
+
+@cache
+def record_of(run: Run) -> Record:
+    return Record()
 
 
 def count_requests(run: Run, lb: Member) -> Row:

@@ -21,7 +21,7 @@ from roles.engine.steps.lock import new_id
 from roles.engine.steps.run import SESSIONS_LOST
 from session_cluster.cluster.paths import Paths
 from session_cluster.retire.settings import Retirement, build_retirement
-from session_cluster.run.inventory import inventory_hosts
+from session_cluster.run.hosts import inventory_hosts
 
 # Words that retire.sh prints: what is still in use, what it would remove, that the app was ever
 # deployed there, another app, the user that runs the script, and what it has left.

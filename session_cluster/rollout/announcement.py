@@ -36,6 +36,15 @@ def step_title(step: Step) -> str:
     return f"{STEP}{TITLES[step.action]}: {_listed(step.slots)}"
 
 
+def phase_title(step: Step, plan: Plan) -> str:
+    """Return the phase that a step belongs to; "" if it continues the current one."""
+    if step.action in ("suspend", "start", "check", "revert"):
+        return f"{TITLES[step.action.replace('suspend', 'start')]}: {_listed(step.slots)}"
+    if step.action == "accept":
+        return f"Cut over: {_listed(step.slots)}"
+    return "Update nginx and the slots" if step.is_final and not plan.slots("accept") else ""
+
+
 def lost_sessions(plan: Plan) -> str:
     counts = (f"{count or 'an unknown number'} {where}" for where, count in plan.losses.items())
     return ", ".join(counts) or "0"

@@ -8,7 +8,7 @@ from gevent.pool import Group
 from session_cluster.rehearsal.pages import Instance
 from session_cluster.rehearsal.plan import Verdict
 from session_cluster.rehearsal.steps import rehearse
-from session_cluster.reports.record import record_of
+from session_cluster.reports.steps import record_of
 from session_cluster.rollout.site import Slot
 from session_cluster.run.run import Run
 from session_cluster.visits.health_checks import SESSIONS, Visits

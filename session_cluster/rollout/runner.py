@@ -11,9 +11,10 @@ from gevent.pool import Group
 from pyinfra import logger
 
 from roles.engine.member import Member
+from roles.engine.steps.run import FAILED, PHASE
 from roles.lb import steps as lb
 from roles.lb.backends import Backend
-from session_cluster.rollout.announcement import rehearsed_slots, step_title
+from session_cluster.rollout.announcement import phase_title, rehearsed_slots, step_title
 from session_cluster.rollout.observing import observe, proxied_app
 from session_cluster.rollout.planner import plan_rollout
 from session_cluster.rollout.site import AFTER_LINGER, Goal, Plan, Slot, Step
@@ -72,7 +73,6 @@ class Runner:
         return Checks(self.run)
 
     def changes(self, member: Member) -> bool:
-        """Return whether the plan changes a host."""
         return any(
             member in self._outdated(step)
             if step.action == "route"
@@ -80,10 +80,13 @@ class Runner:
             for step in self.plan.steps
         )
 
+    def _announce(self, step: Step) -> None:
+        logger.info(step_title(step), extra={PHASE: phase_title(step, self.plan)})
+
     def revert_unfinished(self) -> None:
         """Restart suspended slots. If one fails, the release that follows may be its repair."""
         if slots := self.plan.slots("revert"):
-            logger.info(step_title(self.plan.steps[0]))
+            self._announce(self.plan.steps[0])
             for problem in _each(lambda slot: act(self.run, "revert", slot, self.how), slots):
                 logger.warning(f"    {problem.host} is not back: {problem.reason}")
             self._plan_again()
@@ -92,9 +95,10 @@ class Runner:
         """Reach the goal; raises StepError."""
         self.revert_unfinished()
         for step in self.plan.steps:
-            logger.info(step_title(step))
+            self._announce(step)
             if not (problems := self._carry_out(step)):
                 continue
+            logger.info("That step has failed.", extra={PHASE: FAILED})
             self.checks.forget()
             if not self._change_method(problems):
                 raise StepError(step, problems)

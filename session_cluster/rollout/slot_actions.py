@@ -6,15 +6,15 @@ from dataclasses import dataclass
 from pyinfra import logger
 
 from roles.app.environment import render_lines
+from roles.app.files import MOST_REVISIONS, slot_variables
 from roles.app.log import log_summary, masked
-from roles.app.slots import MOST_REVISIONS, slot_variables
 from roles.app.spring import stop_seconds
 from roles.engine.facts import Found, facts_in
 from roles.engine.scripts import BUSY_TIMEOUT
 from roles.engine.steps.changes import change
 from roles.redis.app_environment import redis_place, redis_tls_variables
 from session_cluster.cluster.journey import variables as variables_of_journey
-from session_cluster.reports.record import Check, record_of
+from session_cluster.reports.steps import Check, record_of
 from session_cluster.rollout.site import Slot
 from session_cluster.run.run import Run
 
@@ -105,7 +105,6 @@ def _report(run: Run, slot: Slot, output: Found) -> None:
         record_of(run).checks.append(
             Check(slot.server, "readiness", round(ready - started, 2), True)
         )
-        host.log(f"{slot.name} is ready after {ready - began:.0f} s")
     for counts in output["sessions"]:
         kept, lost = counts.split()
         text = f"{slot.name}: sessions kept: {kept}, lost: {lost}"

@@ -120,10 +120,7 @@ def _roll_out(run: Run, runner: Runner) -> None:
         is_check = error.step.action in ("start", "check", "probe") and not run.lease.lost_on
         details = [f"{'health check failed: ' * is_check}{first.reason}", *first.lines]
         unit = "nginx" if is_lb else run.paths.unit
-        advice = (
-            f"{_recover(run, error)} Read the log (`journalctl -u {unit}` "
-            f"on {first.host}), fix the cause and run the {run.work} again."
-        )
+        advice = f"{_recover(run, error)} Read the log: `journalctl -u {unit}` on {first.host}."
         raise RefusedError(
             "\n".join([what, *(f"    {line}" for line in details), advice])
         ) from None

@@ -89,7 +89,6 @@ class Decision:
         )
 
     def revision_of(self, member: Member) -> str:
-        """Return the name of the revision that an app server should run."""
         return (self.hosts.facts(member).revision or "") if self.stays else self.revision
 
     def redis_password(self) -> str | None:

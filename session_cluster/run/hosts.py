@@ -1,16 +1,38 @@
 """The hosts of an inventory with their facts, which are read at the same time, once per stage."""
 
+from functools import cache
+
 from gevent import Greenlet, spawn
 from pyinfra.api.inventory import Inventory
 from pyinfra.api.state import StateStage
 
 from roles.engine.errors import RefusedError
-from roles.engine.member import Member
+from roles.engine.member import InventoryHost, Member
+from roles.engine.pyinfra_internals import are_readers_replaced
 from roles.engine.steps.run import Hosts
+from session_cluster.cluster.cluster import Cluster, build_cluster
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.cluster.paths import Paths
 from session_cluster.run.gathering import fact_variables, gather_facts
-from session_cluster.run.inventory import cluster_of
+
+
+def inventory_hosts(inventory: Inventory) -> list[InventoryHost]:
+    """Return the hosts of a pyinfra inventory with their merged data.
+
+    Raises RefusedError if pyinfra has not read the kit's config.py.
+    """
+    if not are_readers_replaced():
+        raise RefusedError(
+            "This run would miss the kit's defaults and safety checks, because pyinfra was started "
+            "outside the kit's folder: run `session-cluster pyinfra` with the same arguments."
+        )
+    return [InventoryHost(host.name, tuple(host.groups), host.data.dict()) for host in inventory]
+
+
+@cache
+def cluster_of(inventory: Inventory) -> Cluster:
+    """Return the cluster of a pyinfra inventory; all its hosts share one."""
+    return build_cluster(inventory_hosts(inventory))
 
 
 class ClusterHosts(Hosts):

@@ -22,9 +22,9 @@ from roles.redis.settings import supplied_password
 from roles.redis.tls_plan import check_redis_certificate
 from roles.system.preflight import not_root
 from session_cluster.cluster.facts import HostFacts
+from session_cluster.cluster.jar_checks import refuse_packaged_contradictions, version_error
 from session_cluster.cluster.secrets import app_secrets, journey_secrets
 from session_cluster.cluster.settings import Settings
-from session_cluster.jar.checks import refuse_packaged_contradictions, version_error
 from session_cluster.run.decision import Decision
 from session_cluster.run.hosts import ClusterHosts
 

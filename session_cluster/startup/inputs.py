@@ -19,7 +19,7 @@ from roles.engine.pyinfra_internals import replace_readers
 from roles.engine.ssh.known_hosts import known_hosts
 from roles.engine.ssh.route import read_configuration
 from session_cluster.cluster.settings import Settings
-from session_cluster.run.inventory import cluster_of
+from session_cluster.run.hosts import cluster_of
 from session_cluster.startup.local_files import (
     KNOWN_HOSTS,
     group_with_files_of,

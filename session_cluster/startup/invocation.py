@@ -1,5 +1,6 @@
 """Checks of the command line."""
 
+import shlex
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from os.path import isfile
@@ -37,10 +38,7 @@ UNCONFIRMED = (
 _errors_of_a_deploy: list[str] = []
 
 # Flags that request pyinfra's own output.
-DETAILS = (
-    *("verbosity", "debug", "debug_all", "debug_facts", "debug_operations"),
-    "json_output",
-)
+DETAILS = (*("verbosity", "debug", "debug_all", "debug_facts", "debug_operations"), "json_output")
 
 
 def _scripts() -> set[str]:
@@ -74,6 +72,13 @@ def is_quiet() -> bool:
     return runs_kit_script() and requested <= ({"json_output"} if only_reads() else set())
 
 
+def kit_command() -> str:
+    """Return the command of this run without its options, which may contain secrets."""
+    parameters = click.get_current_context().params
+    script = Path(parameters["operations"][0]).stem
+    return shlex.join(["session-cluster", script, parameters["inventory"]])
+
+
 def must_ask() -> bool:
     """Return whether the run asks for confirmation before it changes something."""
     parameters = click.get_current_context().params
@@ -88,9 +93,9 @@ def can_ask() -> bool:
 def refuse_unsafe_invocation() -> None:
     """Raise RefusedError for a command line that is invalid or would break the rollout.
 
-    These are --data without a value, flags that break the rollout, an inventory that isn't a file, and
-    a run that needs a confirmation but has no terminal. pyinfra itself would print a traceback for
-    the first and the last, and continue and exit with 0 for the others.
+    These are --data without a value, flags that break the rollout, an inventory that isn't a file,
+    and a run that needs a confirmation but has no terminal. pyinfra itself would print a traceback
+    for the first and the last, and continue and exit with 0 for the others.
     """
     parameters = click.get_current_context().params
     for item in parameters["data"]:

@@ -1,6 +1,7 @@
 """Runs the operator's Python files, inventories and group_data, and reports errors by line."""
 
 import ast
+import sys
 from collections.abc import Iterator, Mapping
 from difflib import get_close_matches
 from pathlib import Path
@@ -10,6 +11,7 @@ from typing import Any
 
 from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_data import CONNECTION_KEYS, STEERING_KEYS
+from roles.engine.ssh import transport
 from roles.engine.text_files import read_text
 from session_cluster.cluster.settings import Settings
 
@@ -19,6 +21,8 @@ LITERALS = {"true": "True", "false": "False", "null": "None", "yes": "True", "no
 # The kit's groups, and pyinfra's group of all hosts.
 ROLES = ("lb", "app", "redis", "all")
 HOST = 'a host is a name, "app1", or a name with its data, ("app1", {"ssh_hostname": "…"})'
+# Copies of group_data/all.py from earlier versions import it by these names.
+sys.modules.update(dict.fromkeys(("roles.transport", "roles.connection.transport"), transport))
 
 
 def run_file(path: Path) -> dict[str, Any]:

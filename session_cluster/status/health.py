@@ -31,8 +31,7 @@ def problems(run: Run, members: Collection[Member]) -> list[str]:
 def refuse_unhealthy(run: Run, members: Collection[Member]) -> None:
     """Raise RefusedError if one of the hosts is unhealthy, or a restart would change the app."""
     revision_to_stay_with(
-        {each.name: run.facts(each) for each in run.cluster.app},
-        run.settings.session_profile,
+        {each.name: run.facts(each) for each in run.cluster.app}, run.settings.session_profile
     )
     for server in run.cluster.app:
         facts = run.facts(server)

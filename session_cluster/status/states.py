@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from session_cluster.backups.plan import backed_up, backup_problem
+from session_cluster.backups.stored import backed_up, backup_problem
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.status.rows import StatusRow

@@ -28,7 +28,6 @@ class LogEntry:
 
     @property
     def server(self) -> str:
-        """Return the server that responded."""
         return self.servers[-1]
 
 

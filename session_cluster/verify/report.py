@@ -28,7 +28,6 @@ class Verification:
 
     @property
     def failed(self) -> list[Check]:
-        """Return the failed checks."""
         return [check for check in self.checks if check.failure]
 
 

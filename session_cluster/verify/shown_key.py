@@ -57,7 +57,6 @@ class HostKey:
 
     @property
     def line(self) -> str:
-        """Return the key's line for a known_hosts file."""
         assert self.key is not None
         return f"{self.route.end.known_name} {self.key.get_name()} {self.key.get_base64()}\n"
 

@@ -34,7 +34,6 @@ class Target:
 
     @property
     def paths(self) -> Paths:
-        """Return the paths on the hosts."""
         return self.cluster.settings.paths
 
     @cached_property
@@ -121,10 +120,7 @@ def connect_all(logins: Mapping[str, SshLogin]) -> list[str]:
 
 
 def read_target(
-    inventory: str,
-    data: Sequence[str],
-    folder: Path,
-    environment: Mapping[str, str] | None = None,
+    inventory: str, data: Sequence[str], folder: Path, environment: Mapping[str, str] | None = None
 ) -> Target:
     """Read an inventory like pyinfra, with the overrides in `data`, without connecting to a host.
 

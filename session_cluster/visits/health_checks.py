@@ -5,39 +5,24 @@ which must be in Redis if the profile stores sessions there.
 """
 
 import re
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Sequence
 from time import monotonic
-
-from gevent import Timeout
-from tenacity import (
-    RetryCallState,
-    Retrying,
-    retry_if_exception,
-    stop_after_attempt,
-    stop_after_delay,
-    wait_fixed,
-)
 
 from roles.engine.member import Member
 from roles.engine.ssh.transport import transport_of
 from session_cluster.cluster.journey import StartPage, may_have_session
 from session_cluster.cluster.secrets import journey_secrets
-from session_cluster.reports.record import record_of
+from session_cluster.reports.steps import record_of
 from session_cluster.run.run import Run
 from session_cluster.visits.clients import server_client
 from session_cluster.visits.in_redis import Forgotten, forget, refused_sessions
+from session_cluster.visits.retrying import Tried, keep_trying, within
 from session_cluster.visits.sessions import expects_session, session_cookies, session_keys
 from session_cluster.visits.visitor import Visitor
 from session_cluster.visits.walk import StepFailedError
 
 # The names of these checks. The host itself checks "start" and "readiness".
 SESSIONS, SMOKE = "sessions", "smoke"
-RETRY_SECONDS = 0.5
-# On a small, busy host, the first request to a new JVM alone may outlast the timeout.
-LEAST_ATTEMPTS = 3
-# Longer, because an app may lock a user after many failed logins.
-STARTING_RETRY_SECONDS = 3
 # A JVM is slow after its start: better for the test visitor than for real ones. It is warm when the
 # last looks were about as fast as the ones before, and in any case after the most.
 LAST_LOOKS, MOST_LOOKS = 4, 30
@@ -49,60 +34,6 @@ def is_warm(seconds: Sequence[float]) -> bool:
     """Return whether a server no longer gets faster; `seconds` has the duration of each look."""
     last, before = seconds[-LAST_LOOKS:], seconds[:-LAST_LOOKS]
     return len(before) >= LAST_LOOKS and min(last) >= AS_FAST * min(before)
-
-
-@dataclass
-class Tried:
-    """The result of a check: the error if it `failed`, and other lines for the user (`said`)."""
-
-    failed: str | None = None
-    said: list[str] = field(default_factory=list)
-    has_timed_out: bool = False
-
-
-def keep_trying(
-    check: str, seconds: int, attempt: Callable[[], None], is_starting: bool = False
-) -> Tried:
-    """Repeat a check until it passes or the time is up, as long as its error may be temporary.
-
-    The first requests after a start may be too slow: the app connects to Redis, and its code isn't
-    compiled yet. Other errors are final, unless the app may still be starting.
-    """
-    errors: list[str] = []
-
-    def keep_error(state: RetryCallState) -> None:
-        assert state.outcome is not None
-        errors.append(str(state.outcome.exception()))
-
-    trying = Retrying(
-        stop=stop_after_delay(seconds) & stop_after_attempt(LEAST_ATTEMPTS),
-        wait=wait_fixed(STARTING_RETRY_SECONDS if is_starting else RETRY_SECONDS),
-        retry=retry_if_exception(
-            lambda error: isinstance(error, StepFailedError) and (error.is_passing or is_starting)
-        ),
-        before_sleep=keep_error,
-        reraise=True,
-    )
-    began = monotonic()
-    try:
-        trying(within, seconds, attempt)
-    except StepFailedError as error:
-        times = f"; tried {len(errors) + 1} times in {monotonic() - began:.0f} s" if errors else ""
-        return Tried(f"{check}: {error}{times}", has_timed_out=error.is_passing)
-    if not errors:
-        return Tried()
-    attempt_number = len(errors) + 1
-    return Tried(said=[f"passed on attempt {attempt_number}; last error: {check}: {errors[-1]}"])
-
-
-def within(seconds: int, attempt: Callable[[], None]) -> None:
-    """Limit the duration of an attempt.
-
-    httpx's own timeouts apply to each read, so a response that trickles in would never end. The
-    HTTP client reports this TimeoutError like its own.
-    """
-    with Timeout(2 * seconds, TimeoutError(f"not complete after {2 * seconds} s")):
-        attempt()
 
 
 class Visits:

@@ -26,7 +26,6 @@ class Forgotten:
 
 
 def forget(run: Run, keys: Collection[str]) -> Forgotten:
-    """Delete sessions in Redis by their keys."""
     if not keys or run.decision.profile != "clustered":
         return Forgotten()
     access = redis_access(run.redis.group, run.paths.environment_file)

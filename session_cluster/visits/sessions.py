@@ -19,13 +19,11 @@ INDEX_SECONDS = 2
 
 
 def session_cookie_names(settings: Settings) -> set[str]:
-    """Return the names that the session cookie may have."""
     configured = (settings.session_cookie, configured_cookie_value(settings, "name"))
     return {*SESSION_COOKIES, *filter(None, configured)}
 
 
 def session_cookies(settings: Settings, cookies: Mapping[str, str]) -> dict[str, str]:
-    """Return the session cookies among a visitor's cookies."""
     return {name: cookies[name] for name in session_cookie_names(settings) & cookies.keys()}
 
 

@@ -56,7 +56,6 @@ class StepFailedError(Exception):
 
 
 def _leaves_site(answer: httpx.Response) -> bool:
-    """Return whether a response redirects to another site."""
     assert answer.next_request is not None
     here, there = answer.request.url, answer.next_request.url
     return (there.scheme, there.netloc) != (here.scheme, here.netloc)

@@ -20,7 +20,7 @@ from tests.lab.rig import APP, WORKER, Rig, Seen
 from tests.lab.test_status import read_rows
 
 NAME, ADDED, ELSEWHERE = "studio.example", "www.studio.example", "elsewhere.example"
-REQUEST_STEP = "Request the site's certificate from the authority"
+REQUEST_STEP = "Request the site's certificate from the CA"
 # Renews like certbot's timer, but at once, and even if no certificate is due.
 RENEW = """
 mkdir -p /run/systemd/system/certbot.service.d

@@ -11,7 +11,7 @@ from tests.verify.smoke import SmokeVisitor
 def check_session_cookie(visitor: SmokeVisitor, evidence: Evidence) -> None:
     """Check the session cookie's attributes; other cookies are up to the app."""
     settings, lb = visitor.target.cluster.settings, visitor.lb.name
-    names, expected = session_cookie_names(settings), cookie_attributes(settings)
+    names, expected = session_cookie_names(settings), cookie_attributes(settings, settings.uses_tls)
     session_cookies = [
         cookie for cookie in visitor.visitor.client.cookies.jar if cookie.name in names
     ]

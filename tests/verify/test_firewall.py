@@ -4,16 +4,17 @@ from dataclasses import replace
 from shlex import quote
 
 from roles.engine.member import Member
-from roles.engine.scripts import ROLES
+from roles.engine.scripts import script_part
 from roles.firewall.files import ASKS, render_rules
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.paths import Paths
+from session_cluster.cluster.peers import services
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 
 # The functions with which a deploy reads a host's firewall.
 FACTS = "".join(f"{name}={quote(value)}\n" for name, value in Paths("").variables.items())
-FACTS += (ROLES / "firewall/scripts/parts/facts.sh").read_text(encoding="utf-8")
+FACTS += script_part("firewall/scripts/parts/facts.sh")
 SHOW_RULES = "sudo nft list table inet session_cluster"
 
 
@@ -43,10 +44,11 @@ def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
     ports = sorted({int(line.split()[1]) for line in facts if line.startswith("ssh_port ")})
     rules = str(host.file(target.paths.firewall_rules).content_string).splitlines()
     asks = bool(rules) and rules[0].startswith(ASKS)
-    expected = render_rules(cluster, member, ports, asks)
+    expected = render_rules(cluster.settings, services(cluster, member), ports, asks)
     # After a switch to sticky, the previous release needs Redis for its visitors.
     clustered = cluster.settings.model_copy(update={"session_profile": "clustered"})
-    before_switch = render_rules(replace(cluster, settings=clustered), member, ports, asks)
+    earlier = services(replace(cluster, settings=clustered), member)
+    before_switch = render_rules(clustered, earlier, ports, asks)
     if rules == before_switch != expected:
         expected = before_switch
         evidence.saw(member.name, "Redis stays open to the app servers until a later deploy")

@@ -6,7 +6,7 @@ import time
 from roles.app.java import DEFAULT_PACKAGE
 from roles.app.settings import second_port_of
 from roles.engine.member import Member
-from roles.engine.scripts import ROLES
+from roles.engine.scripts import script_part
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.packages import TIME_PACKAGES, packages
 from session_cluster.cluster.paths import Paths
@@ -15,7 +15,7 @@ from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 from tests.verify.expectations import bindings, files, parse_binding, units
 
-NGINX_FUNCTIONS = (ROLES / "lb/scripts/parts/nginx.sh").read_text(encoding="utf-8")
+NGINX_FUNCTIONS = script_part("lb/scripts/parts/nginx.sh")
 # Sessions expire by the app servers' clocks: a wrong one logs visitors out too early or too late.
 MAX_CLOCK_DIFFERENCE = 5
 

@@ -12,7 +12,7 @@ from tests.verify.evidence import Evidence, check
 
 def _query(target: Target, member: Member, port: int, *arguments: str) -> tuple[str, str]:
     """Return the response of Redis or Sentinel, and the command for an operator with sudo."""
-    options = (*tls_options(target.cluster), "-p", str(port))
+    options = (*tls_options(target.cluster.redis_group), "-p", str(port))
     call = f'REDISCLI_AUTH="$(cat {Paths.redis_admin_password_file})" {Paths.redis_cli} '
     call += shlex.join((*options, *arguments))
     answer = str(target.host(member).run(call).stdout).replace("\r", "").strip()

@@ -42,9 +42,12 @@ class SshSays:
         if name.startswith("@"):
             # A host that pyinfra reaches without ssh, such as @local.
             return SSHConfig().lookup(name)
-        defaults = set(_options(name, NO_FILE))
-        options = [line for line in _options(name, self.file) if line not in defaults]
-        text = "\n".join(["Host *", *map(_for_pyinfra, options)])
+        # Only the name differs by host, so one call of ssh has the defaults of all hosts.
+        defaults = {*_options("any", NO_FILE), f"hostname {name.lower()}"}
+        lines = (line for line in _options(name, self.file) if not line.startswith("host "))
+        text = "\n".join(
+            ["Host *", *(_for_pyinfra(each) for each in lines if each not in defaults)]
+        )
         return SSHConfig.from_text(text).lookup(name)
 
 
@@ -86,7 +89,6 @@ class Stop:
 
     @property
     def known_name(self) -> str:
-        """The server's name in a known_hosts file."""
         return self.address if self.port == SSH_PORT else f"[{self.address}]:{self.port}"
 
     @property

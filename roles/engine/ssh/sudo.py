@@ -92,7 +92,6 @@ class SudoPasswords(RunCallbacks):
 
 
 def pass_sudo_password(connector: Any, password: str | None) -> None:
-    """Pass sudo's password to all commands of a connection."""
     connector.run_shell_command = partial(_run, connector.run_shell_command, password)
 
 

@@ -24,18 +24,15 @@ from roles.engine.steps.run import LockedRun
 # Seconds until a host reverts an unconfirmed change: the time-outs of two new connections, because
 # the first may find the host still busy with the change, and a margin.
 TRIAL_SECONDS = 45
+# A script may wait for a step of its own app, and for another app's step and trial.
+TRIAL_TIMEOUT = 2 * BUSY_TIMEOUT + 2 * TRIAL_SECONDS
 
 Commands = Generator[PyinfraCommand, None, None]
 P = ParamSpec("P")
 
 
 def step_variables(run: LockedRun) -> dict[str, str]:
-    """Return the variables of every script that changes a host."""
-    return {
-        **run.paths.variables,
-        "lock_id": run.lease.id,
-        "busy_timeout": str(BUSY_TIMEOUT),
-    }
+    return {**run.paths.variables, "lock_id": run.lease.id, "busy_timeout": str(BUSY_TIMEOUT)}
 
 
 def lost_lock(host: str) -> str:
@@ -70,11 +67,7 @@ def change(
 
 
 def required(
-    run: LockedRun,
-    member: Member,
-    script: str,
-    variables: Mapping[str, str],
-    seconds: int = 3600,
+    run: LockedRun, member: Member, script: str, variables: Mapping[str, str], seconds: int = 3600
 ) -> list[str]:
     """Run a script that changes a host, and return its output; raises RefusedError if it fails."""
     result = change(run, run.host(member), script, variables, BUSY_TIMEOUT + seconds)
@@ -116,10 +109,14 @@ def run_step(
     return show(host, change(run, host, script, variables, timeout))
 
 
+def script_step(
+    run: LockedRun, script: str, variables: Mapping[str, str], timeout: int | None = None
+) -> PyinfraCommand:
+    return FunctionCommand(run_step, (run, script, variables, timeout), {})
+
+
 def steps(
-    run: LockedRun,
-    commands: Iterable[str | PyinfraCommand],
-    around: Callable[[str], str] = str,
+    run: LockedRun, commands: Iterable[str | PyinfraCommand], around: Callable[[str], str] = str
 ) -> Commands:
     """Yield the commands of a pyinfra operation as steps of the run.
 
@@ -129,7 +126,7 @@ def steps(
     for each in commands:
         text = each.get_raw_value() if isinstance(each, StringCommand) else each
         shell = around(text) if isinstance(text, str) else "true"
-        yield FunctionCommand(run_step, (run, "command", {"command": shell}), {})
+        yield script_step(run, "command", {"command": shell})
         if not isinstance(text, str):
             yield text
 
@@ -165,7 +162,7 @@ def under_lock(
 
 
 def trial_place(change_name: str) -> str:
-    """Return the folder of a change on trial (`trial` in parts/trial.sh)."""
+    """Return the folder of a change on trial (parts/reverting.sh)."""
     return str(PurePosixPath("/run/session-cluster") / change_name)
 
 
@@ -181,3 +178,18 @@ def confirm(
         reverts = f"The host reverts the change within {TRIAL_SECONDS} s."
         return ScriptResult(False, [f"{error.rstrip('.')}. {reverts}"])
     return change(run, host, "confirm", {"trial": trial})
+
+
+def on_trial(
+    state: State,
+    host: Host,
+    run: LockedRun,
+    script: str,
+    variables: Mapping[str, str],
+    find_error: Callable[[], str | None] = lambda: None,
+) -> bool:
+    """Run a script whose change is on trial, and confirm it."""
+    trial = trial_place(script.replace("_", "-"))
+    given = {**variables, "trial": trial, "trial_seconds": str(TRIAL_SECONDS)}
+    tried = change(run, host, script, given, TRIAL_TIMEOUT)
+    return show(host, confirm(run, host, trial, find_error) if tried.succeeded else tried)

@@ -36,7 +36,6 @@ def render_rotation(paths: EnginePaths) -> str:
 
 
 def audit_entry(lock: Lock, what: str, failure: str | None = None, **details: object) -> str:
-    """Return a line for the audit log."""
     outcome = "succeeded" if failure is None else f"failed: {failure}"
     return json.dumps(
         {

@@ -67,7 +67,6 @@ def new_id() -> str:
 
 
 def new_lock(what: str, lock_id: str | None = None) -> Lock:
-    """Return a lock for this process."""
     holder = f"{getuser()}@{socket.gethostname()}"
     return Lock(lock_id or new_id(), holder, now(), what, _machine(), os.getpid())
 

@@ -18,6 +18,9 @@ from roles.engine.steps.lock import FoundLock, Lease, Lock
 # The attribute of the plan's log records with the number of lost sessions, "0" or the counts. The
 # quiet output finds the plan by it, and repeats the number at the end.
 SESSIONS_LOST = "sessions_lost"
+# The attribute of log records from within a long step: the title of the phase that begins, "" if
+# the current one continues, or FAILED.
+PHASE, FAILED = "phase", "failed"
 
 
 class Hosts:
@@ -27,7 +30,6 @@ class Hosts:
         self.inventory, self.members, self.paths = inventory, members, paths
 
     def host(self, member: Member) -> Host:
-        """Return a member's pyinfra host."""
         return self.inventory.get_host(member.name)
 
     @property

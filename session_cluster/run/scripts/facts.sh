@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Prints facts about the host and the last deploy, one `key value` per line.
 . system/scripts/parts/found_files.sh
-. network/scripts/parts/facts.sh
+. system/scripts/parts/network.sh
 . lb/scripts/parts/nginx.sh
 . app/scripts/parts/revisions.sh
 . engine/scripts/parts/basics.sh

@@ -11,12 +11,12 @@ from tempfile import TemporaryDirectory
 import pytest
 from pyinfra.api.host import Host
 
-from roles.app import slots
+from roles.app import files as slots
 from roles.app import steps as app
 from roles.engine.scripts import script_text
 from session_cluster.backups import restoring
 from session_cluster.provision import hosts as base
-from session_cluster.provision import metrics as monitoring
+from session_cluster.provision import hosts as monitoring
 from session_cluster.provision import network
 from session_cluster.rehearsal import copies
 from session_cluster.retire import steps as retiring

@@ -12,15 +12,14 @@ from pyinfra.api.state import State
 
 from roles.engine.member import InventoryHost
 from session_cluster.cluster.cluster import GROUPS, Cluster, build_cluster
-from session_cluster.cluster.default_journey import SMOKE_DEFAULTS, smoke_journey
 from session_cluster.cluster.facts import HostFacts, parse_facts
-from session_cluster.cluster.validation import is_cluster_setting
-from session_cluster.run import inventory as run_inventory
-from session_cluster.run.inventory import cluster_of
+from session_cluster.cluster.validation import SMOKE_DEFAULTS, is_cluster_setting, smoke_journey
+from session_cluster.run import hosts as run_hosts
+from session_cluster.run.hosts import cluster_of
 from tests.unit.doubles.role import FRESH_HOST, group_data
 
 # The examples stand for runs that have read the kit's config.py.
-run_inventory.are_readers_replaced = lambda: True
+run_hosts.are_readers_replaced = lambda: True
 INVENTORY = Path(__file__).parent / "site_inventory.py"
 
 # The journey of the sample app.

@@ -18,10 +18,7 @@ from roles.redis.sentinel_files import sentinel_variables
 from roles.redis.sentinel_steps import NO_SECRETS
 from tests.unit.doubles.held_lock import hold_lock
 from tests.unit.doubles.redis_commands import FAKE_COMMANDS
-from tests.unit.doubles.redis_group import (
-    REDIS1,
-    redis_group,
-)
+from tests.unit.doubles.redis_group import REDIS1, redis_group
 
 
 class FakeRedisHost:

@@ -13,27 +13,43 @@ PYINFRA = str(Path(sys.executable).parent / "pyinfra")
 CONFIG = """
 from pyinfra import config, state
 
-from session_cluster.startup.invocation import is_quiet, must_ask
-from session_cluster.output.quiet_log import hide_machinery
-from session_cluster.output.quiet_run import replace_output
 from roles.engine.steps.failures import stop_at_failures
+from session_cluster.output.quiet_run import replace_output
+from session_cluster.startup.invocation import is_quiet, kit_command
 
+config.FAIL_PERCENT = 0
 stop_at_failures(state)
 if is_quiet():
-    replace_output(state, hide_machinery(), asks=must_ask())
+    replace_output(state, kit_command())
 """
 DEPLOY = """
 from io import StringIO
 
 from pyinfra import host, logger
+from pyinfra.api import FunctionCommand, operation
 from pyinfra.operations import files, server
 
-from roles.engine.steps.run import SESSIONS_LOST
+from roles.engine.steps.run import PHASE, SESSIONS_LOST
 
 logger.info("    Rolls app1.", extra={{SESSIONS_LOST: "3 in Redis"}})
 files.put(name="Write a file", src=StringIO("new\\n"), dest="{folder}/file")
 host.log("is the host")
 server.shell(name="Do something long", commands=["{command}"])
+
+
+def roll_out(state, host):
+    for phase in {phases}:
+        logger.info("- A step", extra={{PHASE: phase}})
+    return "failed" not in {phases}
+
+
+@operation()
+def rollout():
+    yield FunctionCommand(roll_out, (), {{}})
+
+
+if {phases}:
+    rollout(name="Roll out")
 """
 
 
@@ -45,8 +61,9 @@ class Kit:
         (folder / "config.py").write_text(CONFIG)
         self.does("true")
 
-    def does(self, command: str) -> None:
-        (self.folder / "deploy.py").write_text(DEPLOY.format(folder=self.folder, command=command))
+    def does(self, command: str, *phases: str) -> None:
+        text = DEPLOY.format(folder=self.folder, command=command, phases=phases)
+        (self.folder / "deploy.py").write_text(text)
         (self.folder / "site.py").write_text('app = ["@local"]\n')
 
     def command(self, *flags: str, script: str = "deploy.py") -> list[str]:
@@ -71,7 +88,7 @@ class Kit:
     def run_at_a_terminal(self, answer: str) -> str:
         """Run the deploy in a terminal and answer its prompt; return the terminal's output."""
         controller, terminal = pty.openpty()
-        environment = {**os.environ, "PYINFRA_PROGRESS": "off", "TERM": "xterm"}
+        environment = {**os.environ, "TERM": "xterm"}
         with subprocess.Popen(
             self.command(),
             cwd=PROJECT,

@@ -3,13 +3,11 @@
 from functools import partial
 
 from roles.app.environment import Peers
-from roles.app.paths import AppPaths
 from roles.app.settings import AppSettings
 from roles.engine.member import Member
 from roles.redis.app_environment import redis_defaults, redis_environment
 from roles.redis.facts import RedisFacts
 from roles.redis.group import RedisGroup
-from roles.redis.paths import RedisPaths
 from roles.redis.run import RedisRun
 from roles.redis.settings import RedisSettings
 from tests.unit.doubles.role import OneRole, role_facts, role_settings
@@ -21,17 +19,9 @@ HOSTS = [member.address for member in MEMBERS[:3]]
 redis_facts = partial(role_facts, RedisFacts)
 
 
-class NextToApp(RedisSettings):
-    """Settings with the app's paths too, which the follower's unit needs."""
-
-    @property
-    def paths(self):
-        return type("Paths", (AppPaths, RedisPaths), {})(self.app_name)
-
-
-def redis_group(hosts: int = 1, without: str = "", kind=RedisSettings, **changes) -> RedisGroup:
+def redis_group(hosts: int = 1, without: str = "", **changes) -> RedisGroup:
     """Return the hosts redis1, redis2, … with the clients app1 and app2."""
-    settings = role_settings(kind, **changes)
+    settings = role_settings(RedisSettings, **changes)
     return RedisGroup(settings, MEMBERS[:hosts], (APP1, APP2), frozenset(without.split()))
 
 

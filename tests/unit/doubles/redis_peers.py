@@ -7,11 +7,7 @@ from pathlib import Path
 from roles.redis.files import render_redis
 from roles.redis.paths import RedisPaths
 from roles.redis.sentinel_files import render_sentinel
-from tests.unit.doubles.redis_group import (
-    HOSTS,
-    REDIS1,
-    redis_group,
-)
+from tests.unit.doubles.redis_group import HOSTS, REDIS1, redis_group
 
 # Files in the folder $PLAY control it: `leading` has the primary's address, `ping` Redis's reply to
 # PING, `silent` the Sentinels that don't respond, `late` those that report the first host once more

@@ -17,7 +17,7 @@ from roles.virtual_ip.moving import move_address
 from session_cluster.patch import host_patch
 from session_cluster.patch.facts import Updates
 from session_cluster.patch.host_patch import find_updates
-from session_cluster.provision.metrics import metrics_script
+from session_cluster.provision.hosts import metrics_script
 from session_cluster.rehearsal import copies
 from session_cluster.rehearsal.pages import Instance, Pages
 from session_cluster.reports.steps import count_requests

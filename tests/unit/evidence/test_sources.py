@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from evidence.access_logs import SHOWN_VISITORS, newest, visit_of
-from evidence.turns import read_turns
+from evidence.batches import read_batches
 from evidence.visit import Event, Phase
 from lab.ledger.judgement import Verdict
 from roles.engine.errors import RefusedError
@@ -18,7 +18,7 @@ OUTPUT = """\
 --> The run:
     [lb1]    Update the slots and nginx
     - Start: app1 (blue)
-    waiting for app1: Update the slots and nginx
+    [app1]   blue: sessions kept: 3, lost: 0
     [app1]   ready after 7 s
     - Record as healthy: app1 (blue)
     - Start: app2 (blue)
@@ -50,7 +50,7 @@ def log_line(client: str, second: int, status: int = 200, server: str = "192.0.2
 
 def test_turn_lasts_until_server_is_ready() -> None:
     output = [(float(second), line) for second, line in enumerate(OUTPUT.splitlines())]
-    assert read_turns(output) == [Phase("app1", 2, 5), Phase("app2", 6, 7)]
+    assert read_batches(output) == [Phase("app1", 2, 5), Phase("app2", 6, 7)]
 
 
 def test_client_addresses_in_logs_become_numbered_visitors() -> None:

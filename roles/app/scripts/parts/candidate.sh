@@ -10,7 +10,7 @@ renew_place() { # renew_place ENVIRONMENT
     ! grep "$places" "$1" | sort | cmp -s - "$work/today" || return 0
     grep -v "$places" "$1" >"$work/elsewhere"
     cat "$work/elsewhere" "$work/today" >"$1"
-    # Spring Boot 2 reads variables that refer to these (roles/app/old_boot.py).
+    # Spring Boot 2 reads variables that refer to these (roles/app/spring.py).
     grep -q '^SPRING_REDIS_USERNAME="[$]{' "$1" || return 0
     sed -i '/^SPRING_REDIS_\(HOST\|PORT\|SENTINEL_[A-Z]*\)=/d' "$1"
     sed -n 's/^\(SPRING_DATA_\(REDIS_\(HOST\|PORT\|SENTINEL_[A-Z]*\)\)\)=.*/SPRING_\2="${\1}"/p' "$work/today" >>"$1"

@@ -12,7 +12,7 @@ from tests.unit.doubles.role import ARTIFACT, OneRole, role_facts
 def commands(*lines: str) -> list[str]:
     """Return the commands for a host with these lines of facts.sh."""
     run = OneRole(app_settings(), {APP1: role_facts(AppFacts, *lines)})
-    return [step.args[-1]["command"] for step in steps.shorten_tcp_timeout._inner(run, APP1)]
+    return [step.args[2]["command"] for step in steps.shorten_tcp_timeout._inner(run, APP1)]
 
 
 def test_tcp_timeout_is_set_once() -> None:

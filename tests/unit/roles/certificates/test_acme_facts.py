@@ -5,11 +5,7 @@ from typing import Any
 import pytest
 
 from roles.certificates.facts import CertificateFacts, FoundAcme
-from roles.certificates.plan import (
-    certificate_drift,
-    is_renewed,
-    needs_acme_certificate,
-)
+from roles.certificates.plan import certificate_drift, is_renewed, needs_acme_certificate
 from roles.certificates.settings import LETS_ENCRYPT, CertificateSettings
 from tests.unit.doubles.certificates import NOW, SUBJECT, make_certificate
 from tests.unit.doubles.role import role_settings

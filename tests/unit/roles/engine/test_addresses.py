@@ -2,8 +2,8 @@ from typing import Any
 
 import pytest
 
-from roles.engine.addresses import host_address, refuse_shared_addresses
 from roles.engine.errors import RefusedError
+from roles.engine.member import host_address, refuse_shared_addresses
 
 APP1, APP2 = "192.0.2.11", "192.0.2.12"
 HINT = "set `address` in the inventory to the IP address at which the other hosts reach it."

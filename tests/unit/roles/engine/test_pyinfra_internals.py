@@ -14,15 +14,9 @@ from roles.engine.pyinfra_internals import RunCallbacks
 
 # Functions that the kit replaces or calls, with their parameters.
 INTERNALS = {
-    "pyinfra_cli.cli:_handle_commands": (
-        *("state", "config", "command", "original_operations", "operations", "json_output"),
-    ),
-    "pyinfra_cli.cli:_do_confirm": ("msg",),
-    "pyinfra_cli.cli:_exit": (),
     "pyinfra_cli.cli:_set_override_data": (
         *("data", "ssh_user", "ssh_key", "ssh_key_password", "ssh_port", "ssh_password"),
     ),
-    "pyinfra_cli.cli:print_results": ("state",),
     "pyinfra_cli.main:set_echo": ("func",),
     "pyinfra_cli.inventory:_get_groups_from_filename": ("inventory_filename",),
     "pyinfra_cli.inventory:_get_group_data": ("dirname_or_filename",),

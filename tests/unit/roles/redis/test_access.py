@@ -9,13 +9,7 @@ import pytest
 from roles.app.files import render_environment
 from roles.redis.access import SYSTEM_CAS, redis_access, redis_listing
 from roles.redis.paths import RedisPaths
-from tests.unit.doubles.redis_group import (
-    APP1,
-    HOSTS,
-    REDIS1,
-    app_of,
-    redis_group,
-)
+from tests.unit.doubles.redis_group import APP1, HOSTS, REDIS1, app_of, redis_group
 
 PASSWORD = "S/e+c=r&t!'$"
 ENVIRONMENT = "/etc/shop/app.env"

@@ -8,12 +8,7 @@ from roles.engine.member import Member
 from roles.redis.facts import FoundRedis
 from roles.redis.paths import RedisPaths
 from roles.redis.preflight import redis_error
-from tests.unit.doubles.redis_group import (
-    APP1,
-    REDIS1,
-    redis_facts,
-    redis_group,
-)
+from tests.unit.doubles.redis_group import APP1, REDIS1, redis_facts, redis_group
 
 IN_USE = FoundRedis("runs", 12, ("10.0.0.5", "127.0.0.1"))
 CLOSED, STOPPED = FoundRedis("closed", 0, ()), FoundRedis("stopped", 0, ())

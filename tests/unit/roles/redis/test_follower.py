@@ -12,11 +12,7 @@ import pytest
 from tenacity import retry, retry_if_exception_type, stop_after_delay, wait_fixed
 
 from roles.redis.sentinel_files import render_follower
-from tests.unit.doubles.redis_group import (
-    HOSTS,
-    NextToApp,
-    redis_group,
-)
+from tests.unit.doubles.redis_group import HOSTS, redis_group
 
 pytestmark = pytest.mark.thorough
 
@@ -52,7 +48,7 @@ def folder(tmp_path: Path) -> Iterator[Path]:
         "SPRING_DATA_REDIS_SENTINEL_USERNAME": "site",
         "SPRING_DATA_REDIS_SENTINEL_PASSWORD": "any",
     }
-    script, unit = render_follower(redis_group(3, kind=NextToApp))
+    script, unit = render_follower(redis_group(3))
     (tmp_path / "follow-redis.sh").write_text(script)
     # Run it as systemd does.
     (shell,) = re.findall(r"^ExecStart=(\S+) \S+$", unit, re.MULTILINE)

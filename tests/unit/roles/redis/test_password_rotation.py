@@ -10,13 +10,7 @@ from roles.engine.scripts import ScriptResult
 from roles.redis import password_rotation
 from roles.redis.preflight import renewal_error
 from tests.unit.doubles.recorded_scripts import record_scripts
-from tests.unit.doubles.redis_group import (
-    HOSTS,
-    REDIS1,
-    redis_facts,
-    redis_group,
-    redis_run,
-)
+from tests.unit.doubles.redis_group import HOSTS, REDIS1, redis_facts, redis_group, redis_run
 
 ROTATING, SECRETS = "rotates_passwords yes", "redis_secrets a"
 EXTERNAL = {"redis_address": "redis.example.org", "redis_password_from": "SECRET"}

@@ -19,12 +19,7 @@ from roles.redis.restart import (
 from roles.redis.steps import announced_restart, configure
 from roles.redis.variables import RedisAction, redis_variables
 from tests.unit.doubles.recorded_scripts import record_scripts
-from tests.unit.doubles.redis_group import (
-    REDIS1,
-    redis_facts,
-    redis_group,
-    redis_run,
-)
+from tests.unit.doubles.redis_group import REDIS1, redis_facts, redis_group, redis_run
 
 PORT = "port from 6379 to 6390"
 ANNOUNCEMENT = f"Redis on redis1 restarts ({PORT}): requests that need a session fail until"

@@ -1,9 +1,7 @@
 """The rights of the app's Redis user; tests/lab/test_redis_users.py uses a real Redis."""
 
 from roles.redis.files import redis_rights
-from tests.unit.doubles.redis_group import (
-    redis_group,
-)
+from tests.unit.doubles.redis_group import redis_group
 
 
 def rights(**data: object) -> list[str]:

@@ -4,13 +4,7 @@ from roles.app.environment import app_environment
 from roles.redis.files import render_redis, render_redis_unit_options
 from roles.redis.group import RedisGroup
 from roles.redis.sentinel_files import follower_sum, render_sentinel
-from tests.unit.doubles.redis_group import (
-    HOSTS,
-    REDIS1,
-    NextToApp,
-    app_of,
-    redis_group,
-)
+from tests.unit.doubles.redis_group import HOSTS, REDIS1, app_of, redis_group
 
 
 def directives(group: RedisGroup) -> dict[str, str]:
@@ -68,7 +62,7 @@ def test_redis_timeout_of_app_covers_failover_unless_configured() -> None:
 def test_handover_and_follower_exist_only_with_several_hosts() -> None:
     assert "ExecStop=-/bin/sh /etc/redis/hand-over.sh" in render_redis_unit_options(redis_group(3))
     assert "ExecStop" not in render_redis_unit_options(redis_group(1))
-    assert follower_sum(redis_group(1)) is None and follower_sum(redis_group(3, kind=NextToApp))
+    assert follower_sum(redis_group(1)) is None and follower_sum(redis_group(3))
 
 
 def test_crashed_redis_restarts_only_after_failover() -> None:

@@ -7,9 +7,7 @@ import pytest
 
 from roles.redis.paths import RedisPaths
 from roles.redis.sentinel_files import sentinel_texts
-from tests.unit.doubles.redis_group import (
-    HOSTS,
-)
+from tests.unit.doubles.redis_group import HOSTS
 from tests.unit.doubles.redis_peers import RedisPeers
 
 NO_QUORUM = "NOQUORUM 1 usable Sentinels."

@@ -10,10 +10,7 @@ import pytest
 from roles.engine.errors import RefusedError
 from roles.redis.tls_plan import check_redis_certificate
 from tests.unit.doubles.certificates import AUTHORITY, SUBJECT, Made, make_certificate
-from tests.unit.doubles.redis_group import (
-    HOSTS,
-    redis_group,
-)
+from tests.unit.doubles.redis_group import HOSTS, redis_group
 
 NOW = datetime.now(UTC)
 FITS = make_certificate("192.0.2.21", now=NOW)

@@ -19,11 +19,7 @@ from roles.redis.tls_plan import (
     trusted_ca,
 )
 from tests.unit.doubles.certificates import NOW, make_certificate
-from tests.unit.doubles.redis_group import (
-    REDIS1,
-    redis_facts,
-    redis_group,
-)
+from tests.unit.doubles.redis_group import REDIS1, redis_facts, redis_group
 
 ISSUER = trustme.CA()
 CA = ISSUER.cert_pem.bytes()

@@ -1,9 +1,7 @@
 """An older Redis never replicates from a newer one, because it would lose its data."""
 
 from roles.redis.primary import announced_mixture, failover_priority, replication_error
-from tests.unit.doubles.redis_group import (
-    redis_facts,
-)
+from tests.unit.doubles.redis_group import redis_facts
 
 OLD = redis_facts(redis_version="7.0.15")
 NEW = redis_facts(redis_version="8.0.2")

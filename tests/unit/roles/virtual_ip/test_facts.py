@@ -5,7 +5,7 @@ from ipaddress import ip_interface
 import pytest
 
 from roles.engine.member import Member
-from roles.network.facts import HostAddress
+from roles.system.facts import HostAddress
 from roles.virtual_ip.facts import FoundKeepalived, VirtualAddress, VirtualIpFacts
 from roles.virtual_ip.plan import (
     Links,

@@ -5,7 +5,7 @@ import pytest
 from session_cluster.init.addresses import choose_addresses
 from session_cluster.provision.preflight import preflight_error
 from tests.unit.doubles.examples import cluster, facts
-from tests.unit.roles.network.test_addresses import host
+from tests.unit.roles.system.test_addresses import host
 
 
 def test_addresses_that_are_shared_or_blocked_are_avoided():

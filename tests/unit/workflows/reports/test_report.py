@@ -7,8 +7,7 @@ import pytest
 
 from roles.engine.scripts import script_text
 from roles.engine.steps.run import Outcome
-from session_cluster.reports.record import Check, record_of
-from session_cluster.reports.steps import write_report
+from session_cluster.reports.steps import Check, record_of, write_report
 from tests.unit.doubles.held_lock import HELD
 
 

@@ -105,11 +105,7 @@ def test_diff_shows_only_files_that_change(
     hosts.answers["files"] = script_output(texts.items())
     diff = printed_diff(run, caplog)
     # All hosts return the first server's files here, but each environment has its own address.
-    # The hosts have no file for needrestart yet.
-    assert set(re.findall(r"Will \w+ (\S+)", diff)) == {
-        run.paths.environment_file,
-        run.paths.needrestart_file,
-    }
+    assert set(re.findall(r"Will \w+ (\S+)", diff)) == {run.paths.environment_file}
 
     texts[run.paths.upstream_file] = texts[run.paths.upstream_file].replace("ip_hash", "random")
     texts[run.paths.properties_file] = texts[run.paths.properties_file].replace(SECRET, "0ther")

@@ -7,11 +7,7 @@ import trustme
 from roles.certificates.acme import hook_sum, render_renewal_hook, render_renewal_retry
 from roles.certificates.certificate import read_certificate
 from roles.certificates.facts import FoundAcme
-from roles.certificates.plan import (
-    certificate_drift,
-    shown_or_found,
-    shows_another,
-)
+from roles.certificates.plan import certificate_drift, shown_or_found, shows_another
 from roles.certificates.settings import LETS_ENCRYPT
 from session_cluster.check.processes import unused_port
 from session_cluster.cluster.paths import Paths

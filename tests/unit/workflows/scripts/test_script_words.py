@@ -7,7 +7,7 @@ from collections import Counter
 import pytest
 
 from roles.engine.folders import PACKAGES
-from roles.engine.scripts import PART, _part, script_file
+from roles.engine.scripts import PART, script_file
 from roles.engine.steps.lock import ABANDONED, FREED, HELD, LOST, LockAction
 from roles.firewall.files import ASKS
 from roles.firewall.steps import FirewallAction
@@ -24,7 +24,7 @@ def text_of(script: str) -> str:
 
 
 def part_text(name: str) -> str:
-    return _part(name).read_text(encoding="utf-8")
+    return next(f / name for f in PACKAGES if (f / name).exists()).read_text(encoding="utf-8")
 
 
 LOCK, REDIS = text_of("lock.sh"), text_of("redis.sh")

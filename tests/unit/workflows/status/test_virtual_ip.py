@@ -4,7 +4,7 @@ from ipaddress import ip_interface
 
 import pytest
 
-from roles.network.facts import HostAddress
+from roles.system.facts import HostAddress
 from roles.virtual_ip.facts import FoundKeepalived
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.status.rows import status_rows

@@ -1,13 +1,13 @@
 """Decides which of a host's addresses the other hosts should use."""
 
 from roles.engine.member import Member
-from roles.network.facts import HostAddress, NetworkFacts
+from roles.system.facts import HostAddress, SystemFacts
 
 # Bridges to a host's own containers and VMs.
 LOCAL_INTERFACES = ("docker", "br-", "virbr", "lxdbr", "lxcbr", "cni", "podman")
 
 
-def candidates(facts: NetworkFacts) -> list[str]:
+def candidates(facts: SystemFacts) -> list[str]:
     """Return a host's addresses, the best first: a private one, and the one that SSH uses."""
     ssh = next((each for each in facts.addresses if str(each.network.ip) == facts.ssh_to), None)
 
@@ -27,7 +27,7 @@ def candidates(facts: NetworkFacts) -> list[str]:
     ]
 
 
-def address_error(member: Member, facts: NetworkFacts) -> str | None:
+def address_error(member: Member, facts: SystemFacts) -> str | None:
     """Report that a host lacks its configured address; None if it has it, or that is unknown."""
     found = candidates(facts)
     if not found or any(str(each.network.ip) == member.address for each in facts.addresses):

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.roles.app.test_jar_properties import FOLDER, artifact
-from tests.unit.workflows.jar.test_packaged_properties import refusal
+from tests.unit.workflows.cluster.test_packaged_properties import refusal
 
 COOKIE = "server.servlet.session.cookie"
 TLS = {"tls": "self_signed", "server_names": ["shop.example"]}

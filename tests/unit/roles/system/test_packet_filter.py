@@ -2,7 +2,7 @@
 
 import pytest
 
-from roles.network.packet_filter import opening_command
+from roles.system.packet_filter import opening_command
 
 UFW = ["-P INPUT DROP", "-N ufw-user-input", "-A INPUT -j ufw-user-input"]
 REJECT = "-A INPUT -j REJECT --reject-with icmp-host-prohibited"

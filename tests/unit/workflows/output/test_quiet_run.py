@@ -1,26 +1,21 @@
 """The kit's output of real pyinfra runs, some of them at a terminal."""
 
-import logging
 import re
 import subprocess
 from pathlib import Path
-from typing import Any, cast
 
 import click
-import gevent
 import pytest
-from pyinfra.api.state import StateOperationMeta
 
 from lab.commands import printed_changes
 from lab.errors import LabError
-from session_cluster.output import quiet_run as progress
-from session_cluster.output.quiet_run import QUESTION, summary
-from tests.unit.doubles.examples import inventory
+from session_cluster.output.quiet_run import summary
 from tests.unit.doubles.local_deploy import PYINFRA, Kit
 from tests.unit.doubles.role import PROJECT
 
 PLAN = ["--> The plan:", "    Rolls app1."]
-CHANGES = ["    [@local] Write a file", "    [@local] Do something long"]
+STEPS = ["Write a file: @local", "Do something long: @local"]
+CHANGES = [f"    ✓ {step}" for step in STEPS]
 SUMMARY = re.compile(
     r"--> 2 changes made to @local; it took \d+ s; expected sessions lost: 3 in Re"
 )
@@ -34,7 +29,7 @@ def kit(tmp_path: Path) -> Kit:
 def test_run_prints_plan_changes_and_summary(kit: Kit) -> None:
     *lines, last_line = kit.run("-y")
     assert lines == [
-        *("--> Loading config...", "    Connected to 1 host", "    [@local] is the host"),
+        *("--> Loading config...", "    [@local] is the host"),
         *PLAN,
         *("--> The run:", *CHANGES),
     ]
@@ -42,35 +37,34 @@ def test_run_prints_plan_changes_and_summary(kit: Kit) -> None:
 
 
 @pytest.mark.thorough
-def test_long_step_is_printed_with_its_hosts_and_duration(kit: Kit) -> None:
+def test_long_step_is_shown_while_it_runs_and_printed_with_its_duration(kit: Kit) -> None:
     kit.does("sleep 2.5")
-    *_, waiting, finished, _ = kit.run("-y")
-    assert waiting == "    waiting for @local: Do something long …"
-    assert re.fullmatch(r"    \[@local\] Do something long \([23] s\)", finished)
+    output = click.unstyle(kit.run_at_a_terminal("\n"))
+    assert re.search(
+        r"Do something long 0:00:01.*✓ Do something long: @local \(\d+ s\)", output, re.S
+    )
 
 
-def test_progress_omits_hosts_that_do_not_run_the_step(
-    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
-) -> None:
-    monkeypatch.setattr(progress, "PATIENCE", 0)
-    site = inventory()
-    state, step = site.state, StateOperationMeta((0,))
-    step.names.add("Configure Redis")
-    state.op_meta["step"] = step
-    state.ops[site.get_host("app1")]["step"] = cast(Any, None)
-    display = progress.Progress()
-    with caplog.at_level(logging.INFO, "pyinfra"):
-        display.operation_start(state, "step")
-        for host in site:
-            display.operation_host_start(state, host, "step")
-        gevent.sleep(0.1)
-    assert caplog.messages == ["waiting for app1: Configure Redis …"]
+def test_step_with_phases_is_printed_as_these(kit: Kit) -> None:
+    kit.does("true", "", "Start", "Start", "", "Cut over")
+    assert kit.run("-y")[-5:-1] == [*CHANGES, "    ✓ Start", "    ✓ Cut over"]
 
 
 @pytest.mark.thorough
-def test_dry_run_ends_with_changes_and_plan(kit: Kit) -> None:
+def test_failed_phase_is_marked_and_the_recovery_is_not(kit: Kit) -> None:
+    kit.does("true", "Start", "Check", "failed", "Return")
+    output = kit.run("-y", exit_code=1)
+    assert output[output.index(CHANGES[-1]) :][1:4] == [
+        "    ✓ Start",
+        "    ✗ Check",
+        "    ✓ Return",
+    ]
+
+
+@pytest.mark.thorough
+def test_dry_run_prints_changes_and_plan(kit: Kit) -> None:
     output = kit.run("--dry")
-    assert output[-5:] == ["--> The steps that change a host:", *CHANGES, *PLAN]
+    assert output[2:7] == ["--> The steps that change a host:", *(f"    {s}" for s in STEPS), *PLAN]
     assert not (kit.folder / "file").exists()
 
 
@@ -82,32 +76,29 @@ def test_dry_run_prints_diff_if_requested(kit: Kit) -> None:
 
 
 @pytest.mark.thorough
-def test_plan_is_printed_in_colour_right_before_confirmation(kit: Kit) -> None:
+def test_plan_is_printed_in_colour_before_confirmation(kit: Kit) -> None:
     output = kit.run_at_a_terminal("\n")
     before, _, after = output.partition("Press enter to execute...")
-    lines = [line.strip() for line in before.splitlines() if line.strip()]
-    assert lines[-3] == "--> The plan:"
-    assert lines[-2] == click.style("Rolls app1.", fg="cyan", bold=True)
-    assert lines[-1] == QUESTION
+    assert click.style("Rolls app1.", fg="cyan", bold=True) in before.partition("The plan:")[2]
     assert "2 changes made to" in after and (kit.folder / "file").exists()
 
 
 @pytest.mark.thorough
 def test_run_changes_nothing_if_confirmation_is_declined(kit: Kit) -> None:
     output = kit.run_at_a_terminal("no\n")
-    assert output.rstrip().endswith("Nothing was changed.")
+    assert output.rstrip().endswith("Unexpected user input: no")
     assert not (kit.folder / "file").exists()
 
 
-@pytest.mark.thorough
-def test_failed_run_ends_with_error_and_failed_step(kit: Kit) -> None:
+def test_failed_run_ends_with_its_cause_and_the_next_command(kit: Kit) -> None:
     kit.does("echo the reason >&2; false")
-    output = kit.run("-y", exit_code=1)
+    output = kit.run("-y", "--data", "password=s3cret", exit_code=1)
+    command = f"session-cluster deploy {kit.folder}/site.py"
     assert output[-4:] == [
+        "    ✗ Do something long: @local",
+        "--> The run has failed:",
         "    [@local] the reason",
-        "    [@local] Error: executed 0 commands",
-        "    [@local] failed step: Do something long",
-        "--> pyinfra error: No hosts remaining!",
+        f"--> Fix the cause, then run `{command}` again, with the same options.",
     ]
 
 

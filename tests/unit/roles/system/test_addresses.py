@@ -3,8 +3,8 @@
 import pytest
 
 from roles.engine.member import Member
-from roles.network.addresses import address_error, candidates
-from roles.network.facts import NetworkFacts
+from roles.system.addresses import address_error, candidates
+from roles.system.facts import SystemFacts
 from tests.unit.doubles.role import role_facts
 
 # Python takes the addresses for documentation for private ones. Nothing connects to these.
@@ -12,7 +12,7 @@ PUBLIC = "100.64.0.7"
 
 
 def host(ssh_to, *addresses):
-    return role_facts(NetworkFacts, f"ssh_to {ssh_to}", *(f"address {each}" for each in addresses))
+    return role_facts(SystemFacts, f"ssh_to {ssh_to}", *(f"address {each}" for each in addresses))
 
 
 @pytest.mark.parametrize(

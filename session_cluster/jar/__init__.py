@@ -1,1 +1,0 @@
-"""Checks of the JAR against the site's settings."""

@@ -1,0 +1,121 @@
+"""Prints one line for each phase of a run; a terminal also shows the one that is under way."""
+
+import sys
+from time import monotonic
+from typing import TYPE_CHECKING
+
+import click
+from pyinfra import logger
+from pyinfra.api.host import Host
+from pyinfra.api.state import State
+
+from roles.engine.pyinfra_internals import RunCallbacks
+from roles.engine.steps.run import FAILED
+
+if TYPE_CHECKING:
+    from rich.progress import Progress
+
+# Phases that take longer, in seconds, say how long.
+PATIENCE = 2
+
+
+def step_name(state: State, op_hash: str) -> str:
+    return ", ".join(state.get_op_meta(op_hash).names)
+
+
+def on_hosts(title: str, hosts: list[str]) -> str:
+    return f"{title}: {', '.join(hosts)}"
+
+
+def _spinner() -> "Progress":
+    # Imported here because it loads slowly, and only terminals need it.
+    from rich.console import Console
+    from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
+
+    columns = (TextColumn("   "), SpinnerColumn(), TextColumn("{task.description}", markup=False))
+    console = Console(stderr=True, soft_wrap=True)
+    return Progress(*columns, TimeElapsedColumn(), console=console, transient=True)
+
+
+class Phases(RunCallbacks):
+    """A phase is a step that changes hosts, or a part of one that the step has announced."""
+
+    def __init__(self) -> None:
+        # The number of steps that have changed each host.
+        self.changes: dict[str, int] = {}
+        self._spinner: Progress | None = None
+        self._reset()
+
+    def _reset(self) -> None:
+        self._began, self._part, self._has_failed = monotonic(), "", False
+        self._ended: dict[Host, bool] = {}
+        self._running = set[Host]()
+
+    def start(self) -> None:
+        if sys.stderr.isatty():
+            self._spinner = _spinner()
+            self._spinner.start()
+
+    def stop(self) -> None:
+        if self._spinner:
+            self._spinner.stop()
+            self._spinner = None
+
+    def _show(self, text: str) -> None:
+        if self._spinner:
+            for task in self._spinner.task_ids:
+                self._spinner.remove_task(task)
+            self._spinner.add_task(text)
+
+    def _print(self, title: str, succeeded: bool = True) -> None:
+        seconds, self._began = monotonic() - self._began, monotonic()
+        mark = click.style("✓", "green") if succeeded else click.style("✗", "red")
+        logger.info(f"{mark} {title}{f' ({seconds:.0f} s)' if seconds > PATIENCE else ''}")
+
+    def announce(self, phase: str, activity: str) -> None:
+        """Begin a part of the current step, continue it, or end it as FAILED."""
+        self._show(activity)
+        if phase in ("", self._part):
+            return
+        if self._part:
+            self._print(self._part, succeeded=phase != FAILED)
+        self._part = "" if phase == FAILED else phase
+        self._has_failed |= phase == FAILED
+
+    def operation_start(self, state: State, op_hash: str) -> None:
+        self._reset()
+        self._running = {host for host in state.active_hosts if op_hash in state.ops[host]}
+        self._show(step_name(state, op_hash))
+
+    def operation_host_success(
+        self, state: State, host: Host, op_hash: str, retry_count: int = 0
+    ) -> None:
+        self._host_ended(state, host, op_hash, succeeded=True)
+
+    def operation_host_error(
+        self, state: State, host: Host, op_hash: str, retry_count: int = 0, max_retries: int = 0
+    ) -> None:
+        self._host_ended(state, host, op_hash, succeeded=False)
+
+    def _host_ended(self, state: State, host: Host, op_hash: str, succeeded: bool) -> None:
+        self._ended[host] = succeeded
+        failed = [each.name for each in state.inventory if self._ended.get(each) is False]
+        # pyinfra doesn't announce the end of a step that has failed.
+        if failed and self._running <= self._ended.keys():
+            title = self._part or on_hosts(step_name(state, op_hash), failed)
+            # What follows a failed part is the recovery.
+            if self._part or not self._has_failed:
+                self._print(title, succeeded=self._has_failed)
+
+    def operation_end(self, state: State, op_hash: str) -> None:
+        changed = [
+            host.name
+            for host in state.inventory
+            if self._ended.get(host) and state.ops[host][op_hash].operation_meta.did_change()
+        ]
+        for name in changed:
+            self.changes[name] = self.changes.get(name, 0) + 1
+        if self._part:
+            self._print(self._part)
+        elif changed:
+            self._print(on_hosts(step_name(state, op_hash), changed))
