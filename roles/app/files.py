@@ -1,7 +1,6 @@
 """An app server's environment, properties and units, and the files that its slots share."""
 
 from collections.abc import Mapping
-from hashlib import sha256
 
 import yaml
 
@@ -10,6 +9,7 @@ from roles.app.environment import Peers, app_environment
 from roles.app.paths import AppPaths
 from roles.app.settings import AppSettings
 from roles.app.spring import shutdown_seconds, stop_seconds
+from roles.engine.installed_files import checksum
 from roles.engine.member import Member
 from roles.engine.scripts import script_text
 from roles.engine.steps.lock import SILENCE_SECONDS
@@ -117,13 +117,12 @@ def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str
 
 def app_fingerprint(environment: str, properties: str, unit: str, release: str) -> str:
     """Return the checksum of all that an app server runs from; facts.sh computes the same."""
-    parts = [sha256(text.encode()).hexdigest() for text in (environment, properties, unit)]
-    return sha256(" ".join([*parts, release]).encode()).hexdigest()
+    return checksum(" ".join([*map(checksum, (environment, properties, unit)), release]))
 
 
 def revision_name(release: str, environment: str, properties: str, unit: str) -> str:
     """Return the name of a release with its settings, which is the same on every server."""
-    settings = sha256("\0".join([environment, properties, unit]).encode()).hexdigest()
+    settings = checksum("\0".join([environment, properties, unit]))
     return f"{release}.{settings[:SETTINGS_LENGTH]}"
 
 

@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping, Set
 from functools import partial
-from hashlib import sha256
 from pathlib import Path
 from shlex import quote
 
@@ -18,7 +17,14 @@ from roles.app.java import java_path
 from roles.app.paths import SLOTS, AppPaths
 from roles.app.settings import AppSettings
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical
-from roles.engine.installed_files import InstalledFile, encoded, environment, plain, properties
+from roles.engine.installed_files import (
+    InstalledFile,
+    checksum,
+    encoded,
+    environment,
+    plain,
+    properties,
+)
 from roles.engine.member import Member
 from roles.engine.scripts import script_text
 from roles.engine.steps.changes import (
@@ -56,8 +62,7 @@ def shorten_tcp_timeout(run: AppRun, member: Member) -> Commands:
 def install_slots(run: AppRun, member: Member) -> Commands:
     """Install the files that the slots share; a JVM of an earlier kit moves into one."""
     texts = shared_files(run.settings, member.url_address)
-    checksum = sha256("".join(texts.values()).encode()).hexdigest()
-    if run.facts(member).shared_by_slots != checksum:
+    if run.facts(member).shared_by_slots != checksum(*texts.values()):
         variables = {"texts": encoded(texts), "url_address": member.url_address}
         yield script_step(run, "install_slots", variables)
 

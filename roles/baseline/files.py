@@ -1,7 +1,5 @@
 """The hardening files of sshd and the kernel."""
 
-from hashlib import sha256
-
 from roles.baseline.paths import BaselinePaths
 from roles.engine.templates import render
 
@@ -11,11 +9,6 @@ def baseline_files() -> dict[str, str]:
         BaselinePaths.sshd_baseline: render("ssh/sshd_config.d/session-cluster.conf"),
         BaselinePaths.kernel_baseline: render("sysctl.d/session-cluster-baseline.conf"),
     }
-
-
-def baseline_sum() -> str:
-    """Return the files' checksum, as facts.sh computes it."""
-    return sha256("".join(baseline_files().values()).encode()).hexdigest()
 
 
 def sshd_options() -> dict[str, str]:

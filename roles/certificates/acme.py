@@ -4,13 +4,12 @@ The CA may send its challenge to any load balancer, so nginx must run already: i
 challenges that it can't answer to the others. Until then it uses a self-signed certificate.
 """
 
-from base64 import b64encode
 from datetime import UTC, datetime
-from hashlib import sha256
 
 from roles.certificates.paths import CertificatePaths
 from roles.certificates.plan import is_renewed, needs_acme_certificate
 from roles.certificates.self_signed import CertificateRun
+from roles.engine.installed_files import checksum, in_base64
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT, script_file
 from roles.engine.steps.changes import Commands, script_step, step
@@ -41,11 +40,7 @@ def render_renewal_retry(paths: CertificatePaths) -> str:
 
 def hook_sum(paths: CertificatePaths) -> str:
     """Return the checksum of both files, as facts.sh computes it."""
-    return sha256(f"{render_renewal_hook(paths)}{render_renewal_retry(paths)}".encode()).hexdigest()
-
-
-def _encoded(text: str) -> str:
-    return b64encode(text.encode()).decode()
+    return checksum(render_renewal_hook(paths), render_renewal_retry(paths))
 
 
 @step("Request the site's certificate from the CA")
@@ -65,9 +60,9 @@ def request(run: CertificateRun, member: Member) -> Commands:
         "directory": settings.acme_url,
         "email": settings.acme_email,
         "names": " ".join(settings.server_names),
-        "renewal_hook_text": _encoded(render_renewal_hook(paths)),
-        "renewal_retry_text": _encoded(render_renewal_retry(paths)),
-        "leads_here": _encoded(script_file("leads_here.py").read_text(encoding="utf-8")),
+        "renewal_hook_text": in_base64(render_renewal_hook(paths)),
+        "renewal_retry_text": in_base64(render_renewal_retry(paths)),
+        "leads_here": in_base64(script_file("leads_here.py").read_text(encoding="utf-8")),
     }
     timeout = 2 * BUSY_TIMEOUT + ASK_TIMEOUT + NAME_TIMEOUT * len(settings.server_names)
     yield script_step(run, "acme", variables, timeout)

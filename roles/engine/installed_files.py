@@ -4,6 +4,7 @@ import re
 from base64 import b64encode
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from hashlib import sha256
 
 import yaml
 
@@ -35,6 +36,10 @@ class InstalledFile:
 def plain(text: str) -> list[Line]:
     """Return the lines of a file without secrets."""
     return [Line(line, line) for line in text.splitlines()]
+
+
+def plain_files(texts: Mapping[str, str]) -> list[InstalledFile]:
+    return [InstalledFile(path, text, plain) for path, text in texts.items()]
 
 
 def environment(is_plain: Callable[[str], bool]) -> Mask:
@@ -100,6 +105,15 @@ def compared(before: Sequence[Line], after: Sequence[Line]) -> tuple[list[str], 
     ]
 
 
+def checksum(*texts: str) -> str:
+    """Return the checksum that a host's scripts compute for files with these texts."""
+    return sha256("".join(texts).encode()).hexdigest()
+
+
+def in_base64(text: str) -> str:
+    return b64encode(text.encode()).decode()
+
+
 def encoded(texts: Mapping[str, str]) -> str:
     """Return files as lines, each a path and its text in base64."""
-    return "\n".join(f"{path} {b64encode(text.encode()).decode()}" for path, text in texts.items())
+    return "\n".join(f"{path} {in_base64(text)}" for path, text in texts.items())

@@ -1,7 +1,6 @@
 """The nftables rules of a host."""
 
 from collections.abc import Iterable, Iterator, Sequence
-from hashlib import sha256
 from ipaddress import IPv4Network, IPv6Network, collapse_addresses, ip_network
 
 from roles.engine.templates import render
@@ -76,8 +75,3 @@ def shared_firewall_files() -> dict[str, str]:
             loader=FirewallPaths.firewall_loader,
         ),
     }
-
-
-def firewall_sum() -> str:
-    """Return the checksum of the shared files, as facts.sh computes it."""
-    return sha256("".join(shared_firewall_files().values()).encode()).hexdigest()

@@ -6,7 +6,7 @@ from enum import StrEnum
 
 from pyinfra.api.command import FunctionCommand, PyinfraCommand
 
-from roles.engine.installed_files import InstalledFile, plain
+from roles.engine.installed_files import InstalledFile, checksum, plain_files
 from roles.engine.member import Member
 from roles.engine.steps.changes import (
     TRIAL_TIMEOUT,
@@ -18,7 +18,7 @@ from roles.engine.steps.changes import (
 )
 from roles.engine.steps.run import RoleRun
 from roles.firewall.facts import FirewallFacts, FoundFirewall
-from roles.firewall.files import firewall_sum, render_rules, shared_firewall_files
+from roles.firewall.files import render_rules, shared_firewall_files
 from roles.firewall.paths import FirewallPaths
 from roles.firewall.plan import (
     Service,
@@ -30,7 +30,6 @@ from roles.firewall.plan import (
 from roles.firewall.settings import FirewallSettings
 
 CHOICES = 'Set firewall="on" to enable it anyway, or "off" to hide this message.'
-FIREWALL_TRIAL = trial_place("firewall")
 FirewallRun = RoleRun[FirewallSettings, FirewallFacts]
 
 
@@ -102,7 +101,7 @@ def _variables(action: FirewallAction, rules: Sequence[str]) -> dict[str, str]:
     return {
         "action": action,
         "rules": "".join(f"{rule}\n" for rule in rules),
-        "trial": FIREWALL_TRIAL,
+        "trial": trial_place("firewall"),
         "table_text": texts[FirewallPaths.firewall_table],
         "loader_text": texts[FirewallPaths.firewall_loader],
         "unit_text": texts[FirewallPaths.firewall_unit_file],
@@ -140,7 +139,8 @@ def shut_out(
     found, wanted = facts.firewall, _rules(run, member, services)
     is_current = rules_during(found, wanted) == wanted
     if has_firewall(run.settings, services, facts):
-        if not (is_current and found.is_loaded and found.files == firewall_sum()):
+        has_files = found.files == checksum(*shared_firewall_files().values())
+        if not (is_current and found.is_loaded and has_files):
             variables = _variables(FirewallAction.TRY, wanted)
             yield FunctionCommand(on_trial, (run, "firewall", variables), {})
     elif found.files is None and not is_current:
@@ -155,4 +155,4 @@ def installed_files(
     texts = {run.settings.paths.firewall_rules: "".join(f"{rule}\n" for rule in rules)}
     if has_firewall(run.settings, services, run.facts(member)):
         texts |= shared_firewall_files()
-    return [InstalledFile(path, text, plain) for path, text in texts.items()]
+    return plain_files(texts)

@@ -1,8 +1,8 @@
 """Renders all files of a load balancer."""
 
 from collections.abc import Collection, Iterable, Sequence
-from hashlib import sha256
 
+from roles.engine.installed_files import checksum
 from roles.engine.member import Member
 from roles.engine.steps.lock import SILENCE_SECONDS
 from roles.engine.templates import TEMPLATES, render
@@ -58,4 +58,4 @@ def lb_files(
 def lb_fingerprint(texts: Iterable[str | None], nginx: HostNginx) -> str:
     """Return the checksum of nginx's files and worker limits, as facts.sh computes it."""
     size = f"{nginx.connections} {nginx.open_files}\n"
-    return sha256("".join([*(text or "" for text in texts), size]).encode()).hexdigest()
+    return checksum(*filter(None, texts), size)

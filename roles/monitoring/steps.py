@@ -1,8 +1,6 @@
 """Installs the timer that writes metrics for node_exporter's textfile collector."""
 
-from hashlib import sha256
-
-from roles.engine.installed_files import encoded
+from roles.engine.installed_files import checksum, encoded
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, script_step, step
 from roles.engine.steps.run import RoleRun
@@ -31,6 +29,6 @@ def apply(
     """Install a timer that runs `script`, or remove it."""
     texts = metrics_files(run.settings, script)
     # As hosts compute it (parts/metrics.sh).
-    checksum = sha256("".join(texts.values()).encode()).hexdigest() if texts else None
-    if run.facts(member).metrics != checksum:
+    wanted = checksum(*texts.values()) if texts else None
+    if run.facts(member).metrics != wanted:
         yield script_step(run, "metrics_timer", {"texts": encoded(texts)})

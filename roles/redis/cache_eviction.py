@@ -1,8 +1,6 @@
 """The service that deletes cache entries before Redis runs out of memory."""
 
-from hashlib import sha256
-
-from roles.engine.installed_files import encoded
+from roles.engine.installed_files import checksum, encoded
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, script_step, step
 from roles.engine.templates import render
@@ -23,6 +21,5 @@ def eviction_files(paths: RedisPaths) -> dict[str, str]:
 def keep_room(redis: RedisRun, member: Member) -> Commands:
     texts = eviction_files(redis.paths)
     # As hosts compute it (redis/scripts/parts/facts.sh).
-    checksum = sha256("".join(texts.values()).encode()).hexdigest()
-    if redis.facts(member).redis_room != checksum:
+    if redis.facts(member).redis_room != checksum(*texts.values()):
         yield script_step(redis.run, "redis_room", {"texts": encoded(texts)})

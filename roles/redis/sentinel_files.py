@@ -1,8 +1,8 @@
 """Files of Sentinel, and of the service on the app servers that follows the primary."""
 
 from collections.abc import Iterable
-from hashlib import sha256
 
+from roles.engine.installed_files import checksum
 from roles.engine.member import Member
 from roles.engine.templates import render
 from roles.redis.group import RedisGroup
@@ -104,6 +104,4 @@ def render_follower(group: RedisGroup) -> tuple[str, str]:
 
 def follower_sum(group: RedisGroup) -> str | None:
     """Return the checksum of the follower's files, as hosts compute it; None without replicas."""
-    if not group.replicates:
-        return None
-    return sha256("".join(render_follower(group)).encode()).hexdigest()
+    return checksum(*render_follower(group)) if group.replicates else None

@@ -1,7 +1,5 @@
 """The files that Redis needs for TLS."""
 
-from hashlib import sha256
-
 from roles.engine.member import Member
 from roles.engine.templates import render
 from roles.redis.group import RedisGroup
@@ -31,12 +29,3 @@ def render_renewal(group: RedisGroup, member: Member) -> dict[str, str]:
         paths.redis_renewal_service: service,
         paths.redis_renewal_timer: render("redis/systemd/system/certificate.timer.j2"),
     }
-
-
-def redis_tls_sum(group: RedisGroup, member: Member) -> str:
-    """Return the checksum of these two, as hosts compute it (tls/scripts/parts/redis_tls.sh)."""
-    texts = {
-        group.settings.paths.redis_tls_settings: render_redis_tls(group),
-        **render_renewal(group, member),
-    }
-    return sha256("".join(texts.values()).encode()).hexdigest()

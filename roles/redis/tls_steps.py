@@ -9,12 +9,12 @@ from pyinfra.api.state import State
 from pyinfra.context import host
 
 from roles.engine.errors import RefusedError
-from roles.engine.installed_files import encoded
+from roles.engine.installed_files import checksum, encoded
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT
 from roles.engine.steps.changes import Commands, refuse, run_step
 from roles.redis.run import RedisRun
-from roles.redis.tls_files import redis_tls_sum, render_redis_tls, render_renewal
+from roles.redis.tls_files import render_redis_tls, render_renewal
 from roles.redis.tls_plan import (
     ALL,
     is_tls_current,
@@ -86,7 +86,8 @@ def set_protocols(
         protocols = ALL if wants_tls else ""
     if wants_tls:
         supplied, _ = supplied_redis_certificate(group.settings)
-        files = redis_tls_sum(group, member)
+        # As hosts compute it (parts/redis_tls.sh).
+        files = checksum(render_redis_tls(group), *render_renewal(group, member).values())
         ca = trusted_ca(redis.facts(primary).redis_tls)
         done = is_tls_current(found, protocols, files, supplied, datetime.now(UTC))
         done = done and trusted_ca(found) == ca

@@ -4,7 +4,7 @@ import re
 from enum import StrEnum
 
 from roles.engine.errors import RefusedError
-from roles.engine.installed_files import MASK, InstalledFile, Line, plain
+from roles.engine.installed_files import MASK, InstalledFile, Line, plain, plain_files
 from roles.engine.member import Member
 from roles.engine.steps.changes import step_variables
 from roles.redis.files import (
@@ -82,7 +82,7 @@ def installed_files(redis: RedisRun, member: Member) -> list[InstalledFile]:
     return [
         InstalledFile(redis.paths.redis_settings, _configuration(redis, member), plain),
         InstalledFile(redis.paths.redis_users, users, mask_users),
-        *(InstalledFile(path, text, plain) for path, text in texts.items()),
+        *plain_files(texts),
     ]
 
 

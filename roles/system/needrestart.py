@@ -1,11 +1,11 @@
 """Keeps needrestart from restarting the site's services, as it does on Ubuntu after each update."""
 
 from collections.abc import Sequence
-from hashlib import sha256
 from io import StringIO
 
 from pyinfra.operations import files
 
+from roles.engine.installed_files import checksum
 from roles.engine.member import Member
 from roles.engine.steps.changes import under_lock
 from roles.engine.templates import render
@@ -18,7 +18,7 @@ def exclude_services(run: SystemRun, member: Member, services: Sequence[str]) ->
     under_lock(
         name="Keep needrestart from restarting the site's services",
         run=run,
-        is_due=lambda: run.facts(member).needrestart != sha256(text.encode()).hexdigest(),
+        is_due=lambda: run.facts(member).needrestart != checksum(text),
         prepare=files.put,
         src=StringIO(text),
         dest=run.settings.paths.needrestart_file,

@@ -1,7 +1,6 @@
 """keepalived's files on a load balancer."""
 
 from collections.abc import Sequence
-from hashlib import sha256
 from ipaddress import ip_address
 
 from roles.engine.member import Member
@@ -43,8 +42,3 @@ def keepalived_files(
 
 def _text(template: str) -> str:
     return (TEMPLATES / "keepalived" / template).read_text(encoding="utf-8")
-
-
-def keepalived_sum(text: str) -> str:
-    """Return a file's checksum, as facts.sh computes it."""
-    return sha256(text.encode()).hexdigest()

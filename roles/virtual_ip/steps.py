@@ -4,7 +4,6 @@ A wrong address could lock out visitors or the operator. So each host reverts th
 new SSH connection and a request to the address succeed.
 """
 
-from base64 import b64encode
 from collections.abc import Callable, Sequence
 
 from pyinfra.api.command import FunctionCommand
@@ -13,12 +12,12 @@ from pyinfra.api.operation import operation
 from pyinfra.api.state import State
 from pyinfra.context import host
 
-from roles.engine.installed_files import InstalledFile, plain
+from roles.engine.installed_files import checksum, in_base64
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, on_trial
 from roles.engine.steps.run import RoleRun
 from roles.virtual_ip.facts import VirtualIpFacts
-from roles.virtual_ip.files import keepalived_files, keepalived_sum
+from roles.virtual_ip.files import keepalived_files
 from roles.virtual_ip.paths import VirtualIpPaths
 from roles.virtual_ip.plan import find_links
 from roles.virtual_ip.settings import VirtualIpSettings
@@ -28,7 +27,7 @@ VirtualIpRun = RoleRun[VirtualIpSettings, VirtualIpFacts]
 Visit = Callable[[], str | None]
 
 
-def _texts(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> dict[str, str]:
+def desired_files(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> dict[str, str]:
     """Return keepalived's files for a load balancer; raises RefusedError without its facts."""
     address, facts = run.settings.virtual_ip, run.facts(member)
     links = find_links(address, member, facts) if address else ""
@@ -38,13 +37,6 @@ def _texts(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> dict[str
     if facts.keepalived.conf == "joined":
         del texts[VirtualIpPaths.keepalived_conf]
     return texts
-
-
-def installed_files(
-    run: VirtualIpRun, member: Member, lbs: Sequence[Member]
-) -> list[InstalledFile]:
-    """Return a load balancer's keepalived files after the run."""
-    return [InstalledFile(path, text, plain) for path, text in _texts(run, member, lbs).items()]
 
 
 def _unused_addresses(run: VirtualIpRun, member: Member) -> list[str]:
@@ -58,10 +50,10 @@ def _unused_addresses(run: VirtualIpRun, member: Member) -> list[str]:
 
 
 def _is_current(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> bool:
-    found, texts = run.facts(member).keepalived, _texts(run, member, lbs)
+    found, texts = run.facts(member).keepalived, desired_files(run, member, lbs)
     if not texts:
         return True
-    wanted = {path: keepalived_sum(text) for path, text in texts.items()}
+    wanted = {path: checksum(text) for path, text in texts.items()}
     is_own = found.conf in ("joined", wanted.pop(VirtualIpPaths.keepalived_conf, ""))
     return found.runs and is_own and found.files == tuple(wanted.values())
 
@@ -71,8 +63,8 @@ def _hold(
 ) -> bool:
     scripts = (VirtualIpPaths.keepalived_check, VirtualIpPaths.keepalived_let_go)
     file_lines = [
-        f"{'0755' if path in scripts else '0644'} {path} {b64encode(text.encode()).decode()}\n"
-        for path, text in _texts(run, member, lbs).items()
+        f"{'0755' if path in scripts else '0644'} {path} {in_base64(text)}\n"
+        for path, text in desired_files(run, member, lbs).items()
     ]
     variables = {
         "file_lines": "".join(file_lines),

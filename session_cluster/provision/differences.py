@@ -12,7 +12,7 @@ from roles.app import steps as app
 from roles.app.environment import plain_names
 from roles.baseline import steps as baseline
 from roles.engine.errors import RefusedError
-from roles.engine.installed_files import InstalledFile, compared, plain
+from roles.engine.installed_files import InstalledFile, compared, plain, plain_files
 from roles.engine.member import Member
 from roles.engine.steps.holding import render_rotation
 from roles.firewall import steps as firewall
@@ -72,7 +72,7 @@ def _installed_files(run: Run, member: Member, routing: lb.Routing) -> list[Inst
     if run.work == "deploy":
         files += baseline.installed_files(run)
     if run.work == "deploy" and member in run.cluster.lb:
-        files += virtual_ip.installed_files(run, member, run.cluster.every_lb)
+        files += plain_files(virtual_ip.desired_files(run, member, run.cluster.every_lb))
     # A rollback restores the files that the host has kept.
     if run.work == "deploy" and member in run.cluster.app:
         of_redis = [*redis_defaults(run.redis.group), *redis_tls_variables(True, "any")]

@@ -4,8 +4,9 @@ import pytest
 
 from roles.baseline import steps as baseline
 from roles.baseline.facts import BaselineFacts
-from roles.baseline.files import baseline_sum, kernel_settings, sshd_options
+from roles.baseline.files import baseline_files, kernel_settings, sshd_options
 from roles.baseline.settings import BaselineSettings
+from roles.engine.installed_files import checksum
 from roles.engine.member import Member
 from tests.unit.doubles.executed_steps import executed
 from tests.unit.doubles.role import PROJECT, OneRole, role_facts, role_settings
@@ -18,9 +19,9 @@ DOCUMENT = (PROJECT / "docs/firewall.md").read_text(encoding="utf-8")
     [
         (False, [], []),
         (True, [], ["try"]),
-        (True, [f"baseline {baseline_sum()}"], []),
+        (True, [f"baseline {checksum(*baseline_files().values())}"], []),
         (True, ["baseline ofanotherversion"], ["try"]),
-        (False, [f"baseline {baseline_sum()}"], ["leave"]),
+        (False, [f"baseline {checksum(*baseline_files().values())}"], ["leave"]),
     ],
 )
 def test_baseline_is_applied_or_removed_as_configured(

@@ -5,11 +5,12 @@ from collections.abc import Sequence
 import pytest
 from pyinfra.context import ctx_host
 
+from roles.engine.installed_files import checksum
 from roles.engine.member import Member
 from roles.engine.steps import changes
 from roles.firewall import steps as firewall
 from roles.firewall.facts import FirewallFacts
-from roles.firewall.files import firewall_sum, render_rules
+from roles.firewall.files import render_rules, shared_firewall_files
 from roles.firewall.plan import Service
 from roles.firewall.settings import FirewallSettings
 from roles.firewall.steps import announced_firewall
@@ -39,7 +40,8 @@ def deploy(*lines: str, **data: object) -> OneRole:
 
 def installed(rules: Sequence[str], *, loaded: bool = True) -> list[str]:
     found = [f"firewall_rule {rule}" for rule in rules]
-    return [*found, f"firewall_files {firewall_sum()}", *(["firewall_loaded yes"] * loaded)]
+    files = checksum(*shared_firewall_files().values())
+    return [*found, f"firewall_files {files}", *(["firewall_loaded yes"] * loaded)]
 
 
 def run_steps(

@@ -2,10 +2,10 @@
 
 from pyinfra.context import ctx_host
 
+from roles.engine.installed_files import checksum
 from roles.engine.member import Member
 from roles.virtual_ip import steps as virtual_ip
 from roles.virtual_ip.facts import VirtualIpFacts
-from roles.virtual_ip.files import keepalived_sum
 from roles.virtual_ip.paths import VirtualIpPaths
 from roles.virtual_ip.settings import VirtualIpSettings
 from tests.unit.doubles.role import OneRole, role_facts, role_settings
@@ -32,9 +32,9 @@ def count_steps(address: str, *lines: str) -> dict[bool, int]:
 
 def settled(apps: str = "image-studio") -> list[str]:
     """Return the load balancer's facts after a run."""
-    files = virtual_ip.installed_files(run_with(ADDRESS), LB, [LB])
-    sums = [keepalived_sum(file.text) for file in files]
-    assert files[0].path == VirtualIpPaths.keepalived_conf
+    files = virtual_ip.desired_files(run_with(ADDRESS), LB, [LB])
+    sums = [checksum(text) for text in files.values()]
+    assert next(iter(files)) == VirtualIpPaths.keepalived_conf
     return [
         "keepalived runs",
         f"keepalived_conf {sums[0]}",

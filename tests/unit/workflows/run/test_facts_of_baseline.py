@@ -2,7 +2,8 @@
 
 from pathlib import Path
 
-from roles.baseline.files import baseline_files, baseline_sum
+from roles.baseline.files import baseline_files
+from roles.engine.installed_files import checksum
 from session_cluster.cluster.paths import Paths
 from tests.unit.doubles.folder_host import FolderHost
 
@@ -14,4 +15,4 @@ def test_facts_have_checksum_of_installed_baseline(host: FolderHost) -> None:
     host.write("etc/kernel.conf", texts[Paths.kernel_baseline])
     assert host.facts().baseline is None
     host.write("state/baseline", "")
-    assert host.facts().baseline == baseline_sum()
+    assert host.facts().baseline == checksum(*baseline_files().values())
