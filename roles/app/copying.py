@@ -61,10 +61,5 @@ def bring_revision(
 def apply(
     run: AppRun, member: Member, servers: Sequence[Member], desired: Callable[[], Revision]
 ) -> None:
-    bring_revision(
-        name=f"Copy {desired().name} to servers that lack it",
-        run=run,
-        member=member,
-        servers=servers,
-        desired=desired,
-    )
+    name = f"Copy {desired().name} to servers that lack it"
+    bring_revision(name=name, run=run, member=member, servers=servers, desired=desired)

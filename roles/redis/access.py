@@ -31,10 +31,10 @@ class RedisAccess:
         return f'export REDISCLI_AUTH="$({self.password})"; {client} -h "$({self.leading})" {call}'
 
 
-def redis_access(group: RedisGroup, environment_file: str) -> RedisAccess:
-    """Return the app's login for the primary Redis; an external one's is in `environment_file`."""
+def redis_access(group: RedisGroup) -> RedisAccess:
+    """Return the app's login for the primary Redis; an external one's is in the app's environment."""
     if not group.members:
-        return _external_access(group, environment_file)
+        return _external_access(group)
     settings, paths, member = group.settings, group.settings.paths, group.members[0]
     password = f"cat {shlex.quote(paths.redis_password_file)}"
     client, port = (paths.redis_cli, "--user", settings.app_name), _port(group)
@@ -46,13 +46,13 @@ def redis_access(group: RedisGroup, environment_file: str) -> RedisAccess:
     return RedisAccess(member, (*client, *port), password, primary)
 
 
-def redis_listing(group: RedisGroup, environment_file: str) -> RedisAccess:
+def redis_listing(group: RedisGroup) -> RedisAccess:
     """Return a login that may list keys: for the kit's own Redis, the administrator's.
 
     With several Redis hosts it is the first host's, which has the same keys as the primary.
     """
     if not group.members:
-        return _external_access(group, environment_file)
+        return _external_access(group)
     paths = group.settings.paths
     password = f"cat {paths.redis_admin_password_file}"
     return RedisAccess(group.members[0], (paths.redis_cli, *_port(group)), password)
@@ -81,12 +81,12 @@ def redis_places(group: RedisGroup) -> tuple[str, ...]:
     return tuple(f"{member.url_address}:{port}" for member in group.every)
 
 
-def _external_access(group: RedisGroup, environment_file: str) -> RedisAccess:
+def _external_access(group: RedisGroup) -> RedisAccess:
     settings, paths = group.settings, group.settings.paths
     client = [paths.redis_cli, *(["--user", settings.redis_user] if settings.redis_user else [])]
     client += ["-h", settings.redis_address, "-p", str(settings.redis_port)]
     if settings.redis_tls:
         client += ["--tls", "--cacert", SYSTEM_CAS, "--sni", settings.redis_address]
     line = r's/^SPRING_DATA_REDIS_PASSWORD="\(.*\)"$/\1/p'
-    password = f"sed -n {shlex.quote(line)} {shlex.quote(environment_file)}"
+    password = f"sed -n {shlex.quote(line)} {shlex.quote(paths.environment_file)}"
     return RedisAccess(group.clients[0], tuple(client), password)

@@ -14,7 +14,7 @@ from pyinfra.api.state import State
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT
-from roles.engine.steps.changes import Commands, change, refuse, show, step
+from roles.engine.steps.changes import Commands, refuse, run_step, step
 from roles.redis.run import RedisRun
 from roles.redis.sentinel_steps import shared_secrets
 
@@ -50,7 +50,7 @@ def announced_renewal(redis: RedisRun) -> list[str]:
     return [f"{interrupted}: this run sets the new ones everywhere, then disables the old ones."]
 
 
-def _run_step(redis: RedisRun, step: RenewalStep, members: Iterable[Member]) -> bool:
+def _on_each_host(redis: RedisRun, step: RenewalStep, members: Iterable[Member]) -> bool:
     """Run a step on one host after the other, until one fails."""
     for member in members:
         host = redis.run.host(member)
@@ -65,10 +65,8 @@ def _run_step(redis: RedisRun, step: RenewalStep, members: Iterable[Member]) -> 
             "app_password": secrets.get("app_password", ""),
             "sentinel_password": secrets.get("sentinel_password", ""),
         }
-        if not show(
-            host,
-            change(redis.run, host, "rotate_passwords", variables, BUSY_TIMEOUT + STEP_TIMEOUT),
-        ):
+        timeout = BUSY_TIMEOUT + STEP_TIMEOUT
+        if not run_step(host.state, host, redis.run, "rotate_passwords", variables, timeout):
             return False
     return True
 
@@ -78,15 +76,14 @@ def _renew(state: State, host: Host, redis: RedisRun) -> bool:
     primary = redis.primary()
     found = [each for each in redis.group.members if redis.facts(each).redis_secrets]
     members = sorted(found, key=lambda member: member != primary)
-    done = _run_step(redis, RenewalStep.ACCEPT, members) and _run_step(
-        redis, RenewalStep.USE, members
-    )
+    steps = (RenewalStep.ACCEPT, RenewalStep.USE)
+    done = all(_on_each_host(redis, each, members) for each in steps)
     redis.forget_password()
     return done
 
 
 def _forget(state: State, host: Host, redis: RedisRun) -> bool:
-    return _run_step(redis, RenewalStep.FORGET, redis.group.members)
+    return _on_each_host(redis, RenewalStep.FORGET, redis.group.members)
 
 
 @step("Add new Redis passwords")

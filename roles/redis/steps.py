@@ -14,7 +14,14 @@ from pyinfra.operations import files
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
-from roles.engine.steps.changes import Commands, change, refuse, run_step, show, step, under_lock
+from roles.engine.steps.changes import (
+    Commands,
+    refuse,
+    run_step,
+    script_step,
+    step,
+    under_lock,
+)
 from roles.redis import tls_steps as redis_tls
 from roles.redis.cache_eviction import keep_room
 from roles.redis.password_rotation import forget_passwords, renew_passwords
@@ -91,7 +98,7 @@ def _configure(state: State, host: Host, redis: RedisRun, member: Member) -> boo
     except RefusedError as error:
         return refuse(state, host, str(error))
     variables = redis_variables(redis, member, RedisAction.APPLY) | secrets
-    return show(host, change(redis.run, host, "redis", variables, BUSY_TIMEOUT + HOST_TIMEOUT))
+    return run_step(state, host, redis.run, "redis", variables, BUSY_TIMEOUT + HOST_TIMEOUT)
 
 
 @operation()
@@ -124,27 +131,19 @@ def apply(redis: RedisRun, member: Member) -> None:
     positions = hosts + 1 if hosts > 1 else 1
     for position in host.loop(range(positions)):
         which = f", host {position + 1} of at most {positions}" if hosts > 1 else ""
-        configure(
-            name=f"Configure Redis and wait until it answers{which}",
-            redis=redis,
-            member=member,
-            position=position,
-        )
+        name = f"Configure Redis and wait until it answers{which}"
+        configure(name=name, redis=redis, member=member, position=position)
     if not redis.group.replicates:
         redis_tls.apply(redis, member)
     keep_room(redis, member)
 
 
-def _remove_rights(state: State, host: Host, redis: RedisRun, member: Member) -> bool:
-    variables = redis_variables(redis, member, RedisAction.APPLY, is_last=True)
-    # The host already has its passwords and the other apps' users, so this needs no secrets.
-    return run_step(state, host, redis.run, "redis", variables, BUSY_TIMEOUT + HOST_TIMEOUT)
-
-
 @step("Remove unused rights of the app's Redis user")
 def remove_rights(redis: RedisRun, member: Member) -> Commands:
     if redis.is_set_up_by_app(False) and not redis.is_set_up_by_app(True):
-        yield FunctionCommand(_remove_rights, (redis, member), {})
+        variables = redis_variables(redis, member, RedisAction.APPLY, is_last=True)
+        # The host already has its passwords and the other apps' users, so this needs no secrets.
+        yield script_step(redis.run, "redis", variables, BUSY_TIMEOUT + HOST_TIMEOUT)
 
 
 def leave(redis: RedisRun, member: Member) -> None:

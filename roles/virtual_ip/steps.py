@@ -4,19 +4,17 @@ A wrong address could lock out visitors or the operator. So each host reverts th
 new SSH connection and a request to the address succeed.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
 from pyinfra.api.operation import operation
-from pyinfra.api.state import State
 from pyinfra.context import host
 
 from roles.engine.installed_files import checksum, in_base64
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, on_trial
 from roles.engine.steps.run import RoleRun
-from roles.virtual_ip.facts import VirtualIpFacts
+from roles.virtual_ip.facts import FoundKeepalived, VirtualIpFacts
 from roles.virtual_ip.files import keepalived_files
 from roles.virtual_ip.paths import VirtualIpPaths
 from roles.virtual_ip.plan import find_links
@@ -49,28 +47,17 @@ def _unused_addresses(run: VirtualIpRun, member: Member) -> list[str]:
     ]
 
 
-def _is_current(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> bool:
-    found, texts = run.facts(member).keepalived, desired_files(run, member, lbs)
+def _file_line(path: str, text: str) -> str:
+    is_script = path in (VirtualIpPaths.keepalived_check, VirtualIpPaths.keepalived_let_go)
+    return f"{'0755' if is_script else '0644'} {path} {in_base64(text)}\n"
+
+
+def _is_current(found: FoundKeepalived, texts: Mapping[str, str]) -> bool:
     if not texts:
         return True
     wanted = {path: checksum(text) for path, text in texts.items()}
     is_own = found.conf in ("joined", wanted.pop(VirtualIpPaths.keepalived_conf, ""))
     return found.runs and is_own and found.files == tuple(wanted.values())
-
-
-def _hold(
-    state: State, host: Host, run: VirtualIpRun, member: Member, lbs: Sequence[Member], visit: Visit
-) -> bool:
-    scripts = (VirtualIpPaths.keepalived_check, VirtualIpPaths.keepalived_let_go)
-    file_lines = [
-        f"{'0755' if path in scripts else '0644'} {path} {in_base64(text)}\n"
-        for path, text in desired_files(run, member, lbs).items()
-    ]
-    variables = {
-        "file_lines": "".join(file_lines),
-        "left": " ".join(_unused_addresses(run, member)),
-    }
-    return on_trial(state, host, run, "virtual_ip", variables, visit)
 
 
 @operation()
@@ -82,24 +69,20 @@ def hold(
     Those that have it configured are updated before `newcomers`: a new one that gets no messages
     from its peers would take the address.
     """
-    known = run.settings.virtual_ip in {
-        found.address for found in run.facts(member).keepalived.addresses
-    }
+    found = run.facts(member).keepalived
+    known = run.settings.virtual_ip in {each.address for each in found.addresses}
     if known == newcomers:
         return
-    if _unused_addresses(run, member) or not _is_current(run, member, lbs):
-        yield FunctionCommand(_hold, (run, member, lbs, visit), {})
+    texts, unused = desired_files(run, member, lbs), _unused_addresses(run, member)
+    if unused or not _is_current(found, texts):
+        file_lines = "".join(_file_line(path, text) for path, text in texts.items())
+        variables = {"file_lines": file_lines, "left": " ".join(unused)}
+        yield FunctionCommand(on_trial, (run, "virtual_ip", variables, visit), {})
 
 
 def apply(run: VirtualIpRun, member: Member, lbs: Sequence[Member], visit: Visit) -> None:
     """Configure the virtual address on a load balancer, and keep it if the site answers there."""
+    name = "Configure the virtual address, and keep it if the site answers there"
     for newcomers in host.loop((False, True)):
-        hold(
-            name="Configure the virtual address, and keep it if the site answers there"
-            + (" (new load balancers)" if newcomers else ""),
-            run=run,
-            member=member,
-            lbs=lbs,
-            visit=visit,
-            newcomers=newcomers,
-        )
+        which = " (new load balancers)" if newcomers else ""
+        hold(name=name + which, run=run, member=member, lbs=lbs, visit=visit, newcomers=newcomers)

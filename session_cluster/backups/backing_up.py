@@ -7,7 +7,7 @@ from base64 import b64decode
 from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import UTC, datetime
-from functools import cache, partial
+from functools import partial
 from hashlib import sha256
 from pathlib import Path
 
@@ -18,7 +18,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT
 from roles.engine.ssh.streaming import complaint, streaming_script
-from roles.engine.steps.once import Once
+from roles.engine.steps.once import Once, once
 from roles.system.preflight import not_root
 from session_cluster.backups.archive import (
     Manifest,
@@ -120,17 +120,9 @@ def plan(stored: Stored) -> str:
     )
 
 
+@once
 def back_up(stored: Stored) -> str:
     """Make a backup and describe it; raises RefusedError if any part of it is missing."""
-    return _backup_of(stored).get()
-
-
-@cache
-def _backup_of(stored: Stored) -> Once[str]:
-    return Once(partial(_back_up, stored))
-
-
-def _back_up(stored: Stored) -> str:
     try:
         file, moment, snapshot = _write(stored)
     except RefusedError as error:

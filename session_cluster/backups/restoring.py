@@ -3,24 +3,22 @@
 from base64 import b64encode
 from collections.abc import Mapping
 from dataclasses import dataclass
-from functools import cache, partial
 from pathlib import Path
 
 from paramiko import SSHException
 from pyinfra import logger
 from pyinfra.api.command import FunctionCommand
 from pyinfra.api.host import Host
-from pyinfra.api.operation import operation
 from pyinfra.api.state import State
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult, run_script, script_file
 from roles.engine.ssh.streaming import complaint, streaming_script
-from roles.engine.steps.changes import Commands, refuse, show
+from roles.engine.steps.changes import Commands, refuse, show, step
 from roles.engine.steps.holding import under_own_lock
 from roles.engine.steps.lock import Lock
-from roles.engine.steps.once import Once
+from roles.engine.steps.once import once
 from roles.engine.steps.run import SESSIONS_LOST
 from roles.redis.run import primary_of
 from roles.system.preflight import not_root
@@ -100,9 +98,9 @@ def send_sessions(host: Host, paths: Paths, folder: str, backup: Backup) -> None
         raise RefusedError(f"Can't restore the sessions: {answer}.")
 
 
-@cache
-def _backup_of(stored: Stored) -> Once[Backup]:
-    return Once(partial(read_backup, stored.settings))
+@once
+def _backup_of(stored: Stored) -> Backup:
+    return read_backup(stored.settings)
 
 
 def _redis(stored: Stored, backup: Backup) -> Member | None:
@@ -145,10 +143,10 @@ def _plan(stored: Stored, backup: Backup) -> list[str]:
     return said
 
 
-@operation()
+@step("Restore missing certificates")
 def restore_certificates(stored: Stored, member: Member) -> Commands:
     """Restore a load balancer's missing certificates."""
-    copy = _backup_of(stored).get().certificates.get(member.name)
+    copy = _backup_of(stored).certificates.get(member.name)
     if member in stored.cluster.lb and copy:
         variables = {
             "paths": " ".join(certificate_paths(stored.settings, stored.paths)),
@@ -157,9 +155,9 @@ def restore_certificates(stored: Stored, member: Member) -> Commands:
         yield FunctionCommand(_run, (stored, "restore_certificates", variables), {})
 
 
-@operation()
+@step("Restore the sessions")
 def restore_sessions(stored: Stored, member: Member) -> Commands:
-    backup = _backup_of(stored).get()
+    backup = _backup_of(stored)
     if member in stored.cluster.redis and member == _redis(stored, backup):
         yield FunctionCommand(_restore_sessions, (stored, backup), {})
 
@@ -189,8 +187,8 @@ def _run(
     state: State, host: Host, stored: Stored, script: str, variables: Mapping[str, str]
 ) -> bool:
     def work(lock: Lock) -> ScriptResult:
-        step = {"lock_id": lock.id, "busy_timeout": str(BUSY_TIMEOUT)}
-        given = {**stored.paths.variables, **variables, **step}
+        locked = {"lock_id": lock.id, "busy_timeout": str(BUSY_TIMEOUT)}
+        given = {**stored.paths.variables, **variables, **locked}
         return run_script(host, script, given, COPY_TIMEOUT)
 
     return show(host, under_own_lock(host, stored.paths, "restore", work))
@@ -200,10 +198,10 @@ def apply(stored: Stored, member: Member) -> None:
     """Restore a backup; every host calls this. Raises RefusedError if that is impossible."""
     if reason := not_root(stored.facts(member)):
         raise RefusedError(f"{member.name}: {reason}")
-    backup = _backup_of(stored).get()
+    backup = _backup_of(stored)
     said = _plan(stored, backup)
     if member == stored.cluster.members[0]:
         for sentence in said:
             logger.info(f"    {sentence}", extra={SESSIONS_LOST: None})
-    restore_certificates(name="Restore missing certificates", stored=stored, member=member)
-    restore_sessions(name="Restore the sessions", stored=stored, member=member)
+    restore_certificates(stored, member)
+    restore_sessions(stored, member)

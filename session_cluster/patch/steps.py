@@ -1,7 +1,7 @@
 """`patch`: finds the updates of all hosts, and patches one after the other."""
 
 from datetime import UTC, datetime
-from functools import cache, partial
+from functools import partial
 
 from pyinfra import logger
 from pyinfra.api.command import FunctionCommand
@@ -13,7 +13,7 @@ from pyinfra.context import host
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse
-from roles.engine.steps.once import Once
+from roles.engine.steps.once import Once, once
 from roles.engine.steps.run import SESSIONS_LOST
 from session_cluster.patch.facts import Updates
 from session_cluster.patch.host_patch import HostPatch, find_updates
@@ -22,6 +22,7 @@ from session_cluster.run.run import Run
 from session_cluster.status.health import refuse_unhealthy
 
 
+@once
 def _plan(run: Run) -> dict[Member, Updates]:
     """Print the plan, and return the hosts with work in their order; raises RefusedError."""
     cluster = run.cluster
@@ -40,13 +41,8 @@ def _plan(run: Run) -> dict[Member, Updates]:
     return {each: updates[each] for each in order}
 
 
-@cache
-def _plan_of(run: Run) -> Once[dict[Member, Updates]]:
-    return Once(partial(_plan, run))
-
-
 def _configure(state: State, host: Host, run: Run, member: Member) -> bool:
-    plan = _plan_of(run).get()
+    plan = _plan(run)
     try:
         if closed := run.settings.window_error(datetime.now(UTC)):
             raise RefusedError(closed)
@@ -68,5 +64,5 @@ def patch_host(run: Run, member: Member, due: Member) -> Commands:
 
 def apply(run: Run, member: Member) -> None:
     """Patch the hosts one after the other; every host calls this."""
-    for due in host.loop(list(_plan_of(run).get())):
+    for due in host.loop(list(_plan(run))):
         patch_host(name=f"Patch {due.name}", run=run, member=member, due=due)

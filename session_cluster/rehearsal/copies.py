@@ -104,7 +104,7 @@ def _run(run: Run, script: str, variables: Mapping[str, str]) -> list[str]:
 
 def _on_redis_hosts(run: Run, action: Callable[[RedisAccess], ScriptResult]) -> list[str]:
     """Return the output of all hosts; raises RehearsalError if one fails."""
-    login = redis_listing(run.redis.group, run.paths.environment_file)
+    login = redis_listing(run.redis.group)
     hosts = [replace(login, member=member) for member in run.cluster.redis] or [login]
     results = Group().map(action, hosts)
     for access, result in zip(hosts, results, strict=True):

@@ -28,7 +28,7 @@ class Forgotten:
 def forget(run: Run, keys: Collection[str]) -> Forgotten:
     if not keys or run.decision.profile != "clustered":
         return Forgotten()
-    access = redis_access(run.redis.group, run.paths.environment_file)
+    access = redis_access(run.redis.group)
     result = change(
         run,
         run.host(access.member),

@@ -38,9 +38,7 @@ class RedisSessions:
 
     def command(self, *arguments: str) -> str:
         """Return a call of Redis's client for root on the host."""
-        return redis_access(
-            self.target.cluster.redis_group, self.target.paths.environment_file
-        ).command(*arguments)
+        return redis_access(self.target.cluster.redis_group).command(*arguments)
 
     def shown(self, *arguments: str) -> str:
         """Return the same call for an operator with sudo."""
@@ -60,9 +58,9 @@ class RedisSessions:
 
     def _scan(self) -> str:
         pattern = f"{self.target.cluster.settings.session_namespace}:*"
-        return redis_listing(
-            self.target.cluster.redis_group, self.target.paths.environment_file
-        ).command("--scan", "--pattern", pattern)
+        return redis_listing(self.target.cluster.redis_group).command(
+            "--scan", "--pattern", pattern
+        )
 
     def is_installed(self) -> bool:
         """Return whether a clustered deploy has set up Redis on the host."""

@@ -29,9 +29,7 @@ def test_every_server_serves_the_session_that_redis_holds(
         check_session_cookie(visitor, evidence)
         if expects_session(cluster.settings, visitor.visitor.cookies):
             _check_session(
-                RedisSessions(
-                    target, redis_access(cluster.redis_group, target.paths.environment_file).member
-                ),
+                RedisSessions(target, redis_access(cluster.redis_group).member),
                 visitor,
                 evidence,
             )

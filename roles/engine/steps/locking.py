@@ -2,7 +2,6 @@
 
 from functools import cache
 
-from gevent import Greenlet, spawn
 from pyinfra.api.command import FunctionCommand
 from pyinfra.api.host import Host
 from pyinfra.api.state import State, StateStage
@@ -15,6 +14,7 @@ from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.failures import stop_run
 from roles.engine.steps.holding import Holding
 from roles.engine.steps.lock import ABANDONED, HELD, read_lock, refusal
+from roles.engine.steps.once import once
 from roles.engine.steps.run import LockedRun
 from roles.engine.steps.waiting import Taking, Waiting, wait_until_free
 
@@ -111,9 +111,9 @@ def _waiting_of(run: LockedRun) -> Waiting:
     return Waiting(run.lock_wait)
 
 
-@cache
-def _wait_before_plan(run: LockedRun) -> "Greenlet[..., None]":
-    return spawn(wait_until_free, run, _waiting_of(run))
+@once
+def _wait_before_plan(run: LockedRun) -> None:
+    wait_until_free(run, _waiting_of(run))
 
 
 @cache
@@ -175,7 +175,7 @@ def take(run: LockedRun, member: Member) -> None:
     """
     run.found_lock(member)
     if run.lock_wait:
-        _wait_before_plan(run).get()
+        _wait_before_plan(run)
     found = run.found_lock(member)
     if found.holder:
         reason = refusal(found.holder, _waiting_of(run).timed_out_after)

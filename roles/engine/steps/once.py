@@ -1,6 +1,7 @@
 """Work that all hosts of a run need, and that must run only once."""
 
 from collections.abc import Callable
+from functools import cache, partial
 from typing import Generic, TypeVar
 
 from gevent import Greenlet, spawn
@@ -8,6 +9,7 @@ from gevent import Greenlet, spawn
 from roles.engine.errors import RefusedError
 
 Result = TypeVar("Result")
+Owner = TypeVar("Owner")
 
 
 class Once(Generic[Result]):
@@ -23,6 +25,12 @@ class Once(Generic[Result]):
         if isinstance(result, RefusedError):
             raise result
         return result
+
+
+def once(work: Callable[[Owner], Result]) -> Callable[[Owner], Result]:
+    """Make a function run once for each argument, such as a run; all callers get its result."""
+    start = cache(lambda owner: Once(partial(work, owner)))
+    return lambda owner: start(owner).get()
 
 
 def _try(work: Callable[[], Result]) -> Result | RefusedError:

@@ -2,11 +2,10 @@
 
 from pyinfra.api.command import FunctionCommand
 from pyinfra.api.host import Host
-from pyinfra.api.operation import operation
 from pyinfra.api.state import State
 
 from roles.engine.paths import EnginePaths
-from roles.engine.steps.changes import Commands
+from roles.engine.steps.changes import Commands, step
 from roles.engine.steps.holding import audit_entry, lock_script
 from roles.engine.steps.lock import FREED, LockAction, new_lock, read_lock
 
@@ -20,12 +19,7 @@ def _free(state: State, host: Host, paths: EnginePaths) -> bool:
     return result.succeeded
 
 
-@operation()
-def free_lock(paths: EnginePaths) -> Commands:
+@step("Free the deploy lock, whoever holds it")
+def apply(app_name: str) -> Commands:
     """Free a host's deploy lock; the run that held it changes nothing more."""
-    yield FunctionCommand(_free, (paths,), {})
-
-
-def apply(app_name: str) -> None:
-    """Free the deploy lock of a host; every host calls this."""
-    free_lock(name="Free the deploy lock, whoever holds it", paths=EnginePaths(app_name))
+    yield FunctionCommand(_free, (EnginePaths(app_name),), {})

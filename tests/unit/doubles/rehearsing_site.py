@@ -38,7 +38,7 @@ class RehearsingSite:
             patch.setattr(module, "run_script", self._run_script)
         patch.setattr(copies, "redis_listing", self._login)
 
-    def _login(self, group, environment_file):
+    def _login(self, group):
         client = ("redis-cli", "--user", self.user, "-p", str(self.redis.port))
         password = self.redis.admin_password if self.user == "default" else self.redis.password
         return RedisAccess(group.clients[0], client, f"echo {password}")

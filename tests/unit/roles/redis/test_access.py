@@ -12,7 +12,6 @@ from roles.redis.paths import RedisPaths
 from tests.unit.doubles.redis_group import APP1, HOSTS, REDIS1, app_of, redis_group
 
 PASSWORD = "S/e+c=r&t!'$"
-ENVIRONMENT = "/etc/shop/app.env"
 EXTERNAL = redis_group(
     0,
     redis_address="redis.example.org",
@@ -24,21 +23,21 @@ EXTERNAL = redis_group(
 
 
 def test_own_redis_is_queried_on_its_host() -> None:
-    access = redis_access(redis_group(app_name="shop", redis_port=6380), ENVIRONMENT)
+    access = redis_access(redis_group(app_name="shop", redis_port=6380))
     assert access.member.name == "redis1"
     assert access.command("GET", "a b") == (
         'REDISCLI_AUTH="$(cat /etc/redis/shop.password)" redis-cli --user shop -h 192.0.2.21 '
         "-p 6380 GET 'a b'"
     )
-    assert redis_listing(redis_group(), ENVIRONMENT).command("--scan") == (
+    assert redis_listing(redis_group()).command("--scan") == (
         'REDISCLI_AUTH="$(cat /etc/redis/admin.password)" redis-cli -p 6379 --scan'
     )
 
 
 def test_redis_with_tls_is_queried_with_tls() -> None:
     with_tls = redis_group(redis_tls=True)
-    assert " --tls --insecure --cacert " in redis_access(with_tls, ENVIRONMENT).command("PING")
-    assert redis_listing(with_tls, ENVIRONMENT).command("--scan").endswith(" -p 6380 --scan")
+    assert " --tls --insecure --cacert " in redis_access(with_tls).command("PING")
+    assert redis_listing(with_tls).command("--scan").endswith(" -p 6380 --scan")
 
 
 REDIS_CLI = f"""#!/bin/sh
@@ -57,7 +56,7 @@ def test_primary_is_queried_with_several_redis_hosts(
     several = redis_group(3, app_name="shop")
     environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "PLAY": str(tmp_path)}
     subprocess.run(
-        ["sh", "-c", redis_access(several, ENVIRONMENT).command("GET", "a b")],
+        ["sh", "-c", redis_access(several).command("GET", "a b")],
         env=environment,
         check=True,
     )
@@ -65,14 +64,14 @@ def test_primary_is_queried_with_several_redis_hosts(
         "5e55ion --user shop -p 26379 sentinel get-master-addr-by-name sessions",
         f"5e55ion --user shop -p 6379 -h {HOSTS[1]} GET a b",
     ]
-    assert redis_listing(several, ENVIRONMENT).command("--scan") == (
+    assert redis_listing(several).command("--scan") == (
         'REDISCLI_AUTH="$(cat /etc/redis/admin.password)" redis-cli -p 6379 --scan'
     )
 
 
 def test_external_redis_is_queried_from_app_server() -> None:
-    access = redis_access(EXTERNAL, ENVIRONMENT)
-    assert access == redis_listing(EXTERNAL, ENVIRONMENT) and access.member == APP1
+    access = redis_access(EXTERNAL)
+    assert access == redis_listing(EXTERNAL) and access.member == APP1
     assert access.command("PING").endswith(
         ')" redis-cli --user shop -h redis.example.org -p 7000 --tls --cacert '
         f"{SYSTEM_CAS} --sni redis.example.org PING"
@@ -80,19 +79,20 @@ def test_external_redis_is_queried_from_app_server() -> None:
 
 
 def test_own_redis_is_queried_while_sessions_are_in_memory() -> None:
-    access = redis_access(
-        redis_group(redis_address="redis.example.org", session_profile="sticky"), ENVIRONMENT
-    )
+    access = redis_access(redis_group(redis_address="redis.example.org", session_profile="sticky"))
     assert access.member == REDIS1
 
 
-def test_external_redis_is_queried_with_password_of_app(tmp_path: Path) -> None:
+def test_external_redis_is_queried_with_password_of_app(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     environment_file = tmp_path / "app.env"
     environment_file.write_text(render_environment(*app_of(EXTERNAL, PASSWORD), {}))
     redis_cli = tmp_path / "redis-cli"
     redis_cli.write_text('#!/bin/sh\nprintf "%s" "$REDISCLI_AUTH"\n')
     redis_cli.chmod(0o755)
     environment = os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
-    command = redis_access(EXTERNAL, str(environment_file)).command("PING")
+    monkeypatch.setattr(RedisPaths, "environment_file", str(environment_file))
+    command = redis_access(EXTERNAL).command("PING")
     result = subprocess.run(["sh", "-c", command], env=environment, capture_output=True, text=True)
     assert result.stdout == PASSWORD and PASSWORD not in command
