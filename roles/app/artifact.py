@@ -39,7 +39,7 @@ class Artifact:
     """A JAR or a WAR that can be deployed.
 
     `java` is the version that its classes need, if known; `documents` are its Spring properties;
-    `libraries` are the names of the JARs in it; `is_sample` is true for the kit's sample app.
+    `libraries` are the names of the JARs in it.
     `sets_up_redis` is true if Spring Session sets up Redis whatever its properties are.
     """
 
@@ -51,7 +51,6 @@ class Artifact:
     documents: tuple[Document, ...] = ()
     sets_up_redis: bool = False
     libraries: frozenset[str] = frozenset()
-    is_sample: bool = False
     redis_code: RedisCode = field(default_factory=RedisCode)
     may_guard_actuator: bool = False
 
@@ -113,7 +112,6 @@ def _read(path: Path) -> Artifact:
                 libraries=frozenset(
                     name.rpartition("/")[2] for name in names if name.endswith(".jar")
                 ),
-                is_sample=any(name.startswith(SAMPLE) for name in names),
             )
     except UNREADABLE:
         raise RefusedError(

@@ -10,7 +10,7 @@ from functools import cache
 from hashlib import sha256
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from zipfile import ZIP_STORED, ZipFile, ZipInfo
+from zipfile import ZIP_STORED, ZipFile
 
 # An entry's header in a ZIP file: its size, and the place of the lengths of its variable fields.
 HEADER_SIZE, LENGTHS_AT = 30, 26
@@ -61,7 +61,7 @@ def _libraries(jar: Path) -> list[tuple[int, int, str]]:
     """Return where each uncompressed library starts and ends, and its SHA-256."""
     found = []
     with ZipFile(jar) as archive, jar.open("rb") as stream:
-        for entry in sorted(archive.infolist(), key=_place):
+        for entry in sorted(archive.infolist(), key=lambda entry: entry.header_offset):
             if entry.compress_type == ZIP_STORED and entry.filename.endswith(".jar"):
                 stream.seek(entry.header_offset + LENGTHS_AT)
                 start = (
@@ -71,7 +71,3 @@ def _libraries(jar: Path) -> list[tuple[int, int, str]]:
                 content = stream.read(entry.file_size)
                 found.append((start, start + entry.file_size, sha256(content).hexdigest()))
     return found
-
-
-def _place(entry: ZipInfo) -> int:
-    return entry.header_offset

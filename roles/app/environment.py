@@ -56,7 +56,7 @@ def cookie_defaults(uses_tls: bool) -> dict[str, str]:
 def configured_cookie_value(settings: AppSettings, attribute: str) -> str | None:
     """Return the operator's value for a property of the session cookie, such as `name`, or None."""
     name = f"{COOKIE}.{attribute}"
-    values = configured_values(name, settings.spring_properties, settings.app_environment)
+    values = configured_values(name, *settings.given_properties)
     return str(values[-1]) if values else None
 
 
@@ -103,7 +103,7 @@ def app_environment(
         )
         classes = [name for name in own if name not in needed] + others
         excluded[EXCLUDE] = ",".join(dict.fromkeys(classes))
-    names = configured_names([settings.spring_properties, settings.app_environment])
+    names = configured_names(settings.given_properties)
     if artifact and boot_is_before(artifact, 3):
         defaults |= boot2_variables(
             environment | defaults, {*names, *map(canonical, settings.app_secrets)}
@@ -160,9 +160,7 @@ def _exclusions(settings: AppSettings) -> list[str]:
     """Return the operator's exclusions, which the environment would otherwise replace."""
     return [
         str(name).strip()
-        for value in configured_values(
-            EXCLUDE, settings.spring_properties, settings.app_environment
-        )
+        for value in configured_values(EXCLUDE, *settings.given_properties)
         for name in (value if isinstance(value, list) else str(value).split(","))
     ]
 

@@ -101,7 +101,6 @@ def render_properties(settings: AppSettings) -> str:
 def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str:
     """Render a slot's systemd unit; `java` is a path, `jar` a file of the release."""
     paths = settings.paths
-    properties = (settings.spring_properties, settings.app_environment)
     return render(
         "app/systemd/system/app@slot.service.j2",
         **paths.variables,
@@ -109,8 +108,8 @@ def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str
         release_folder=paths.release(release),
         jar=jar,
         app_heap_percent=settings.app_heap_percent,
-        shutdown_seconds=shutdown_seconds(*properties),
-        stop_seconds=stop_seconds(*properties),
+        shutdown_seconds=shutdown_seconds(*settings.given_properties),
+        stop_seconds=stop_seconds(*settings.given_properties),
         sandbox=SANDBOX,
     )
 

@@ -55,6 +55,11 @@ class AppSettings(SiteSettings):
         return DEFAULT_PROFILE if self.spring_profiles is None else self.spring_profiles
 
     @property
+    def given_properties(self) -> tuple[dict[str, Any], ...]:
+        """The settings with the operator's properties for Spring; the later one wins."""
+        return self.spring_properties, self.app_environment
+
+    @property
     def second_port(self) -> int:
         """The port of a release that starts next to the one at app_port."""
         return second_port_of(self.app_port)

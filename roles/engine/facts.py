@@ -23,6 +23,11 @@ def facts_in(lines: Iterable[str]) -> Found:
     return found
 
 
+def lines_after(word: str, lines: Iterable[str]) -> list[str]:
+    """Return the rest of each line that starts with `word`."""
+    return [line.removeprefix(word) for line in lines if line.startswith(word)]
+
+
 def read_facts(kind: type[Facts], found: Found) -> Facts:
     readers = {each.name: each.metadata["read"] for each in fields(kind)}  # type: ignore[arg-type]
     return kind(**{name: read(name, found) for name, read in readers.items()})

@@ -1,5 +1,6 @@
 """Types of settings, and reserved app names."""
 
+from collections.abc import Mapping
 from ipaddress import ip_interface, ip_network
 from typing import Annotated
 
@@ -58,6 +59,11 @@ def _accepted_networks(value: str) -> str:
 
 def _digits_as_text(value: object) -> object:
     return str(value) if type(value) is int else value
+
+
+def keys_as_text(value: object) -> object:
+    """Accept keys that are written as numbers, such as ports and statuses."""
+    return {str(key): value[key] for key in value} if isinstance(value, Mapping) else value
 
 
 Port = Annotated[int, Field(ge=1, le=65535)]

@@ -1,6 +1,7 @@
 """Renders the files for the hosts from templates/."""
 
 from functools import cache
+from pathlib import Path
 
 from jinja2 import Environment, FileSystemBytecodeCache, FileSystemLoader, StrictUndefined
 
@@ -15,18 +16,22 @@ def environment_value(value: str) -> str:
     return '"' + value.replace("\\", "\\\\").replace('"', '\\"').replace("`", "\\`") + '"'
 
 
-@cache
-def _jinja() -> Environment:
-    jinja = Environment(
-        loader=FileSystemLoader(TEMPLATES),
-        # Compiling the templates would take a twentieth of a deploy that changes nothing.
-        bytecode_cache=FileSystemBytecodeCache(pattern=f"session-cluster-{VERSION}-%s"),
+def jinja_for(folder: Path) -> Environment:
+    return Environment(
+        loader=FileSystemLoader(folder),
         undefined=StrictUndefined,
         autoescape=False,
         keep_trailing_newline=True,
         trim_blocks=True,
         lstrip_blocks=True,
     )
+
+
+@cache
+def _jinja() -> Environment:
+    jinja = jinja_for(TEMPLATES)
+    # Compiling the templates would take a twentieth of a deploy that changes nothing.
+    jinja.bytecode_cache = FileSystemBytecodeCache(pattern=f"session-cluster-{VERSION}-%s")
     jinja.filters["environment_value"] = environment_value
     return jinja
 

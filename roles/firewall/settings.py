@@ -1,12 +1,11 @@
 """Settings of the firewall."""
 
 import re
-from collections.abc import Mapping
-from typing import Annotated, Any, Literal
+from typing import Annotated, Literal
 
 from pydantic import AfterValidator, BeforeValidator
 
-from roles.engine.setting_types import Network, RoleSettings
+from roles.engine.setting_types import Network, RoleSettings, keys_as_text
 from roles.firewall.paths import FirewallPaths
 
 FirewallMode = Literal["auto", "on", "off"]
@@ -46,16 +45,9 @@ def as_written(port: str) -> str:
     return names.get(port, port.removesuffix("/tcp"))
 
 
-def _texts(value: Any) -> Any:
-    """Accept ports that are written as numbers."""
-    if isinstance(value, Mapping):
-        return {str(port): networks for port, networks in value.items()}
-    return value
-
-
 # Keys are a port with its protocol (9100/tcp), or a protocol without ports (ip/112).
 OpenPorts = Annotated[
-    dict[Annotated[str, AfterValidator(_open_port)], list[Network]], BeforeValidator(_texts)
+    dict[Annotated[str, AfterValidator(_open_port)], list[Network]], BeforeValidator(keys_as_text)
 ]
 
 

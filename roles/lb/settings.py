@@ -1,12 +1,11 @@
 """Settings of the load balancers."""
 
-from collections.abc import Mapping
-from typing import Annotated, Any, Literal
+from typing import Annotated, Literal
 
 from pydantic import BeforeValidator, Field, StringConstraints
 
 from roles.certificates.settings import CertificateSettings
-from roles.engine.setting_types import FilePath, Network, Port, Seconds
+from roles.engine.setting_types import FilePath, Network, Port, Seconds, keys_as_text
 from roles.lb.paths import LbPaths
 from roles.virtual_ip.settings import VirtualIpSettings
 
@@ -18,17 +17,10 @@ DEFAULT_PORTS: dict[Scheme, int] = {"http": 80, "https": 443}
 MOST_HSTS_SECONDS = 63_072_000
 
 
-def _texts(value: Any) -> Any:
-    """Accept statuses that are written as numbers."""
-    if isinstance(value, Mapping):
-        return {str(status): page for status, page in value.items()}
-    return value
-
-
 AssetPath = Annotated[str, StringConstraints(pattern=r"^/([A-Za-z0-9._~-]+/)+$")]
 # The statuses for which the kit has error pages.
 PageStatus = Literal["413", "429", "502", "503"]
-ErrorPages = Annotated[dict[PageStatus, FilePath], BeforeValidator(_texts)]
+ErrorPages = Annotated[dict[PageStatus, FilePath], BeforeValidator(keys_as_text)]
 
 
 class LbSettings(CertificateSettings, VirtualIpSettings):

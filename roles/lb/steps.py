@@ -18,7 +18,7 @@ from roles.lb.backends import Backend
 from roles.lb.conflicts import ports_without_default, unused_defaults
 from roles.lb.facts import LbFacts
 from roles.lb.files import lb_files, lb_fingerprint
-from roles.lb.nginx_features import HostNginx, host_nginx
+from roles.lb.nginx_features import host_nginx
 from roles.lb.settings import LbSettings
 from roles.lb.site import SiteState
 from roles.lb.upstream import ProxiedApp, render_upstream
@@ -77,10 +77,6 @@ def _certificate(run: LbRun) -> bytes | None:
     return supplied_certificate(settings)
 
 
-def _nginx(run: LbRun, member: Member) -> HostNginx:
-    return host_nginx(run.facts(member))
-
-
 def _texts(run: LbRun, member: Member, routing: Routing) -> dict[str, str | None]:
     site = SiteState(
         _in_maintenance(run, routing),
@@ -91,7 +87,7 @@ def _texts(run: LbRun, member: Member, routing: Routing) -> dict[str, str | None
     upstream = render_upstream(run.settings, routing.backends, routing.app)
     defaults = ports_without_default(run.settings, run.facts(member))
     peers = [lb for lb in routing.lbs if lb != member]
-    return lb_files(run.settings, peers, _nginx(run, member), upstream, site, defaults)
+    return lb_files(run.settings, peers, host_nginx(run.facts(member)), upstream, site, defaults)
 
 
 def installed_files(run: LbRun, member: Member, routing: Routing) -> list[InstalledFile]:
@@ -102,13 +98,13 @@ def installed_files(run: LbRun, member: Member, routing: Routing) -> list[Instal
 
 def worker_sizes(run: LbRun, member: Member) -> dict[str, str]:
     """Return the limits of each nginx worker, as script variables."""
-    nginx = _nginx(run, member)
+    nginx = host_nginx(run.facts(member))
     return {"connections": str(nginx.connections), "open_files": str(nginx.open_files)}
 
 
 def fingerprint(run: LbRun, member: Member, routing: Routing) -> str:
     """Return the checksum of the files that a load balancer should have loaded."""
-    return lb_fingerprint(_texts(run, member, routing).values(), _nginx(run, member))
+    return lb_fingerprint(_texts(run, member, routing).values(), host_nginx(run.facts(member)))
 
 
 def loaded_fingerprint(facts: LbFacts) -> str | None:
@@ -126,14 +122,12 @@ def _file_line(mode: str, path: str, content: bytes) -> str:
 def load(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
     """Install nginx's files and load them; if that fails, the host restores the previous files."""
     texts = _texts(run, member, routing)
-    wanted = lb_fingerprint(texts.values(), _nginx(run, member))
+    wanted = lb_fingerprint(texts.values(), host_nginx(run.facts(member)))
     texts |= dict.fromkeys(unused_defaults(run.settings, run.facts(member)))
     drain_timeout = run.settings.drain_timeout if routing.drains else 0
+    secrets = lb_secrets(run, routing.lbs)
     file_lines = [
-        *(
-            _file_line("0600", path, secret)
-            for path, secret in lb_secrets(run, routing.lbs).items()
-        ),
+        *(_file_line("0600", path, secret) for path, secret in secrets.items()),
         *(_file_line("0644", path, (text or "").encode()) for path, text in texts.items()),
     ]
     variables = {

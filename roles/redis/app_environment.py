@@ -2,7 +2,7 @@
 
 from roles.redis.access import redis_places
 from roles.redis.group import RedisGroup
-from roles.redis.sentinel_files import failover_timeout_ms, sentinel_environment
+from roles.redis.sentinel_files import failover_timeout_ms
 from roles.redis.settings import RedisSettings
 
 # Spring's name for the CA of the kit's own Redis.
@@ -49,7 +49,14 @@ def redis_place(group: RedisGroup, password: str) -> dict[str, str]:
     """Return the address of the app's Redis, or of its Sentinels."""
     settings = group.settings
     if group.replicates:
-        return sentinel_environment(settings.app_name, password, redis_places(group))
+        # Lettuce asks them at each connection. Don't set spring.data.redis.lettuce.read-from:
+        # Lettuce would reconnect to the host that it knows.
+        return {
+            "SPRING_DATA_REDIS_SENTINEL_MASTER": settings.paths.redis_group,
+            "SPRING_DATA_REDIS_SENTINEL_NODES": ",".join(redis_places(group)),
+            "SPRING_DATA_REDIS_SENTINEL_USERNAME": settings.app_name,
+            "SPRING_DATA_REDIS_SENTINEL_PASSWORD": password,
+        }
     return {
         "SPRING_DATA_REDIS_HOST": settings.redis_address or group.every[0].address,
         "SPRING_DATA_REDIS_PORT": str(settings.redis_app_port),

@@ -125,13 +125,12 @@ def find_primary(states: Sequence[RedisState], apps_at: Collection[str], majorit
     used = {names[address] for address in apps_at if address in names}
     leading = [state for state in states if state.leads]
     if used and len(states) > 1 and elected and not elected & used:
-        stray = [
-            state.name for state in states if state.sentinel_primary and state.name not in used
-        ]
+        others = (state for state in states if state.sentinel_primary and state.name not in used)
+        stray = " and ".join(state.name for state in others)
         raise RefusedError(
-            f"The app servers keep their sessions on {_names(sorted(used))}, but the Sentinels of "
-            f"{_names(stray)} have another primary, {_names(sorted(elected))}, from an earlier "
-            f"cluster: run `session-cluster retire` on {_names(stray)} first."
+            f"The app servers keep their sessions on {' and '.join(sorted(used))}, but the "
+            f"Sentinels of {stray} have another primary, {' and '.join(sorted(elected))}, from an "
+            f"earlier cluster: run `session-cluster retire` on {stray} first."
         )
     for found in (used, elected):
         if len(found) == 1:
@@ -142,8 +141,8 @@ def find_primary(states: Sequence[RedisState], apps_at: Collection[str], majorit
         full = [state for state in leading if state.keys]
         if len(full) > 1:
             raise RefusedError(
-                f"{_names([state.name for state in full])} each have their own sessions, and no "
-                "majority of Sentinels agrees on a primary: wait until they agree, or run "
+                f"{' and '.join(state.name for state in full)} each have their own sessions, and "
+                "no majority of Sentinels agrees on a primary: wait until they agree, or run "
                 "`session-cluster retire` on all but one of these hosts first."
             )
         leading = full or leading
@@ -173,7 +172,3 @@ def redis_order(states: Sequence[RedisState], primary: str) -> list[str]:
     if not all(state.has_password for state in states if state.name == primary):
         return [primary, *replicas, *new, *again]
     return [*replicas, primary, *new, *again]
-
-
-def _names(names: Sequence[str]) -> str:
-    return " and ".join(names)

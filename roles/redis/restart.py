@@ -4,6 +4,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from math import ceil
 
+from roles.engine.facts import lines_after
+
 # The words that redis.sh prints before a reason for the restart, before the number of keys that
 # Redis then loads, and before their size in bytes.
 RESTART, HOLDS, OCCUPIES = "restart ", "holds ", "occupies "
@@ -41,15 +43,14 @@ class RedisRestart:
 
 def read_restart(lines: Sequence[str]) -> RedisRestart | None:
     """Read the output of redis.sh's check; None if Redis needs no restart."""
-    reasons = [line.removeprefix(RESTART) for line in lines if line.startswith(RESTART)]
+    reasons = lines_after(RESTART, lines)
     if not reasons:
         return None
     return RedisRestart(tuple(reasons), _number(lines, HOLDS), _number(lines, OCCUPIES))
 
 
 def _number(lines: Sequence[str], word: str) -> int | None:
-    found = [line.removeprefix(word) for line in lines if line.startswith(word)]
-    return next((int(number) for number in found if number.isdecimal()), None)
+    return next((int(number) for number in lines_after(word, lines) if number.isdecimal()), None)
 
 
 def restart_sentences(host: str, restart: RedisRestart) -> list[str]:

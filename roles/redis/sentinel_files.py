@@ -1,7 +1,5 @@
 """Files of Sentinel, and of the service on the app servers that follows the primary."""
 
-from collections.abc import Iterable
-
 from roles.engine.installed_files import checksum
 from roles.engine.member import Member
 from roles.engine.templates import render
@@ -74,20 +72,6 @@ def sentinel_variables(group: RedisGroup, member: Member, primary: str) -> dict[
         "sentinel_rights": SENTINEL_RIGHTS,
         "sentinel_app_rights": APP_RIGHTS,
         **sentinel_texts(group.settings.paths),
-    }
-
-
-def sentinel_environment(app_name: str, password: str, places: Iterable[str]) -> dict[str, str]:
-    """Return the variables with which the app finds the primary; `places` are the Sentinels.
-
-    Lettuce asks them at each connection. Don't set spring.data.redis.lettuce.read-from: Lettuce
-    would reconnect to the host that it knows.
-    """
-    return {
-        "SPRING_DATA_REDIS_SENTINEL_MASTER": RedisPaths.redis_group,
-        "SPRING_DATA_REDIS_SENTINEL_NODES": ",".join(places),
-        "SPRING_DATA_REDIS_SENTINEL_USERNAME": app_name,
-        "SPRING_DATA_REDIS_SENTINEL_PASSWORD": password,
     }
 
 

@@ -27,25 +27,6 @@ def overlap(these: Iterable[str], those: Iterable[str]) -> tuple[str, str] | Non
     return None
 
 
-def external_redis_error(address: str, login: Mapping[str, object]) -> str | None:
-    """Report an invalid login setting of an external Redis; None if all are valid.
-
-    `address` is "" if there is no external Redis; `login` has the settings by name.
-    """
-    for key, value in login.items():
-        if value and not address:
-            return (
-                f"{key} is {value!r}, but redis_address is empty: this setting is only for an "
-                "external Redis."
-            )
-    if (user := login["redis_user"]) and not login["redis_password_from"]:
-        return (
-            f"redis_user is {user!r}, but redis_password_from is empty: set it to the name of the "
-            "environment variable that contains the password."
-        )
-    return None
-
-
 def supplied_password(variable: str, environment: Mapping[str, str]) -> str:
     """Read an external Redis's password from this machine's environment; "" if it needs none.
 
@@ -140,5 +121,22 @@ def redis_hosts_error(settings: RedisSettings, hosts: Sequence[str]) -> str | No
             f"the inventory's group redis has two hosts, {' and '.join(hosts)}, and neither can "
             "tell whether the other is down or only unreachable: the site would fail more often "
             "than with one. Use one or three."
+        )
+    return None
+
+
+def external_redis_error(settings: RedisSettings) -> str | None:
+    """Report an invalid login setting of an external Redis; None if all are valid."""
+    user, variable = settings.redis_user, settings.redis_password_from
+    for key, value in {"redis_user": user, "redis_password_from": variable}.items():
+        if value and not settings.redis_address:
+            return (
+                f"{key} is {value!r}, but redis_address is empty: this setting is only for an "
+                "external Redis."
+            )
+    if user and not variable:
+        return (
+            f"redis_user is {user!r}, but redis_password_from is empty: set it to the name of the "
+            "environment variable that contains the password."
         )
     return None

@@ -9,6 +9,7 @@ from pyinfra.api.host import Host
 from pyinfra.api.state import State
 from pyinfra.operations import apt
 
+from roles.engine.facts import lines_after
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
 from roles.engine.steps.changes import Commands, change, script_step, step, steps
@@ -25,15 +26,9 @@ SystemRun = RoleRun[SystemSettings, SystemFacts]
 
 def _fetch(host: Host, run: SystemRun, lock_timeout: int) -> tuple[ScriptResult, str | None]:
     """Run package_lists.sh; also return the process whose lock has blocked it, if any."""
-    result = change(
-        run,
-        host,
-        "package_lists",
-        {"lock_timeout": str(lock_timeout)},
-        timeout=BUSY_TIMEOUT + lock_timeout + FETCH_TIMEOUT,
-    )
-    held = [line.removeprefix(HELD) for line in result.lines if line.startswith(HELD)]
-    return result, held[0] if held else None
+    timeout = BUSY_TIMEOUT + lock_timeout + FETCH_TIMEOUT
+    result = change(run, host, "package_lists", {"lock_timeout": str(lock_timeout)}, timeout)
+    return result, next(iter(lines_after(HELD, result.lines)), None)
 
 
 def refresh(state: State, host: Host, run: SystemRun) -> bool:

@@ -158,7 +158,8 @@ def read_archive(file: Path, private_key: Path | None) -> tuple[Manifest, dict[s
             if name == MANIFEST:
                 manifest = _manifest(file, part.read())
             elif name.startswith(CERTIFICATES):
-                certificates[_host(name)] = part.read()
+                host = name.removeprefix(CERTIFICATES).removesuffix(".tar")
+                certificates[host] = part.read()
             while part.read(CHUNK):
                 pass
             sums[name] = part.sum.hexdigest()
@@ -181,10 +182,6 @@ def give_sessions(file: Path, private_key: Path | None, send: Callable[[bytes], 
         for name, part in entries:
             while name == SESSIONS and (data := part.read(CHUNK)):
                 send(data)
-
-
-def _host(name: str) -> str:
-    return name.removeprefix(CERTIFICATES).removesuffix(".tar")
 
 
 def _manifest(file: Path, text: bytes) -> Manifest:

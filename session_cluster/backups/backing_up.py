@@ -19,7 +19,6 @@ from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT
 from roles.engine.ssh.streaming import complaint, streaming_script
 from roles.engine.steps.once import Once, once
-from roles.system.preflight import not_root
 from session_cluster.backups.archive import (
     Manifest,
     Readable,
@@ -43,13 +42,8 @@ SCRIPT_TIMEOUT = 30
 MAY_EXPIRE = 5
 
 
-def _refuse_without_root(stored: Stored, member: Member) -> None:
-    if reason := not_root(stored.facts(member)):
-        raise RefusedError(f"{member.name}: {reason}")
-
-
 def _certificates(stored: Stored, lb: Member) -> bytes:
-    _refuse_without_root(stored, lb)
+    stored.require_root(lb)
     paths = " ".join(certificate_paths(stored.settings, stored.paths))
     result = stored.ask(lb, "give_certificates", {"paths": paths}, SCRIPT_TIMEOUT)
     if not result.succeeded:
@@ -65,7 +59,7 @@ def _sessions(stored: Stored) -> Iterator[tuple[Snapshot | None, Readable | None
         yield None, None
         return
     source = stored.session_source()
-    _refuse_without_root(stored, source)
+    stored.require_root(source)
     variables = {
         **stored.paths.variables,
         **second_redis(stored.settings, "test"),

@@ -21,7 +21,6 @@ from roles.engine.steps.lock import Lock
 from roles.engine.steps.once import once
 from roles.engine.steps.run import SESSIONS_LOST
 from roles.redis.run import primary_of
-from roles.system.preflight import not_root
 from session_cluster.backups.archive import Manifest, give_sessions, read_archive
 from session_cluster.backups.encryption import ENCRYPTED
 from session_cluster.backups.stored import Stored, certificate_paths, second_redis
@@ -196,8 +195,7 @@ def _run(
 
 def apply(stored: Stored, member: Member) -> None:
     """Restore a backup; every host calls this. Raises RefusedError if that is impossible."""
-    if reason := not_root(stored.facts(member)):
-        raise RefusedError(f"{member.name}: {reason}")
+    stored.require_root(member)
     backup = _backup_of(stored)
     said = _plan(stored, backup)
     if member == stored.cluster.members[0]:

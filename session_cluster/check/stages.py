@@ -64,10 +64,8 @@ class Stages:
     def run(self, profile: Profile) -> None:
         """Start the site in a profile, and test it."""
         click.echo(f"Starting two instances in {profile} …", err=True)
-        cluster, folder = (
-            local_cluster(self.settings, profile, self.redis.port),
-            self.folder / profile,
-        )
+        cluster = local_cluster(self.settings, profile, self.redis.port)
+        folder = self.folder / profile
         local = cluster.settings
         url = f"{local.scheme}://{local.site_host}"
         try:

@@ -15,9 +15,9 @@ def contradiction(settings: Settings) -> str | None:
         properties_error(settings.spring_properties)
         or _owned_property(settings)
         or _duplicate_variable(settings)
-        or shutdown_error(settings.spring_properties, settings.app_environment)
+        or shutdown_error(*settings.given_properties)
         or _overlapping_keys(settings)
-        or _external_redis(settings)
+        or external_redis_error(settings)
         or _redis_certificate(settings)
         or edge_contradiction(settings)
         or _session_loss(settings)
@@ -51,11 +51,6 @@ def _overlapping_keys(settings: Settings) -> str | None:
         f"{settings.session_keys!r} (session_namespace): clearing a cache would delete sessions. "
         "Choose prefixes that don't overlap."
     )
-
-
-def _external_redis(settings: Settings) -> str | None:
-    login = {"redis_user": settings.redis_user, "redis_password_from": settings.redis_password_from}
-    return external_redis_error(settings.redis_address, login)
 
 
 def _redis_certificate(settings: Settings) -> str | None:

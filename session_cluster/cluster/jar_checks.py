@@ -18,7 +18,7 @@ def refuse_packaged_contradictions(artifact: Artifact, settings: Settings) -> No
 
     The environment overrides them, except for those that Spring Boot prefers to a host and port.
     """
-    properties = _properties(artifact, settings)
+    properties = active_properties(artifact.documents, settings.active_profiles)
     _refuse_another_cookie(properties, settings)
     if settings.uses_redis:
         _refuse_another_store(properties, settings, is_boot2=boot_is_before(artifact, 3))
@@ -72,10 +72,6 @@ def other_profiles(artifact: Artifact, settings: Settings) -> list[str]:
         return []
     profiles = list_elements(effective(active_properties(artifact.documents, ""), ACTIVE))
     return [name for name in profiles if name not in settings.active_profiles.split(",")]
-
-
-def _properties(artifact: Artifact, settings: Settings) -> list[Property]:
-    return active_properties(artifact.documents, settings.active_profiles)
 
 
 def actuator_warnings(artifact: Artifact, settings: Settings) -> list[str]:

@@ -1,7 +1,6 @@
 """The options of `session-cluster init`. Their questions are in session_cluster/init/answers.py."""
 
 import sys
-from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
 
@@ -43,6 +42,5 @@ def init(inventory: str, add_host_keys: bool, **given: str | None) -> None:
     with showing_refusals():
         from session_cluster.init.writing import write_site
 
-        answers: Mapping[str, str | None] = given
-        is_ready = write_site(Path(inventory), answers, add_host_keys)
+        is_ready = write_site(Path(inventory), given, add_host_keys)
     sys.exit(not is_ready)

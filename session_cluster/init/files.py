@@ -6,8 +6,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 
-from jinja2 import Environment, FileSystemLoader, StrictUndefined
-
+from roles.engine.templates import jinja_for
 from roles.engine.version import VERSION
 from session_cluster.init.hosts import Host
 
@@ -52,14 +51,7 @@ class Site:
 
 def render_site(site: Site) -> dict[str, str]:
     """Return the text of the inventory and of its settings, by template."""
-    jinja = Environment(
-        loader=FileSystemLoader(Path(__file__).parent),
-        undefined=StrictUndefined,
-        autoescape=False,
-        keep_trailing_newline=True,
-        trim_blocks=True,
-        lstrip_blocks=True,
-    )
+    jinja = jinja_for(Path(__file__).parent)
     # For strings, lists and dictionaries of strings, Python code looks like JSON.
     jinja.filters["python"] = partial(json.dumps, ensure_ascii=False)
     values = {"site": site, "version": VERSION.rpartition(".")[0]}

@@ -61,11 +61,9 @@ def check_host(run: Run, member: Member) -> Commands:
 def _java_error(run: Run, member: Member) -> str | None:
     # A rollback has no artifact: its release has already run on the host.
     jar = run.decision.artifact
-    return (
-        java_error(run.settings, run.facts(member), jar)
-        if jar and member in run.cluster.app
-        else None
-    )
+    if jar is None or member not in run.cluster.app:
+        return None
+    return java_error(run.settings, run.facts(member), jar)
 
 
 def _read_facts_again(state: State, host: Host, run: Run, member: Member) -> bool:

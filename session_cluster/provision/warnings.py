@@ -2,7 +2,7 @@
 
 import json
 
-from roles.app.artifact import Artifact
+from roles.app.artifact import Artifact, is_sample
 from roles.app.dependencies import (
     actuator_starter,
     keeps_own_sessions,
@@ -140,7 +140,7 @@ def _journey(artifact: Artifact, settings: Settings) -> list[str]:
             "The health checks only request the start page. With a `journey`, they would also log "
             "in and check that what a visitor enters is kept: docs/journey.md."
         ]
-    if artifact.is_sample or last.path != SAMPLE_PAGE:
+    if is_sample(artifact.path) or last.path != SAMPLE_PAGE:
         return []
     return [
         "The journey is the sample app's, which uploads a picture to /image. Set `journey` to how "

@@ -2,22 +2,20 @@
 
 from collections.abc import Iterable
 
-from pydantic import BaseModel, ConfigDict, ValidationError
+from pydantic import ConfigDict, ValidationError
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import InventoryHost
-from roles.engine.setting_types import AppName
+from roles.engine.setting_types import RoleSettings
 from session_cluster.cluster.cluster import GROUPS
 from session_cluster.cluster.setting_errors import setting_sentence
 from session_cluster.cluster.validation import check_login, cluster_data, refuse_other_keys
 
 
-class Retirement(BaseModel):
-    """The only setting that applies to hosts outside a cluster."""
+class Retirement(RoleSettings):
+    """The only setting that applies to hosts outside a cluster: app_name."""
 
-    model_config = ConfigDict(frozen=True, extra="ignore", strict=True)
-
-    app_name: AppName
+    model_config = ConfigDict(extra="ignore")
 
 
 def build_retirement(hosts: Iterable[InventoryHost]) -> Retirement:

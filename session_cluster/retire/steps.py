@@ -14,6 +14,7 @@ from pyinfra.api.state import State
 from pyinfra.context import host
 
 from roles.engine.errors import RefusedError
+from roles.engine.facts import lines_after
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult, run_script
 from roles.engine.steps.changes import Commands, refuse, show, trial_place
 from roles.engine.steps.holding import under_own_lock
@@ -67,23 +68,18 @@ class Look:
 
 def read_look(lines: Sequence[str]) -> Look:
     """Parse the output of retire.sh with action=look."""
-
-    def all_of(word: str) -> tuple[str, ...]:
-        return tuple(line.removeprefix(word) for line in lines if line.startswith(word))
-
     return Look(
-        next(iter(all_of(USER)), "unknown"),
-        all_of(SERVES),
-        all_of(DELETE),
-        KNOWS in lines,
-        all_of(OTHER),
+        user=next(iter(lines_after(USER, lines)), "unknown"),
+        serves=tuple(lines_after(SERVES, lines)),
+        deletes=tuple(lines_after(DELETE, lines)),
+        was_here=KNOWS in lines,
+        others=tuple(lines_after(OTHER, lines)),
     )
 
 
 def summary(look: Look, lines: Sequence[str], app_name: str, audit_log: str) -> str:
     """Report what was removed and what is left."""
-    paths = [line.removeprefix(LEFT) for line in lines if line.startswith(LEFT)]
-    left = ["the packages", f"the user {app_name}", audit_log, *paths]
+    left = ["the packages", f"the user {app_name}", audit_log, *lines_after(LEFT, lines)]
     return f"Removed {', '.join(look.deletes)}. Left: {', '.join(left)}."
 
 

@@ -83,10 +83,8 @@ class Decision:
         """The name of the release with its settings; raises RefusedError if there is none."""
         if self.artifact is None:
             return self.kept_revision.name
-        files = self.app_files(ANY_SERVER)
-        return revision_name(
-            self.release, files["environment"], files["properties"], files["unit_text"]
-        )
+        environment, properties, unit = self.app_files(ANY_SERVER).values()
+        return revision_name(self.release, environment, properties, unit)
 
     def revision_of(self, member: Member) -> str:
         return (self.hosts.facts(member).revision or "") if self.stays else self.revision

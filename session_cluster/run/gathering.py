@@ -48,13 +48,13 @@ def gather_facts(hosts: Hosts, member: Member, variables: Mapping[str, str]) -> 
 
 def fact_variables(cluster: Cluster, member: Member, desired_release: str) -> dict[str, str]:
     return {
-        **_system_variables(cluster, member),
+        **_system_variables(cluster),
         **_app_variables(cluster, member, desired_release),
         **_lb_variables(cluster, member),
     }
 
 
-def _system_variables(cluster: Cluster, member: Member) -> dict[str, str]:
+def _system_variables(cluster: Cluster) -> dict[str, str]:
     settings = cluster.settings
     # The ports of all roles, not only the host's own.
     ports = {settings.http_port, settings.https_port, settings.app_port, settings.actuator.port}

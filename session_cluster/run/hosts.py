@@ -10,6 +10,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import InventoryHost, Member
 from roles.engine.pyinfra_internals import are_readers_replaced
 from roles.engine.steps.run import Hosts
+from roles.system.preflight import not_root
 from session_cluster.cluster.cluster import Cluster, build_cluster
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.cluster.paths import Paths
@@ -57,6 +58,10 @@ class ClusterHosts(Hosts):
         if isinstance(found, RefusedError):
             raise found
         return found
+
+    def require_root(self, member: Member) -> None:
+        if reason := not_root(self.facts(member)):
+            raise RefusedError(f"{member.name}: {reason}")
 
     def facts_or_error(self, member: Member) -> HostFacts | RefusedError:
         if self.stage not in self._facts:

@@ -20,7 +20,6 @@ from roles.redis.preflight import renewal_error
 from roles.redis.run import RedisRun
 from roles.redis.settings import supplied_password
 from roles.redis.tls_plan import check_redis_certificate
-from roles.system.preflight import not_root
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.cluster.jar_checks import refuse_packaged_contradictions, version_error
 from session_cluster.cluster.secrets import app_secrets, journey_secrets
@@ -92,12 +91,10 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         artifact, servers = self.decision.artifact, self.cluster.app
         if (artifact and artifact.sets_up_redis) or servers != self.cluster.every_app:
             return True
-        properties = (self.settings.spring_properties, self.settings.app_environment)
-        actions = [
-            each for name in CONFIGURE_ACTIONS for each in configured_values(name, *properties)
-        ]
-        if any(action != "none" for action in actions):
-            return True
+        for name in CONFIGURE_ACTIONS:
+            actions = configured_values(name, *self.settings.given_properties)
+            if any(action != "none" for action in actions):
+                return True
         return not is_last and any(self.facts(server).sets_up_redis for server in servers)
 
     def needs_update(self, server: Member) -> bool:
@@ -108,9 +105,8 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
 
     def found_lock(self, member: Member) -> FoundLock:
         """Return a host's lock; raises RefusedError if commands don't run as root there."""
+        self.require_root(member)
         facts = self.facts(member)
-        if reason := not_root(facts):
-            raise RefusedError(f"{member.name}: {reason}")
         if facts.host_format > HOST_FORMAT:
             raise RefusedError(
                 f"{member.name} has the state of a newer kit (format {facts.host_format}; this "

@@ -54,19 +54,15 @@ def _groups(inventory: str) -> dict[str, Any]:
     return {name: group_with_files_of(_folder(), group) for name, group in groups.items()}
 
 
-def refuse_stray_settings(settings: Settings) -> None:
-    """Refuse settings in an inventory file that differ from those in effect."""
-    for name, (inventory, value) in _stray.items():
-        if getattr(settings, name) != value:
-            raise RefusedError(
-                f"{inventory} has {name}, but settings only have an effect in group_data/: move it "
-                f"to group_data/{Path(inventory).stem}.py."
-            )
-
-
 def validate_cluster(inventory: Inventory) -> None:
     """Refuse an inventory that can't be deployed, or has settings without effect."""
-    refuse_stray_settings(cluster_of(inventory).settings)
+    settings = cluster_of(inventory).settings
+    for name, (file, value) in _stray.items():
+        if getattr(settings, name) != value:
+            raise RefusedError(
+                f"{file} has {name}, but settings only have an effect in group_data/: move it "
+                f"to group_data/{Path(file).stem}.py."
+            )
 
 
 def _group_data(folder: str) -> dict[str, dict[str, Any]]:

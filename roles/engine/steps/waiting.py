@@ -9,6 +9,7 @@ from gevent import Greenlet, spawn
 from pyinfra import logger
 
 from roles.engine.errors import RefusedError
+from roles.engine.facts import lines_after
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps.holding import SCRIPT_TIMEOUT, Holding
@@ -115,5 +116,5 @@ class Taking:
 
 def _holder(result: ScriptResult) -> Lock | None:
     """Return the lock of another run, as lock.sh printed it."""
-    held = [line.removeprefix(HELD) for line in result.lines if line.startswith(HELD)]
+    held = lines_after(HELD, result.lines)
     return read_lock(held[0]) if held else None
