@@ -1,6 +1,6 @@
 """Checks certificates: their key, names, chain and validity."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from itertools import pairwise
@@ -91,36 +91,30 @@ def certificate_error(
     `what` names the certificate in the message. `key` is the public key that belongs to the private
     key; None if that is not known.
     """
-    return next(_errors(what, pem, key, server_names, now), None)
-
-
-def _errors(
-    what: str, pem: bytes, key: bytes | None, server_names: Sequence[str], now: datetime
-) -> Iterator[str]:
     certificate = read_certificate(pem)
     if certificate is None:
-        yield f"{what} is not a PEM certificate: expected one, followed by its chain."
-        return
+        return f"{what} is not a PEM certificate: expected one, followed by its chain."
     for name in server_names:
         if not covers(certificate.names, name):
             names = ", ".join(certificate.names) or "no name"
-            yield (
+            return (
                 f"{what} is for {names}, but server_names has {name}: get a certificate that "
                 "covers it, or remove the name."
             )
     if key is not None and certificate.key != key:
-        yield f"{what} does not match the key of tls_key: set both to files that belong together."
+        return f"{what} does not match the key of tls_key: set both to files that belong together."
     if certificate.chain_is_broken:
-        yield (
+        return (
             f"{what} has a broken chain: expected the site's certificate first, and each one "
             "followed by its issuer."
         )
     if certificate.begins > now:
-        yield f"{what} is not valid before {_utc(certificate.begins)}: wait until then, or {RENEW}"
+        return f"{what} is not valid before {_utc(certificate.begins)}: wait until then, or {RENEW}"
     if certificate.ends <= now:
-        yield f"{what} expired on {_utc(certificate.ends)}: {RENEW}"
-    elif certificate.ends_soon(now, ABOUT_TO_END):
-        yield f"{what} expires on {_utc(certificate.ends)}, in less than 3 days: {RENEW}"
+        return f"{what} expired on {_utc(certificate.ends)}: {RENEW}"
+    if certificate.ends_soon(now, ABOUT_TO_END):
+        return f"{what} expires on {_utc(certificate.ends)}, in less than 3 days: {RENEW}"
+    return None
 
 
 def _utc(moment: datetime) -> str:

@@ -1,7 +1,5 @@
 """Finds conflicts between the app's site and others in an existing nginx."""
 
-from collections.abc import Iterator
-
 from roles.lb.existing_sites import NginxSite
 from roles.lb.facts import LbFacts
 from roles.lb.paths import LbPaths, nginx_default_file
@@ -11,7 +9,19 @@ from roles.lb.upstream import is_upstream
 
 def nginx_clash(settings: LbSettings, facts: LbFacts) -> str | None:
     """Report an existing nginx file that conflicts with the app's site, and what to do."""
-    return next(_clashes(settings, facts), None)
+    paths = settings.paths
+    for port, tls in settings.listen_ports.items():
+        for site in _others(settings, facts, port):
+            if clash := _clash_at(settings, site, port, tls):
+                return clash
+    own = {paths.upstream_file, paths.site_link, paths.site_file}
+    for upstream in facts.nginx_upstreams:
+        if upstream.file not in own and is_upstream(settings.app_name, upstream.name):
+            return (
+                f"{upstream.file} has an nginx upstream {upstream.name}, which the app's files "
+                "define too: choose another app_name, or rename the upstream."
+            )
+    return None
 
 
 def ports_without_default(settings: LbSettings, facts: LbFacts) -> list[int]:
@@ -39,36 +49,22 @@ def _others(settings: LbSettings, facts: LbFacts, port: int) -> list[NginxSite]:
     return [site for site in facts.nginx_sites if site.file not in own and port in site.ports]
 
 
-def _clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
-    paths = settings.paths
-    for port, tls in settings.listen_ports.items():
-        for site in _others(settings, facts, port):
-            yield from _clashes_at(settings, site, port, tls)
-    own = {paths.upstream_file, paths.site_link, paths.site_file}
-    for upstream in facts.nginx_upstreams:
-        if upstream.file not in own and is_upstream(settings.app_name, upstream.name):
-            yield (
-                f"{upstream.file} has an nginx upstream {upstream.name}, which the app's files "
-                "define too: choose another app_name, or rename the upstream."
-            )
-
-
-def _clashes_at(settings: LbSettings, site: NginxSite, port: int, tls: bool) -> Iterator[str]:
+def _clash_at(settings: LbSettings, site: NginxSite, port: int, tls: bool) -> str | None:
     elsewhere = f"or choose another {'https_port' if tls else 'http_port'}."
     claimed = sorted(set(site.names).intersection(settings.server_names))
     if claimed:
-        yield (
+        return (
             f"nginx's site {site.file} has the name {claimed[0]} at port {port}, and server_names "
             f"has it too: remove it from one of them, {elsewhere}"
         )
     if not settings.server_names and port in site.default_at:
-        yield (
+        return (
             f"nginx's site {site.file} is the default_server of port {port}, which the app's site "
             "must be without server_names: set server_names, replace default_server with a "
             f"server_name there, {elsewhere}"
         )
     if site.is_for_any_name and port not in site.default_at:
-        yield (
+        return (
             f"nginx's site {site.file} has no server_name at port {port}, so it would get no "
             f"requests next to the app's site: give it one, {elsewhere}"
         )
@@ -78,8 +74,9 @@ def _clashes_at(settings: LbSettings, site: NginxSite, port: int, tls: bool) -> 
     ):
         if theirs != ours:
             uses = "uses" if theirs else "does not use"
-            yield (
+            return (
                 f"nginx's site {site.file} {uses} {what} at port {port}, but the app's site "
                 f"{'does' if ours else 'does not'}: all sites of a port must agree, so change one "
                 f"of them, {elsewhere}"
             )
+    return None

@@ -32,7 +32,7 @@ class RedisAccess:
 
 
 def redis_access(group: RedisGroup) -> RedisAccess:
-    """Return the app's login for the primary Redis; an external one's is in the app's environment."""
+    """Return the app's login for the primary Redis; an external one's is in its environment."""
     if not group.members:
         return _external_access(group)
     settings, paths, member = group.settings, group.settings.paths, group.members[0]

@@ -14,14 +14,7 @@ from pyinfra.operations import files
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
-from roles.engine.steps.changes import (
-    Commands,
-    refuse,
-    run_step,
-    script_step,
-    step,
-    under_lock,
-)
+from roles.engine.steps.changes import Commands, refuse, run_step, script_step, step, under_lock
 from roles.redis import tls_steps as redis_tls
 from roles.redis.cache_eviction import keep_room
 from roles.redis.password_rotation import forget_passwords, renew_passwords

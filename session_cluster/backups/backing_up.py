@@ -35,7 +35,6 @@ from session_cluster.backups.stored import (
     second_redis,
 )
 from session_cluster.cluster.facts import HostFacts
-from session_cluster.cluster.settings import Settings
 
 SCRIPT_TIMEOUT = 30
 # So many sessions may all end between the count and the snapshot.
@@ -162,18 +161,13 @@ def _write(stored: Stored) -> tuple[Path, datetime, Snapshot | None]:
     }
     certificates = {name: copy.get() for name, copy in copying.items()}
     sums = {name: sha256(copy).hexdigest() for name, copy in certificates.items()}
+    folder, key = Path(settings.backup_folder).expanduser(), settings.backup_public_key
+    public_key = Path(key).expanduser() if key else None
     with _sessions(stored) as (snapshot, sessions):
         moment = snapshot.taken if snapshot else datetime.now(UTC)
-        file, part, public_key = _files(settings, moment)
+        name = f"{settings.app_name}-{moment:%Y%m%dT%H%M%SZ}.tar{ENCRYPTED if key else ''}"
+        file, part = folder / name, folder / f"{settings.app_name}.part"
         manifest = Manifest(app_name=settings.app_name, sessions=snapshot, certificates=sums)
         with written(file, part, public_key) as output:
             write_archive(output, manifest, sessions, certificates)
     return file, moment, snapshot
-
-
-def _files(settings: Settings, moment: datetime) -> tuple[Path, Path, Path | None]:
-    """Return the paths of the backup, of its incomplete version, and of the public key."""
-    folder, key = Path(settings.backup_folder).expanduser(), settings.backup_public_key
-    name = f"{settings.app_name}-{moment:%Y%m%dT%H%M%SZ}.tar{ENCRYPTED if key else ''}"
-    part = folder / f"{settings.app_name}.part"
-    return folder / name, part, Path(key).expanduser() if key else None
