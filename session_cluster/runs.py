@@ -2,8 +2,8 @@
 
 from functools import cache, partial
 
-from pyinfra.api.inventory import Inventory
-from pyinfra.context import host
+from pyinfra import host
+from pyinfra.api import Inventory
 
 from roles.engine.member import Member
 from roles.engine.steps.failures import stop_at_failures

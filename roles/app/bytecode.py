@@ -17,7 +17,6 @@ def _number(stream: BytesIO, size: int = 2) -> int:
 
 
 def _read_constants(stream: BytesIO) -> dict[int, str]:
-    """Return the texts of the constant pool by their index."""
     texts, indexes = {}, iter(range(1, _number(stream)))
     for index in indexes:
         tag = _number(stream, 1)

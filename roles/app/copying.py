@@ -6,10 +6,9 @@ from hashlib import sha256
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.operation import operation
+from pyinfra import host
+from pyinfra.api import FunctionCommand, operation
 from pyinfra.api.state import StateStage
-from pyinfra.context import host
 
 from roles.app.facts import Revision
 from roles.app.revisions import has_kept
@@ -25,7 +24,6 @@ GIVE_TIMEOUT = 600
 def bring_revision(
     run: AppRun, member: Member, servers: Sequence[Member], desired: Callable[[], Revision]
 ) -> Commands:
-    """Copy the revision of a rollback to a server that lacks it."""
     revision = desired()
     if has_kept(run.facts(member), revision.name):
         return

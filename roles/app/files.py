@@ -67,7 +67,6 @@ def render_environment(
     secrets: Mapping[str, str],
     artifact: Artifact | None = None,
 ) -> str:
-    """Render an app server's environment file, with the app's secrets and the Redis password."""
     environment = app_environment(settings, member, peers, artifact)
     return render(
         "app/etc/app.env.j2",

@@ -54,7 +54,6 @@ def _history(all_facts: Collection[AppFacts]) -> Sequence[str]:
 
 
 def has_kept(facts: AppFacts, name: str) -> bool:
-    """Return whether an app server has the revision and its complete release."""
     kept = {revision.name: revision.release for revision in facts.revisions}
     return kept.get(name) in facts.installed
 

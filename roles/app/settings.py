@@ -51,7 +51,6 @@ class AppSettings(SiteSettings):
 
     @property
     def active_profiles(self) -> str:
-        """The value of SPRING_PROFILES_ACTIVE."""
         return DEFAULT_PROFILE if self.spring_profiles is None else self.spring_profiles
 
     @property
@@ -61,12 +60,10 @@ class AppSettings(SiteSettings):
 
     @property
     def second_port(self) -> int:
-        """The port of a release that starts next to the one at app_port."""
         return second_port_of(self.app_port)
 
     @property
     def jar(self) -> Path:
-        """The artifact on the control machine."""
         return Path(expanduser(self.app_jar))
 
     @property

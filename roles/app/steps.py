@@ -5,8 +5,7 @@ from functools import partial
 from pathlib import Path
 from shlex import quote
 
-from pyinfra.api.command import FileUploadCommand
-from pyinfra.api.operation import operation
+from pyinfra.api import FileUploadCommand, operation
 from pyinfra.operations import files, server
 
 from roles.app.artifact import Artifact

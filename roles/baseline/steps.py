@@ -1,6 +1,6 @@
 """Hardens sshd and the kernel if configured; the host reverts a change that locks the kit out."""
 
-from pyinfra.api.command import FunctionCommand
+from pyinfra.api import FunctionCommand
 
 from roles.baseline.facts import BaselineFacts
 from roles.baseline.files import baseline_files

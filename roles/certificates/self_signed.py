@@ -33,7 +33,6 @@ def _is_address(name: str) -> bool:
 
 @step("Create a self-signed certificate")
 def make_certificate(run: CertificateRun, member: Member) -> Commands:
-    """Create a self-signed certificate on a load balancer that needs one."""
     if needs_self_signed(run.settings, run.facts(member), datetime.now(UTC)):
         variables = {"alternatives": alternatives(run.settings.server_names), "days": str(DAYS)}
         yield script_step(run, "certificates", variables, TIMEOUT)

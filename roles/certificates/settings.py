@@ -52,7 +52,6 @@ class CertificateSettings(RoleSettings):
 
     @property
     def uses_tls(self) -> bool:
-        """Return whether the load balancers use HTTPS."""
         return self.tls != "off"
 
     @property

@@ -13,7 +13,7 @@ from types import FrameType
 from typing import Any, NoReturn
 
 from pyinfra import logger
-from pyinfra.api.host import Host
+from pyinfra.api import Host
 from pyinfra.api.output import set_echo
 from pyinfra.api.state import BaseStateCallback, State, StateStage
 

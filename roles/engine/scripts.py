@@ -11,9 +11,8 @@ from typing import cast
 from gevent import Timeout
 from gevent.lock import BoundedSemaphore
 from paramiko import ChannelException, SSHException
+from pyinfra.api import Host, StringCommand
 from pyinfra.api.arguments import CONNECTOR_ARGUMENT_KEYS, ConnectorArguments, pop_global_arguments
-from pyinfra.api.command import StringCommand
-from pyinfra.api.host import Host
 
 from roles.engine.folders import PACKAGES
 

@@ -14,7 +14,6 @@ def _numbers(version: str) -> list[int]:
 
 
 def refuse_newer_inventory(minimum: object) -> None:
-    """Refuse an inventory that was written for a newer version of the kit."""
     if _numbers(str(minimum)) > _numbers(VERSION):
         raise RefusedError(
             f"The inventory needs version {minimum} of the kit (minimum_version), but this is "

@@ -25,7 +25,6 @@ def nginx_clash(settings: LbSettings, facts: LbFacts) -> str | None:
 
 
 def ports_without_default(settings: LbSettings, facts: LbFacts) -> list[int]:
-    """Return the ports of a site with names that have no default server."""
     if not settings.server_names:
         return []
     others = [site for port in settings.listen_ports for site in _others(settings, facts, port)]

@@ -46,7 +46,6 @@ class LbSettings(CertificateSettings, VirtualIpSettings):
 
     @property
     def scheme(self) -> Scheme:
-        """Return the protocol that visitors use."""
         return "https" if self.uses_tls else "http"
 
     @property

@@ -7,9 +7,7 @@ client uses them. The hosts store the progress: the next run, even a deploy, con
 from collections.abc import Iterable
 from enum import StrEnum
 
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
-from pyinfra.api.state import State
+from pyinfra.api import FunctionCommand, Host, State
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member

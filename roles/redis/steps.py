@@ -4,11 +4,9 @@ from functools import cache
 from io import StringIO
 
 from gevent import Greenlet, spawn
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
-from pyinfra.api.operation import operation
+from pyinfra import host
+from pyinfra.api import FunctionCommand, Host, operation
 from pyinfra.api.state import State, StateStage
-from pyinfra.context import host
 from pyinfra.operations import files
 
 from roles.engine.errors import RefusedError

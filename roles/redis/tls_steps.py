@@ -2,11 +2,8 @@
 
 from datetime import UTC, datetime
 
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
-from pyinfra.api.operation import operation
-from pyinfra.api.state import State
-from pyinfra.context import host
+from pyinfra import host
+from pyinfra.api import FunctionCommand, Host, State, operation
 
 from roles.engine.errors import RefusedError
 from roles.engine.installed_files import checksum, encoded

@@ -4,9 +4,7 @@ from collections.abc import Collection, Sequence
 from functools import partial
 
 from pyinfra import logger
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
-from pyinfra.api.state import State
+from pyinfra.api import FunctionCommand, Host, State
 from pyinfra.operations import apt
 
 from roles.engine.facts import lines_after

@@ -17,5 +17,4 @@ class VirtualIpPaths(EnginePaths):
 
 
 def keepalived_file(address: str) -> str:
-    """Return keepalived's file for a virtual address."""
     return f"{VirtualIpPaths.keepalived_folder}/{address}.conf"

@@ -6,9 +6,8 @@ new SSH connection and a request to the address succeed.
 
 from collections.abc import Callable, Mapping, Sequence
 
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.operation import operation
-from pyinfra.context import host
+from pyinfra import host
+from pyinfra.api import FunctionCommand, operation
 
 from roles.engine.installed_files import checksum, in_base64
 from roles.engine.member import Member

@@ -7,9 +7,7 @@ from pathlib import Path
 
 from paramiko import SSHException
 from pyinfra import logger
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
-from pyinfra.api.state import State
+from pyinfra.api import FunctionCommand, Host, State
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
@@ -144,7 +142,6 @@ def _plan(stored: Stored, backup: Backup) -> list[str]:
 
 @step("Restore missing certificates")
 def restore_certificates(stored: Stored, member: Member) -> Commands:
-    """Restore a load balancer's missing certificates."""
     copy = _backup_of(stored).certificates.get(member.name)
     if member in stored.cluster.lb and copy:
         variables = {

@@ -5,7 +5,7 @@ from datetime import datetime
 from functools import cache
 from pathlib import Path
 
-from pyinfra.api.inventory import Inventory
+from pyinfra.api import Inventory
 
 from roles.certificates.paths import CertificatePaths
 from roles.engine.errors import RefusedError
@@ -24,7 +24,6 @@ class Stored(ClusterHosts):
 
     @property
     def keeps_sessions(self) -> bool:
-        """Return whether the sessions are in the kit's own Redis."""
         return self.cluster.settings.session_profile == "clustered" and bool(self.cluster.redis)
 
     def session_source(self) -> Member:

@@ -49,7 +49,6 @@ def unused_port() -> int:
 
 
 def wait_until(condition: Callable[[], object], seconds: float) -> None:
-    """Wait until a condition holds or the time is up."""
     Retrying(
         retry=retry_if_not_result(bool),
         stop=stop_after_delay(seconds),

@@ -15,7 +15,6 @@ RETIRES = "retire"
 
 
 def run_pyinfra(arguments: Sequence[str]) -> None:
-    """Run pyinfra with these arguments, and exit."""
     # It patches Python's standard library, so only commands that need it load it.
     from pyinfra_cli.main import main
 

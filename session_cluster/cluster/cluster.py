@@ -33,7 +33,6 @@ class Cluster:
 
     @cached_property
     def lb(self) -> tuple[Member, ...]:
-        """The load balancers of this run."""
         return self._included(self.every_lb)
 
     @cached_property

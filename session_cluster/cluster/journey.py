@@ -92,7 +92,6 @@ class Step(BaseModel):
 
     @property
     def request(self) -> str:
-        """The method and path, for messages."""
         return f"{self.method} {self.path}"
 
     @property
@@ -102,7 +101,6 @@ class Step(BaseModel):
 
     @property
     def expected_status(self) -> str:
-        """The accepted status, for messages."""
         return f"status {self.status or 200}"
 
     def accepts(self, status: int) -> bool:

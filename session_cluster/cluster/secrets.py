@@ -22,7 +22,6 @@ def read_secrets(names: Iterable[str], setting: str) -> dict[str, str]:
 
 
 def journey_secrets(journey: Sequence[Step]) -> dict[str, str]:
-    """Return the environment variables that a journey uses."""
     return read_secrets(variables(journey), "journey")
 
 

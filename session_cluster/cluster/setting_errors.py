@@ -57,7 +57,6 @@ TYPES = {
 
 
 def unknown_setting_sentence(key: str, known: Sequence[str]) -> str:
-    """Report that a key is not a setting, and suggest a similar one."""
     close = get_close_matches(key, known, n=1)
     hint = f"did you mean {close[0]}?" if close else "group_data/ lists the settings."
     return f"{key} is not a setting: {hint}"

@@ -26,7 +26,6 @@ SMOKE_DEFAULTS = {
 
 
 def is_cluster_setting(key: str) -> bool:
-    """Return whether a key of a host's data belongs to Settings."""
     return key not in CONNECTION_KEYS and key not in HOST_KEYS
 
 

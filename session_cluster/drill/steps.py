@@ -3,12 +3,8 @@
 from dataclasses import asdict
 from time import monotonic
 
-from pyinfra import logger
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
-from pyinfra.api.operation import operation
-from pyinfra.api.state import State
-from pyinfra.context import host
+from pyinfra import host, logger
+from pyinfra.api import FunctionCommand, Host, State, operation
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member

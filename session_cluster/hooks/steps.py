@@ -4,12 +4,10 @@ import os
 from textwrap import shorten
 from typing import Literal
 
-from pyinfra import logger
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
+from pyinfra import host, logger
+from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.output import format_text
 from pyinfra.api.state import State, StateStage
-from pyinfra.context import host
 
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, lost_lock, step

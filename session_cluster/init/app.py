@@ -17,7 +17,6 @@ NUMBERED = re.compile(r"-\d.*$")
 
 
 def suggested_name(artifact: Artifact) -> str:
-    """Return a name for an app, from the name of its file."""
     stem = NUMBERED.sub("", artifact.path.stem).lower()
     return re.sub(r"[^a-z0-9]+", "-", stem).strip("-0123456789")[:31] or "site"
 

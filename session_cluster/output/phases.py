@@ -6,8 +6,7 @@ from typing import TYPE_CHECKING
 
 import click
 from pyinfra import logger
-from pyinfra.api.host import Host
-from pyinfra.api.state import State
+from pyinfra.api import Host, State
 
 from roles.engine.pyinfra_internals import RunCallbacks
 from roles.engine.steps.run import FAILED

@@ -12,7 +12,7 @@ from time import monotonic
 import click
 import pyinfra
 from pyinfra import logger
-from pyinfra.api.host import Host
+from pyinfra.api import Host
 from pyinfra.api.state import State, StateStage
 
 from roles.engine.pyinfra_internals import Stage, replace_stages

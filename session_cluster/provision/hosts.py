@@ -1,10 +1,8 @@
 """What every host gets: the preflight checks, its roles' packages, and the script for metrics."""
 
-from pyinfra import logger
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
+from pyinfra import host, logger
+from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State, StateStage
-from pyinfra.context import host
 
 from roles.app.java import choose_java, java_error
 from roles.engine.errors import RefusedError

@@ -5,7 +5,7 @@ from functools import cache, partial
 
 from gevent.pool import Group
 from pyinfra import logger
-from pyinfra.api.command import FunctionCommand
+from pyinfra.api import FunctionCommand
 from pyinfra.api.state import StateStage
 
 from roles.engine.member import Member, url_address

@@ -5,13 +5,8 @@ from dataclasses import dataclass
 from enum import StrEnum
 from functools import cache
 
-from pyinfra import logger
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
-from pyinfra.api.inventory import Inventory
-from pyinfra.api.operation import operation
-from pyinfra.api.state import State
-from pyinfra.context import host
+from pyinfra import host, logger
+from pyinfra.api import FunctionCommand, Host, Inventory, State, operation
 
 from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after

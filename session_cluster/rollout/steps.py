@@ -4,8 +4,7 @@ from collections.abc import Sequence
 from functools import cache, partial
 
 from pyinfra import logger
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
+from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State, StateStage
 
 from roles.app.steps import install_slots

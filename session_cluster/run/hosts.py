@@ -3,7 +3,7 @@
 from functools import cache
 
 from gevent import Greenlet, spawn
-from pyinfra.api.inventory import Inventory
+from pyinfra.api import Inventory
 from pyinfra.api.state import StateStage
 
 from roles.engine.errors import RefusedError

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from typing import Literal
 
 from gevent import Timeout
-from pyinfra.api.inventory import Inventory
+from pyinfra.api import Inventory
 
 from roles.app.artifact import read_artifact
 from roles.app.spring import configured_values

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import click
-from pyinfra.api.inventory import Inventory
+from pyinfra.api import Inventory
 from pyinfra.context import ctx_inventory, state
 
 from roles.engine.errors import RefusedError

@@ -42,13 +42,11 @@ DETAILS = (*("verbosity", "debug", "debug_all", "debug_facts", "debug_operations
 
 
 def _scripts() -> set[str]:
-    """Return the names of the scripts on the command line."""
     operations = click.get_current_context().params["operations"]
     return {Path(operation).name for operation in operations}
 
 
 def runs_kit_script() -> bool:
-    """Return whether the command line has one of the kit's own scripts."""
     return bool(_scripts() & SCRIPTS)
 
 
@@ -86,7 +84,6 @@ def must_ask() -> bool:
 
 
 def can_ask() -> bool:
-    """Return whether there is a terminal for questions."""
     return sys.stdin is not None and sys.stdin.isatty()
 
 

@@ -108,7 +108,6 @@ class Target:
         return connect_all(self.logins)
 
     def hang_up(self) -> None:
-        """Close the shared connections."""
         for login in self.logins.values():
             login.hang_up()
 
@@ -136,7 +135,6 @@ def read_target(
 def write_logins(
     hosts: Sequence[InventoryHost], folder: Path, environment: Mapping[str, str]
 ) -> dict[str, SshLogin]:
-    """Write each host's SSH configuration to a folder, and return the logins by name."""
     logins = {}
     for number, host in enumerate(hosts):
         route = read_route(host.name, host.data)

@@ -4,9 +4,8 @@ import re
 from dataclasses import dataclass
 from shlex import quote
 
+from pyinfra.api import BaseStateCallback, Host, State
 from pyinfra.api.exceptions import PyinfraError
-from pyinfra.api.host import Host
-from pyinfra.api.state import BaseStateCallback, State
 from pyinfra.connectors.ssh_util import get_private_key
 
 from roles.engine.errors import RefusedError

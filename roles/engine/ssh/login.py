@@ -105,7 +105,6 @@ class SshLogin:
         return ended.stdout.splitlines()
 
     def hang_up(self) -> None:
-        """Close the shared connection."""
         self.run("-O", "exit")
 
     def run(self, *options: str) -> str | None:

@@ -5,9 +5,8 @@ from contextlib import contextmanager
 from typing import Any
 
 from paramiko import Channel
+from pyinfra.api import Host, StringCommand
 from pyinfra.api.arguments import CONNECTOR_ARGUMENT_KEYS, pop_global_arguments
-from pyinfra.api.command import StringCommand
-from pyinfra.api.host import Host
 from pyinfra.connectors.util import make_unix_command
 
 from roles.engine.scripts import BUSY_TIMEOUT, script_text

@@ -8,11 +8,9 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import Any, NoReturn, Unpack
 
+from pyinfra.api import Host, State, StringCommand
 from pyinfra.api.arguments import ConnectorArguments
-from pyinfra.api.command import StringCommand
 from pyinfra.api.exceptions import ConnectError
-from pyinfra.api.host import Host
-from pyinfra.api.state import State
 from pyinfra.connectors.util import CommandOutput, make_unix_command
 
 from roles.engine.errors import RefusedError

@@ -6,7 +6,7 @@ import socket
 from typing import Any
 
 from paramiko import Channel, ProxyCommand, Transport
-from pyinfra.api.host import Host
+from pyinfra.api import Host
 
 Connection = socket.socket | Channel | ProxyCommand
 

@@ -9,10 +9,8 @@ from pathlib import PurePosixPath
 from typing import Any, ParamSpec
 
 from pyinfra import logger
+from pyinfra.api import Host, State, operation
 from pyinfra.api.command import FunctionCommand, PyinfraCommand, StringCommand
-from pyinfra.api.host import Host
-from pyinfra.api.operation import operation
-from pyinfra.api.state import State
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
@@ -105,7 +103,6 @@ def run_step(
     variables: Mapping[str, str],
     timeout: int | None = None,
 ) -> bool:
-    """Run a script that changes a host, and print its output."""
     return show(host, change(run, host, script, variables, timeout))
 
 

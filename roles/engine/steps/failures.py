@@ -9,8 +9,7 @@ from types import FrameType
 
 from gevent import get_hub, getcurrent
 from pyinfra import logger
-from pyinfra.api.host import Host
-from pyinfra.api.inventory import Inventory
+from pyinfra.api import Host, Inventory
 from pyinfra.api.state import BaseStateCallback, State, StateStage
 
 from roles.engine.errors import RefusedError

@@ -4,8 +4,7 @@ import json
 from collections.abc import Callable
 
 import gevent
-from pyinfra.api.host import Host
-from pyinfra.api.state import State
+from pyinfra.api import Host, State
 
 from roles.engine.member import Member
 from roles.engine.paths import EnginePaths

@@ -108,7 +108,6 @@ class FoundLock:
 
 
 def read_holder(lines: Iterable[str]) -> FoundLock:
-    """Parse the output of lock_holder.sh."""
     found = dict(line.split(" ", 1) for line in lines if " " in line)
     return FoundLock(found.get("lock"), int(found.get("lock_age", 0)))
 
@@ -153,7 +152,6 @@ class Lease:
         self._lost: list[str] = []
 
     def renew(self, host: str) -> None:
-        """Record that a host has this run's lock."""
         self._renewed[host] = time.monotonic()
 
     def lose(self, host: str) -> None:

@@ -2,10 +2,9 @@
 
 from functools import cache
 
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
+from pyinfra import host
+from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State, StateStage
-from pyinfra.context import host
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member

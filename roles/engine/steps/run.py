@@ -5,8 +5,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
-from pyinfra.api.host import Host
-from pyinfra.api.inventory import Inventory
+from pyinfra.api import Host, Inventory
 from pyinfra.api.state import StateStage
 
 from roles.engine.member import Member

@@ -1,8 +1,6 @@
 """Frees the deploy lock by hand."""
 
-from pyinfra.api.command import FunctionCommand
-from pyinfra.api.host import Host
-from pyinfra.api.state import State
+from pyinfra.api import FunctionCommand, Host, State
 
 from roles.engine.paths import EnginePaths
 from roles.engine.steps.changes import Commands, step
