@@ -9,6 +9,8 @@ from tests.unit.workflows.rollout.model import LINGER, Model
 from tests.unit.workflows.rollout.model_hosts import Host
 
 STICKY = "session_profile=sticky"
+# Requests are held for one start, or two if it fails. These are slow next to other labs.
+PATIENT = "readiness_timeout=280"
 SEQUENCES = [
     pytest.param("clustered", "sticky sticky rollback clustered", marks=pytest.mark.core),
     ("sticky", "sticky sticky fail sticky sticky rollback rollback"),
@@ -22,15 +24,14 @@ def play(event, model, rig, store, folder):
     """Let an event happen in both; `linger` is a release in sticky whose linger ends."""
     if event == "rollback":
         model.rollback()
-        rig.deploy_well(script="rollback.py")
+        rig.deploy_well(PATIENT, script="rollback.py")
     elif event == "drain":
         model.run(draining="move")
         rig.deploy_well(f"session_profile={store}", script="drain.py")
     elif event == "fail":
         model.deploy("sticky", fails_on=["app1"])
         bad = releases.that_answers_500(folder / "bad.jar")
-        # Requests are held for two starts, which are slow next to other labs.
-        outcome = rig.deploy(STICKY, bad, "smoke_timeout=3", "readiness_timeout=280")
+        outcome = rig.deploy(STICKY, bad, "smoke_timeout=3", PATIENT)
         assert "health check failed: smoke" in outcome.output
     elif event == "linger":
         label = model.deploy("sticky")
@@ -38,7 +39,8 @@ def play(event, model, rig, store, folder):
         model.wait(LINGER)
         wait_until(lambda: all(label in rig.slots(n)["draining"]["revision"] for n in model.hosts))
     else:
-        ended = rig.deploy_well(f"session_profile={event}", f"release_label={model.deploy(event)}")
+        label = model.deploy(event)
+        ended = rig.deploy_well(f"session_profile={event}", f"release_label={label}", PATIENT)
         assert "0 sessions lost." in ended.output
 
 
