@@ -84,7 +84,7 @@ def _slow_reader_figures(
         ),
     )
     speeds, threads = zip(*rounds, strict=True)
-    name = f"Unbuffered beside {SLOW_READERS} slow readers"
+    name = f"Unbuffered next to {SLOW_READERS} slow readers"
     return (
         Figure(name, "answers/s", "buffered", speeds, None),
         Figure(f"{name}: the app's free threads", "threads", "buffered", threads, None),

@@ -9,7 +9,7 @@ from roles.engine.member import Member
 from session_cluster.cluster.packages import packages
 
 SSH = "ssh HOST true, on all at once"
-FEW_RELEASES = "the same beside what is deployed"
+FEW_RELEASES = "the same next to what is deployed"
 PACKAGES = "apt-get over ssh, on all at once"
 RESTARTS = "restarts until ready, one by one"
 PYINFRA = "pyinfra exec true, on all"

@@ -61,7 +61,7 @@ def _whole_figure(site: Site, phases: Phases) -> Figure:
     def measure() -> Round:
         return Round(value=deploy(), floor=deploy("--data", "restarts=in_place"))
 
-    rounds = repeat(phases, "Release side by side, and in place, with visitors", ROLLS, measure)
+    rounds = repeat(phases, "Release blue-green, and in place, with visitors", ROLLS, measure)
     return Figure("Whole release, with visitors", "s", "restarts in place", rounds)
 
 

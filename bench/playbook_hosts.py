@@ -113,7 +113,7 @@ def common_variables(cluster: Cluster, release: str, jar: Path) -> Variables:
 
 
 def _waits(cluster: Cluster, path: str, profile: Profile) -> bool:
-    """Return whether a file must only be placed during or after the rolling restart.
+    """Return whether a file must only be installed during or after the rollout.
 
     Round robin must wait until every server keeps its sessions in Redis.
     """

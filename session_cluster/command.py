@@ -159,10 +159,10 @@ def verify(arguments: Sequence[str], data: Sequence[str]) -> None:
     if inventory is None:
         raise click.ClickException("Name an inventory: session-cluster verify production.py.")
     options = [each for each in arguments if each != inventory]
-    given = [f"--inventory={inventory}", *(f"--data={item}" for item in data)]
+    chosen = [f"--inventory={inventory}", *(f"--data={item}" for item in data)]
     with showing_refusals():
         # Warnings are for those who work on the kit.
-        sys.exit(pytest.main(["-q", "-W", "ignore", str(KIT / "tests/verify"), *given, *options]))
+        sys.exit(pytest.main(["-q", "-W", "ignore", str(KIT / "tests/verify"), *chosen, *options]))
 
 
 cli.add_command(settings)

@@ -87,9 +87,9 @@ class AppFacts(SystemFacts):
     installed: tuple[str, ...] = all_of()
     # The releases whose files are complete.
     whole: tuple[str, ...] = all_of()
-    # The checksums of the running release's libraries, if the asked release isn't installed.
+    # The checksums of the running release's libraries, unless the desired one is installed.
     libraries: tuple[str, ...] = all_of("library")
-    # The asked, or else the running release has no class archive for the installed Java.
+    # The desired, or else the running release has no class archive for the installed Java.
     wants_archive: bool = flag()
     fingerprint: str | None = text()
     # The fingerprint and name of the revision that last passed the health checks.

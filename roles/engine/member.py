@@ -47,19 +47,19 @@ def host_address(name: str, data: Mapping[str, Any]) -> str:
         raise RefusedError(f"The address of {name} is {error}: {CURE}") from None
 
 
-def address_of(given: str) -> str:
+def address_of(supplied: str) -> str:
     """Return an IP address in its short form, and an IPv4-mapped IPv6 address as IPv4.
 
     Raises ValueError if it is not an IP address, or one that other hosts can't reach.
     """
     try:
-        address = ip_address(given)
+        address = ip_address(supplied)
     except ValueError:
-        raise ValueError(f"{given!r}, which is not an IP address") from None
+        raise ValueError(f"{supplied!r}, which is not an IP address") from None
     if isinstance(address, IPv6Address):
         address = address.ipv4_mapped or address
     if kind := _unreachable_kind(address):
-        raise ValueError(f"{given}, {kind}")
+        raise ValueError(f"{supplied}, {kind}")
     return str(address)
 
 

@@ -59,9 +59,9 @@ def _not_for_acme(settings: LbSettings) -> Iterator[str]:
 
 def _files(settings: LbSettings) -> Iterator[str]:
     files = {"tls_certificate": settings.tls_certificate, "tls_key": settings.tls_key}
-    given = [name for name, file in files.items() if file]
+    supplied = [name for name, file in files.items() if file]
     if settings.tls != "files":
-        for name in given:
+        for name in supplied:
             yield f'{name} is set and tls is "{settings.tls}": it needs tls = "files".'
         return
     for name, file in files.items():

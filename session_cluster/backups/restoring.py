@@ -184,8 +184,8 @@ def _run(
 ) -> bool:
     def work(lock: Lock) -> ScriptResult:
         locked = {"lock_id": lock.id, "busy_timeout": str(BUSY_TIMEOUT)}
-        given = {**stored.paths.variables, **variables, **locked}
-        return run_script(host, script, given, COPY_TIMEOUT)
+        supplied = {**stored.paths.variables, **variables, **locked}
+        return run_script(host, script, supplied, COPY_TIMEOUT)
 
     return show(host, under_own_lock(host, stored.paths, "restore", work))
 

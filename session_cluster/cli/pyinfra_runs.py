@@ -92,8 +92,8 @@ def show_logs(inventory: str, data: Sequence[str], options: Sequence[str]) -> No
         *("+", f"_SYSTEMD_UNIT={app_name}.service", "_COMM=java"),
     ]
     journal = shlex.join(["journalctl", "--no-pager", *options, *matches])
-    given = [part for item in data for part in ("--data", item)]
-    _show_output([inventory, "--limit", "app", *given, "exec", "--", journal])
+    supplied = [part for item in data for part in ("--data", item)]
+    _show_output([inventory, "--limit", "app", *supplied, "exec", "--", journal])
 
 
 def _show_output(arguments: Sequence[str]) -> None:

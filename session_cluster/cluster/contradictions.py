@@ -25,13 +25,13 @@ def contradiction(settings: Settings) -> str | None:
 
 
 def _owned_property(settings: Settings) -> str | None:
-    given = {
+    supplied = {
         "spring_properties": settings.spring_properties,
         "app_environment": settings.app_environment,
         "app_secrets": dict.fromkeys(settings.app_secrets),
         "SPRING_APPLICATION_JSON of app_environment": application_json(settings.app_environment),
     }
-    errors = (owned_property(properties, setting) for setting, properties in given.items())
+    errors = (owned_property(properties, setting) for setting, properties in supplied.items())
     return next(filter(None, errors), None)
 
 
@@ -58,11 +58,11 @@ def _redis_certificate(settings: Settings) -> str | None:
         "redis_tls_certificate": settings.redis_tls_certificate,
         "redis_tls_key": settings.redis_tls_key,
     }
-    given = [name for name, file in files.items() if file]
-    if given and not settings.own_redis_tls:
-        return f"{given[0]} is set, but needs redis_tls=true and the kit's own Redis."
-    if len(given) == 1:
-        return f"{given[0]} is set, but {' and '.join(files)} are only valid together: set both."
+    supplied = [name for name, file in files.items() if file]
+    if supplied and not settings.own_redis_tls:
+        return f"{supplied[0]} is set, but needs redis_tls=true and the kit's own Redis."
+    if len(supplied) == 1:
+        return f"{supplied[0]} is set, but {' and '.join(files)} are only valid together: set both."
     return None
 
 

@@ -73,13 +73,13 @@ class Step(BaseModel):
 
     @model_validator(mode="before")
     @classmethod
-    def _read(cls, given: Any) -> Any:
+    def _read(cls, supplied: Any) -> Any:
         """Read {"post": "/login"} as the method and the path."""
-        methods = [key for key in METHODS if isinstance(given, dict) and key in given]
+        methods = [key for key in METHODS if isinstance(supplied, dict) and key in supplied]
         if len(methods) != 1:
             raise ValueError('one of get, post, put, patch and delete, such as {"get": "/"}')
-        fields = {key: value for key, value in given.items() if key != methods[0]}
-        return {"method": methods[0].upper(), "path": given[methods[0]], **fields}
+        fields = {key: value for key, value in supplied.items() if key != methods[0]}
+        return {"method": methods[0].upper(), "path": supplied[methods[0]], **fields}
 
     @model_validator(mode="after")
     def _check_body(self) -> Self:
@@ -186,16 +186,16 @@ def _check(steps: list[Step]) -> list[Step]:
     return steps
 
 
-def _steps(given: Any) -> Any:
+def _steps(supplied: Any) -> Any:
     """Accept a single step as a journey."""
-    return [given] if isinstance(given, dict) else given
+    return [supplied] if isinstance(supplied, dict) else supplied
 
 
 Journey = Annotated[list[Step], BeforeValidator(_steps), AfterValidator(_check)]
 
 
-def read_journey(given: Any) -> list[Step]:
-    return TypeAdapter(Journey).validate_python(given)
+def read_journey(supplied: Any) -> list[Step]:
+    return TypeAdapter(Journey).validate_python(supplied)
 
 
 def journey_sentence(error: Mapping[str, Any]) -> str:

@@ -94,9 +94,9 @@ def setting_sentence(error: Mapping[str, Any]) -> str:
 
 def _quoting_hint(key: str, error: Mapping[str, Any]) -> str:
     """Return how to quote a list or dictionary whose inner quotes the shell has removed."""
-    given = error["input"]
+    supplied = error["input"]
     is_collection = error["type"] in ("list_type", "dict_type")
-    if not is_collection or not isinstance(given, str) or not given.startswith(("[", "{")):
+    if not is_collection or not isinstance(supplied, str) or not supplied.startswith(("[", "{")):
         return ""
-    example = '["…"]' if given.startswith("[") else '{"…": "…"}'
+    example = '["…"]' if supplied.startswith("[") else '{"…": "…"}'
     return f" Quote it for the shell: --data '{key}={example}'."

@@ -27,11 +27,11 @@ BUILT = ("target/*.[jw]ar", "build/libs/*.[jw]ar", "*.[jw]ar")
 class Answers:
     """The options that were given, and the user's answers to the other questions."""
 
-    def __init__(self, given: Mapping[str, str | None]) -> None:
-        self._given = given
+    def __init__(self, typed: Mapping[str, str | None]) -> None:
+        self._typed = typed
 
     def is_given(self, name: str) -> bool:
-        return self._given[name] is not None
+        return self._typed[name] is not None
 
     def ask(
         self,
@@ -44,17 +44,17 @@ class Answers:
 
         Raises RefusedError for an invalid option, or if there is no terminal to ask.
         """
-        given = self._given[name]
-        if given is None and not can_ask():
+        typed = self._typed[name]
+        if typed is None and not can_ask():
             if default is None:
                 raise RefusedError(
                     f"--{name.replace('_', '-')} is missing, and there is no terminal to ask: "
                     f"{question}?"
                 )
-            given = default
-        if given is not None:
-            check(given)
-            return given
+            typed = default
+        if typed is not None:
+            check(typed)
+            return typed
         while True:
             answer = click.prompt(question, default=default or "", show_default=bool(default))
             try:
@@ -123,17 +123,17 @@ def ask_ssh_key(answers: Answers) -> str:
     return _private_key(answers.ask("ssh_key", question, "", _private_key))
 
 
-def _private_key(given: str) -> str:
+def _private_key(typed: str) -> str:
     """Return the path of a private key; for a public key, the one next to it."""
-    if not given:
-        return given
-    if not Path(given).expanduser().is_file():
-        raise RefusedError(f"{given} is not a file.")
-    path = given.removesuffix(".pub").removesuffix("-cert") if given.endswith(".pub") else given
+    if not typed:
+        return typed
+    if not Path(typed).expanduser().is_file():
+        raise RefusedError(f"{typed} is not a file.")
+    path = typed.removesuffix(".pub").removesuffix("-cert") if typed.endswith(".pub") else typed
     file = Path(path).expanduser()
     if not os.access(file, os.R_OK) or b"PRIVATE KEY" not in file.read_bytes():
         raise RefusedError(
-            f"{given} is no readable private key in OpenSSH's or the PEM format. Name that file, "
+            f"{typed} is no readable private key in OpenSSH's or the PEM format. Name that file, "
             "or none if an SSH agent has the key."
         )
     if file.stat().st_uid == os.getuid() and file.stat().st_mode & 0o077:

@@ -10,7 +10,7 @@ from session_cluster.startup.refusals import showing_refusals
 
 # Takes a list with commas, and may be repeated.
 list_option = partial(
-    click.option, multiple=True, callback=lambda _, __, given: ",".join(given) if given else None
+    click.option, multiple=True, callback=lambda _, __, typed: ",".join(typed) if typed else None
 )
 
 
@@ -34,7 +34,7 @@ list_option = partial(
 @click.option("--shows", help="Text that this page shows only after a login.")
 @click.option("--add-host-keys", is_flag=True, help="Trust the SSH keys that the hosts show now.")
 @click.option("--inventory", default="production.py", show_default=True, help="The file to write.")
-def init(inventory: str, add_host_keys: bool, **given: str | None) -> None:
+def init(inventory: str, add_host_keys: bool, **typed: str | None) -> None:
     """Write the inventory and the settings of a new site, and check the app and the hosts.
 
     Asks for everything that has no option. Exits with 0 if the site can be deployed.
@@ -42,5 +42,5 @@ def init(inventory: str, add_host_keys: bool, **given: str | None) -> None:
     with showing_refusals():
         from session_cluster.init.writing import write_site
 
-        is_ready = write_site(Path(inventory), given, add_host_keys)
+        is_ready = write_site(Path(inventory), typed, add_host_keys)
     sys.exit(not is_ready)

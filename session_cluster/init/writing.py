@@ -45,7 +45,7 @@ from session_cluster.init.readiness import deploy_error, host_errors
 from session_cluster.verify.host_keys import compare
 
 
-def write_site(inventory: Path, given: Mapping[str, str | None], adds_keys: bool) -> bool:
+def write_site(inventory: Path, supplied: Mapping[str, str | None], adds_keys: bool) -> bool:
     """Write the files of a new site, and return whether it can be deployed.
 
     Raises RefusedError before it has written anything.
@@ -62,7 +62,7 @@ def write_site(inventory: Path, given: Mapping[str, str | None], adds_keys: bool
                 f"{file} exists and stays as it is: edit it, delete it to start again, or write "
                 "another site with --inventory staging.py."
             )
-    answers = Answers(given)
+    answers = Answers(supplied)
     artifact = ask_artifact(answers)
     click.echo(description(artifact))
     site = _ask_site(answers, artifact)

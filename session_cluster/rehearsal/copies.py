@@ -89,9 +89,9 @@ def _login(run: Run, access: RedisAccess) -> dict[str, str]:
     }
 
 
-def _change(run: Run, access: RedisAccess, script: str, given: Mapping[str, str]) -> ScriptResult:
+def _change(run: Run, access: RedisAccess, script: str, own: Mapping[str, str]) -> ScriptResult:
     # Waits for steps of Redis only: an app server on the same host may be restarting.
-    variables = {**given, "state": run.paths.redis_state}
+    variables = {**own, "state": run.paths.redis_state}
     return change(run, run.host(access.member), script, variables, SCRIPT_SECONDS)
 
 

@@ -41,10 +41,10 @@ class Planner:
         self.had_redis = "clustered" in absent | {slot.store for slot in self.slots.values()}
 
     def add(self, action: Action, slots: Iterable[Slot]) -> None:
-        if given := tuple(slots):
-            self.plan.steps.append(Step(action, given))
+        if supplied := tuple(slots):
+            self.plan.steps.append(Step(action, supplied))
             if action not in ("start", "check"):
-                self.slots |= {str(slot): slot for slot in given}
+                self.slots |= {str(slot): slot for slot in supplied}
 
     def having(self, state: str, server: str = "") -> list[Slot]:
         return [s for s in self.slots.values() if s.state == state and server in ("", s.server)]

@@ -67,18 +67,18 @@ def validate_cluster(inventory: Inventory) -> None:
 
 def _group_data(folder: str) -> dict[str, dict[str, Any]]:
     """Return the settings of each group; the kit's defaults precede those of the current folder."""
-    given = {
+    supplied = {
         group: with_files_of(_folder(), settings) for group, settings in _settings_in(Path(folder))
     }
     here = Path(state.cwd or "")
     if Path(folder) != here / GROUP_DATA or here.samefile(KIT):
-        return given
+        return supplied
     defaults = dict(_settings_in(KIT / GROUP_DATA))
     if not isfile(defaults["all"][KNOWN_HOSTS]):
         # The default is for a checkout, which has its inventories in a folder.
         defaults["all"][KNOWN_HOSTS] = "known_hosts"
     defaults["all"] = with_files_of(_folder(), defaults["all"])
-    return given | {group: defaults[group] | given.get(group, {}) for group in defaults}
+    return supplied | {group: defaults[group] | supplied.get(group, {}) for group in defaults}
 
 
 def _settings_in(path: Path) -> Iterator[tuple[str, dict[str, Any]]]:

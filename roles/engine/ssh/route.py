@@ -114,16 +114,16 @@ def read_route(name: str, data: Mapping[str, Any]) -> Route:
 
     Raises RefusedError for a configuration that pyinfra can't use.
     """
-    given = data.get("ssh_config_file")
-    path = BASE / given if given else Path(CONFIGURATION).expanduser()
-    if given and not path.is_file():
+    own = data.get("ssh_config_file")
+    path = BASE / own if own else Path(CONFIGURATION).expanduser()
+    if own and not path.is_file():
         raise RefusedError(
-            f"The ssh_config_file of {name}, {given}, is not a file on this machine: set it to a "
+            f"The ssh_config_file of {name}, {own}, is not a file on this machine: set it to a "
             "path without ~."
         )
     hostname = str(data.get("ssh_hostname") or name)
     try:
-        configuration = read_configuration(str(path) if given else None) or SSHConfig()
+        configuration = read_configuration(str(path) if own else None) or SSHConfig()
         options = configuration.lookup(hostname)
         end = Stop(
             hostname,

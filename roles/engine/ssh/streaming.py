@@ -27,15 +27,15 @@ def streaming_script(host: Host, script: str, variables: Mapping[str, str]) -> I
     arguments = {key: found[key] for key in found.keys() & shell_arguments}
     password = sudo_password(host.name, host.data.dict()) or found.get("_sudo_password")
     text = script_text(script, variables).encode()
-    command, given = StringCommand(READER % len(text)), text
+    command, supplied = StringCommand(READER % len(text)), text
     if password and arguments.get("_sudo"):
-        made, given = as_root(command, **arguments), f"{password}\n".encode() + text
+        made, supplied = as_root(command, **arguments), f"{password}\n".encode() + text
     else:
         made = make_unix_command(command, **arguments)
     with transport_of(host).open_session() as channel:
         channel.settimeout(SILENCE)
         channel.exec_command(made.get_raw_value())
-        channel.sendall(given)
+        channel.sendall(supplied)
         yield channel
 
 

@@ -115,8 +115,8 @@ def _run(
     return result
 
 
-def _lines(given: str | Iterable[str] | None) -> Iterable[str]:
-    return [given] if isinstance(given, str) else given or ()
+def _lines(supplied: str | Iterable[str] | None) -> Iterable[str]:
+    return [supplied] if isinstance(supplied, str) else supplied or ()
 
 
 def _refuse_prompt(prompt: str) -> NoReturn:

@@ -187,6 +187,6 @@ def on_trial(
 ) -> bool:
     """Run a script whose change is on trial, and confirm it."""
     trial = trial_place(script.replace("_", "-"))
-    given = {**variables, "trial": trial, "trial_seconds": str(TRIAL_SECONDS)}
-    tried = change(run, host, script, given, TRIAL_TIMEOUT)
+    supplied = {**variables, "trial": trial, "trial_seconds": str(TRIAL_SECONDS)}
+    tried = change(run, host, script, supplied, TRIAL_TIMEOUT)
     return show(host, confirm(run, host, trial, find_error) if tried.succeeded else tried)

@@ -44,8 +44,8 @@ class Hosts:
         timeout: int | None = None,
     ) -> ScriptResult:
         """Run a script that changes nothing and needs no lock."""
-        given = {**self.paths.variables, **(variables or {})}
-        return run_script(self.host(member), script, given, timeout)
+        supplied = {**self.paths.variables, **(variables or {})}
+        return run_script(self.host(member), script, supplied, timeout)
 
 
 @dataclass(frozen=True)
