@@ -1,5 +1,6 @@
 """Renders the files for the hosts from templates/."""
 
+import os
 from functools import cache
 from pathlib import Path
 
@@ -31,7 +32,8 @@ def jinja_for(folder: Path) -> Environment:
 def _jinja() -> Environment:
     jinja = jinja_for(TEMPLATES)
     # Compiling the templates would take a twentieth of a deploy that changes nothing.
-    jinja.bytecode_cache = FileSystemBytecodeCache(pattern=f"session-cluster-{VERSION}-%s")
+    if os.access(compiled := Path(__file__).with_name("__pycache__"), os.W_OK):
+        jinja.bytecode_cache = FileSystemBytecodeCache(str(compiled), f"{VERSION}-%s.jinja")
     jinja.filters["environment_value"] = environment_value
     return jinja
 
