@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.lab import releases
-from tests.lab.rig import ACTIVE_UNIT, APP, Rig
+from tests.lab.rig import ACTIVE_UNIT, APP, Rig, wait_until
 
 HOME = f"/opt/{APP}"
 CURRENT = f"{HOME}/current"
@@ -31,8 +31,9 @@ def assert_unpacked(rig: Rig, host: str) -> None:
     assert options == [f"-XX:SharedArchiveFile={release}/app.jsa"]
     # The release is older than its archive.
     rig.run(host, f"systemctl restart {ACTIVE_UNIT}")
-    maps = rig.run(host, f"cat /proc/$(systemctl show -p MainPID --value {ACTIVE_UNIT})/maps")
-    assert "/app.jsa" in maps
+    # systemd returns before the JVM has opened anything.
+    maps = f"cat /proc/$(systemctl show -p MainPID --value {ACTIVE_UNIT})/maps"
+    wait_until(lambda: "/app.jsa" in rig.run(host, maps), 60)
     # No temporary files are left.
     assert ".unpacking" not in rig.run(host, f"ls -A {HOME}/releases")
 
