@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from session_cluster.cluster.paths import Paths
 from tests.lab import releases
 from tests.lab.rig import ACTIVE_UNIT, APP, Rig, wait_until
 
@@ -53,9 +54,19 @@ def unreadable_for_others(rig: Rig, host: str) -> Iterator[None]:
     assert rig.run(host, f"stat -c '%U:%G %a' {HOME}/releases").strip() == f"root:{APP} 750"
 
 
+def start_lingering_archive_service(rig: Rig, host: str) -> None:
+    """Stand in for the previous release's service, whose name stays taken after its stop."""
+    rig.wait_for_archive(host)
+    unit = f"{Paths(APP).archive_unit}.service"
+    outlast = f"while systemctl is-active -q {unit}; do sleep 0.2; done; sleep 2"
+    rig.run(host, f"systemd-run -q --collect --unit={unit} sleep 900")
+    rig.run(host, f"systemd-run -q --collect -p Wants={unit} sh -c '{outlast}'")
+
+
 def test_release_is_unpacked_in_sandbox_and_unreadable_for_others(
     cluster: Rig, tmp_path: Path
 ) -> None:
+    start_lingering_archive_service(cluster, "app2")
     with unreadable_for_others(cluster, "app1"):
         cluster.deploy_well(releases.release(tmp_path / "unpacked.jar"))
     for host in ("app1", "app2"):
