@@ -57,7 +57,7 @@ if "lb" in roles:
     acme.request(run, member)
 firewall.shut_out(run, member)
 baseline.apply(run, member)
-monitoring.apply(run, member, hosts.metrics_script(cluster, member))
+monitoring.apply(run, member, hosts.metrics_script(run, member))
 
 locking.release(run, member)
 network.show_site_at_end(run)

@@ -96,6 +96,10 @@ readiness_port: int | None = None
 redis_timeout_ms: int | None = None
 redis_connect_timeout_ms: int | None = None
 
+# For how many seconds a deploy watches a release after the cutover, and goes back if it is clearly
+# worse than the previous one; 0 turns that off.
+watch_seconds = 60
+
 # Time limits for updating one server, in seconds: for its open requests to finish; for systemd to
 # start the unit; for the readiness path to answer 200; for a test visitor to complete the journey;
 # for a session written by the previous release to be readable. The last two are retried until then,

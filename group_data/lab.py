@@ -7,3 +7,6 @@ app_java_opts = "-XX:TieredStopAtLevel=1"
 # Tests connect to these hosts' ports from this machine, which is not a load balancer. The firewall
 # tests switch it on.
 firewall = "off"
+
+# The tests of the watch switch it on.
+watch_seconds = 0

@@ -17,7 +17,7 @@ from roles.engine.steps.changes import Commands, refuse, show, step
 from roles.engine.steps.holding import under_own_lock
 from roles.engine.steps.lock import Lock
 from roles.engine.steps.once import once
-from roles.engine.steps.run import SESSIONS_LOST
+from roles.engine.steps.run import PLAN
 from roles.redis.run import primary_of
 from session_cluster.backups.archive import Manifest, give_sessions, read_archive
 from session_cluster.backups.encryption import ENCRYPTED
@@ -197,6 +197,6 @@ def apply(stored: Stored, member: Member) -> None:
     said = _plan(stored, backup)
     if member == stored.cluster.members[0]:
         for sentence in said:
-            logger.info(f"    {sentence}", extra={SESSIONS_LOST: None})
+            logger.info(f"    {sentence}", extra={PLAN: True})
     restore_certificates(stored, member)
     restore_sessions(stored, member)

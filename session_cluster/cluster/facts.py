@@ -11,6 +11,7 @@ from roles.lb.facts import LbFacts
 from roles.monitoring.facts import MonitoringFacts
 from roles.redis.facts import RedisFacts
 from roles.virtual_ip.facts import VirtualIpFacts
+from session_cluster.cluster.symptoms import Symptom
 
 
 @dataclass(frozen=True)
@@ -19,6 +20,9 @@ class HostFacts(
 ):
     """A host's facts; None stands for what doesn't exist yet."""
 
+    # Only if the health was checked.
+    symptoms: tuple[Symptom, ...] = all_of("symptom", Symptom.parse)
+    redis_accepts_writes: bool = flag()
     # The inode and the size of a load balancer's access log.
     log_end: str = text("0 0")
     # The Unix time of the last backup, and the error if the last attempt failed.

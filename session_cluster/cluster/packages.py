@@ -8,8 +8,8 @@ from roles.engine.member import Member
 from roles.redis.paths import RedisPaths
 from session_cluster.cluster.cluster import Cluster
 
-# Packages such as nginx-full depend on it, or satisfy its dependencies.
-LB_PACKAGES = ("nginx",)
+# Packages such as nginx-full depend on nginx, or satisfy its dependencies. curl checks the site.
+LB_PACKAGES = ("nginx", "curl")
 # Creates self-signed certificates for load balancers and Redis.
 CERTIFICATE_PACKAGES = ("openssl",)
 # With nftables, a patch moves the address without breaking connections.

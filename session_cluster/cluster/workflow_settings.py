@@ -30,6 +30,7 @@ class RolloutSettings(SiteSettings):
     journey: Journey
     smoke_timeout: Seconds
     session_gate_timeout: Seconds
+    watch_seconds: Annotated[int, Field(ge=0, le=3600)]
     before_roll: ShellCommand
     after_deploy: ShellCommand
     hook_timeout: Seconds

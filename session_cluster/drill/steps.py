@@ -9,10 +9,10 @@ from pyinfra.api import FunctionCommand, Host, State, operation
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse
-from roles.engine.steps.run import SESSIONS_LOST
+from roles.engine.steps.run import PLAN
 from session_cluster.drill.exercises import Exercise, exercises
 from session_cluster.drill.visitors import Noticed, visitors_with_sessions, watching
-from session_cluster.reports.steps import record_of
+from session_cluster.reports.record import record_of
 from session_cluster.run.run import Run
 from session_cluster.status.health import refuse_unhealthy
 
@@ -66,6 +66,6 @@ def apply(run: Run, member: Member) -> None:
     for exercise in host.loop(exercises(run)):
         if member == run.members[0]:
             skipped = f": skipped, {exercise.skipped}" if exercise.skipped else ""
-            logger.info(f"    {exercise.name}{skipped}.", extra={SESSIONS_LOST: None})
+            logger.info(f"    {exercise.name}{skipped}.", extra={PLAN: True})
         if not exercise.skipped:
             practise(name=exercise.name, run=run, member=member, exercise=exercise)

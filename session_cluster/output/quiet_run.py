@@ -16,7 +16,7 @@ from pyinfra.api import Host
 from pyinfra.api.state import State, StateStage
 
 from roles.engine.pyinfra_internals import Stage, replace_stages
-from roles.engine.steps.run import PHASE, SESSIONS_LOST
+from roles.engine.steps.run import MEASURED, PHASE, PLAN
 from session_cluster.output.phases import Phases, on_hosts, step_name
 
 # Without its operations, which log the differences for --diff.
@@ -38,18 +38,11 @@ def is_for_people(record: logging.LogRecord) -> bool:
     )
 
 
-def summary(changes: Mapping[str, int], seconds: float, lost: str | None) -> str:
-    """Return the last line of a run.
-
-    `changes` has the number of steps that changed each host, `lost` the sessions that are lost
-    according to the plan; None if the run has no plan.
-    """
+def summary(changes: Mapping[str, int], seconds: float) -> str:
+    """Describe a run; `changes` has the number of steps that changed each host."""
     made = sum(changes.values())
     changed = f"{made} change{'s' * (made > 1)} made to {', '.join(changes)}"
-    parts = [changed if made else "Nothing was changed", f"it took {max(1, round(seconds))} s"]
-    if lost is not None:
-        parts.append(f"expected sessions lost: {lost}")
-    return f"{'; '.join(parts)}."
+    return f"{changed if made else 'Nothing was changed'}; it took {max(1, round(seconds))} s."
 
 
 class QuietRun(logging.Filter):
@@ -63,15 +56,16 @@ class QuietRun(logging.Filter):
         self.state, self.command, self.phases = state, command, Phases()
         self.plan: list[str] | None = []
         self.errors: list[str] = []
-        self.lost: str | None = None
+        self.measured = ""
         self.began, self.seconds = monotonic(), 0.0
 
     def filter(self, record: logging.LogRecord) -> bool:
         message = record.getMessage()
         if hasattr(record, PHASE):
             self.phases.announce(getattr(record, PHASE), message.lstrip("- "))
-        elif hasattr(record, SESSIONS_LOST):
-            self.lost = getattr(record, SESSIONS_LOST)
+        elif hasattr(record, MEASURED):
+            self.measured = message
+        elif hasattr(record, PLAN):
             if self.plan is None:
                 # The hosts have changed, so this is a new plan.
                 return True
@@ -96,8 +90,13 @@ class QuietRun(logging.Filter):
             self.phases.start()
         elif stage == StateStage.Disconnect:
             self.flush()
-            end = summary(self.phases.changes, self.seconds + monotonic() - self.began, self.lost)
+            end = summary(self.phases.changes, self.seconds + monotonic() - self.began)
             logger.info(f"--> {click.style(end, bold=True)}")
+            self._show_measured()
+
+    def _show_measured(self) -> None:
+        if self.measured:
+            logger.info(f"--> {click.style(self.measured, bold=True)}")
 
     def flush(self) -> None:
         self.phases.stop()
@@ -107,8 +106,9 @@ class QuietRun(logging.Filter):
     def _fail(self, message: str) -> bool:
         """Print the errors; return whether pyinfra's last message adds to them."""
         is_vague = LAST_ERROR.search(message)
+        self.phases.stop()
+        self._show_measured()
         if self.errors:
-            self.phases.stop()
             logger.info(f"--> {click.style('The run has failed:', 'red', bold=True)}")
         self.flush()
         if is_vague:

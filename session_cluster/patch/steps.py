@@ -10,7 +10,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse
 from roles.engine.steps.once import Once, once
-from roles.engine.steps.run import SESSIONS_LOST
+from roles.engine.steps.run import PLAN
 from session_cluster.patch.facts import Updates
 from session_cluster.patch.host_patch import HostPatch, find_updates
 from session_cluster.patch.plan import patch_order, restart_error, sentences
@@ -33,7 +33,7 @@ def _plan(run: Run) -> dict[Member, Updates]:
                 raise RefusedError(error)
         lines += sentences(cluster, each, all_facts[each], updates[each])
     for line in lines or ["All hosts are up to date."]:
-        logger.info(f"    {line}", extra={SESSIONS_LOST: None})
+        logger.info(f"    {line}", extra={PLAN: True})
     return {each: updates[each] for each in order}
 
 

@@ -1,5 +1,7 @@
 """What every host gets: the preflight checks, its roles' packages, and the script for metrics."""
 
+import re
+
 from pyinfra import host, logger
 from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State, StateStage
@@ -17,7 +19,7 @@ from roles.system.addresses import address_error
 from roles.system.preflight import untested
 from roles.virtual_ip.plan import address_in_use
 from session_cluster.backups.stored import backed_up
-from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.cluster import GROUPS
 from session_cluster.cluster.packages import packages
 from session_cluster.cluster.peers import services
 from session_cluster.provision.preflight import needs_own_address, preflight_error
@@ -94,16 +96,23 @@ def install_packages(run: Run, member: Member) -> Commands:
         yield FunctionCommand(_read_facts_again, (run, member), {})
 
 
-def metrics_script(cluster: Cluster, member: Member) -> str:
+def inventory_name(run: Run) -> str:
+    """Return the name of the inventory's file, which pyinfra makes a group of all hosts."""
+    shared = set.intersection(*(set(each.groups) for each in run.inventory)) - {"all", *GROUPS}
+    return re.sub(r"[^\w.-]", "_", "+".join(sorted(shared)))
+
+
+def metrics_script(run: Run, member: Member) -> str:
     """Return a host's script; "" if there are no metrics."""
-    settings, paths = cluster.settings, cluster.settings.paths
+    cluster, settings, paths = run.cluster, run.settings, run.paths
     if not settings.metrics_folder:
         return ""
     variables = {
         **paths.variables,
-        **fact_variables(cluster, member, desired_release=""),
+        **fact_variables(cluster, member, checks_health=True),
         "roles": " ".join(cluster.roles(member)),
-        "replicas": str(len(cluster.every_redis) - 1),
+        "needed_roles": " ".join({role: 0 for m in run.members for role in cluster.roles(m)}),
+        "site": inventory_name(run),
         "backup_hours": str(settings.backup_max_hours) if member in backed_up(cluster) else "",
         "metrics_file": f"{settings.metrics_folder}/{paths.metrics_unit}.prom",
         "conversion": script_file("metrics.awk").read_text(encoding="utf-8"),

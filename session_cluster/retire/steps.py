@@ -14,7 +14,7 @@ from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult, run_script
 from roles.engine.steps.changes import Commands, refuse, show, trial_place
 from roles.engine.steps.holding import under_own_lock
 from roles.engine.steps.lock import new_id
-from roles.engine.steps.run import SESSIONS_LOST
+from roles.engine.steps.run import PLAN
 from session_cluster.cluster.paths import Paths
 from session_cluster.retire.settings import Retirement, build_retirement
 from session_cluster.run.hosts import inventory_hosts
@@ -120,7 +120,7 @@ def announce(retirement: Retirement) -> None:
     look = _look(host, Paths(retirement.app_name))
     if reason := look.refusal(retirement.app_name):
         raise RefusedError(f"Nothing was changed. {host.name}: {reason}")
-    logger.info(f"    {look.plan(host.name, retirement.app_name)}", extra={SESSIONS_LOST: None})
+    logger.info(f"    {look.plan(host.name, retirement.app_name)}", extra={PLAN: True})
 
 
 @operation()

@@ -21,6 +21,7 @@ TITLES = {
     "revert": "Return to the last checked state",
     "drain": "Drain",
     "stop": "Stop",
+    "watch": "Watch the release",
 }
 # Begins the line of each step.
 STEP = "- "
@@ -38,14 +39,14 @@ def step_title(step: Step) -> str:
 
 def phase_title(step: Step, plan: Plan) -> str:
     """Return the phase that a step belongs to; "" if it continues the current one."""
-    if step.action in ("suspend", "start", "check", "revert"):
+    if step.action in ("suspend", "start", "check", "revert", "watch"):
         return f"{TITLES[step.action.replace('suspend', 'start')]}: {_listed(step.slots)}"
     if step.action == "accept":
         return f"Cut over: {_listed(step.slots)}"
     return "Update nginx and the slots" if step.is_final and not plan.slots("accept") else ""
 
 
-def lost_sessions(plan: Plan) -> str:
+def _lost_sessions(plan: Plan) -> str:
     counts = (f"{count or 'an unknown number'} {where}" for where, count in plan.losses.items())
     return ", ".join(counts) or "0"
 
@@ -105,6 +106,8 @@ def _servers(run: Run, site: Site, plan: Plan) -> Iterator[str]:
         yield f"Maintenance mode {'starts before' if settings.maintenance else 'ends after'} that."
     if rehearsed_slots(run, site, plan):
         yield f"Rehearses with copies of up to {settings.rehearsal_sessions} live sessions first."
+    if plan.slots("watch"):
+        yield f"Watches the release for {settings.watch_seconds} s, and goes back if it is worse."
 
 
 def _visitors(run: Run, plan: Plan) -> Iterator[str]:
@@ -124,7 +127,7 @@ def _visitors(run: Run, plan: Plan) -> Iterator[str]:
         )
     if unsaved := [slot for slot in draining if slot.unsaveable != 0]:
         yield f"Sessions on {_listed(unsaved)} can't be saved and keep their release to the end."
-    yield f"Sessions that end: {lost_sessions(plan)}." if plan.losses else "0 sessions lost."
+    yield f"Sessions that end: {_lost_sessions(plan)}." if plan.losses else "0 sessions lost."
 
 
 def sentences(run: Run, site: Site, plan: Plan) -> list[str]:

@@ -1,6 +1,7 @@
-"""The health checks from this machine: test visitors, and the rehearsal with live sessions."""
+"""The health checks from this machine: test visitors, the rehearsal, and the watch."""
 
 from collections.abc import Collection, Sequence
+from math import ceil
 from time import monotonic
 
 from gevent.pool import Group
@@ -8,10 +9,13 @@ from gevent.pool import Group
 from session_cluster.rehearsal.pages import Instance
 from session_cluster.rehearsal.plan import Verdict
 from session_cluster.rehearsal.steps import rehearse
-from session_cluster.reports.steps import record_of
+from session_cluster.reports.record import record_of
 from session_cluster.rollout.site import Slot
+from session_cluster.rollout.slot_actions import Problem, act
 from session_cluster.run.run import Run
 from session_cluster.visits.health_checks import SESSIONS, Visits
+from session_cluster.watch.watching import Watch
+from session_cluster.watch.witness import Watched
 
 
 class Checks:
@@ -81,3 +85,23 @@ class Checks:
         if self._verdict.error:
             return {new: f"rehearsal: {self._verdict.error} {self._verdict.advice}".rstrip()}
         return {} if self._verdict.tolerates else failures
+
+    def watch(self, slots: Sequence[Slot], replaced: Sequence[Slot], how: str) -> list[Problem]:
+        """Watch slots that have visitors; return what speaks against their release."""
+        run, began = self.run, monotonic()
+        new = {Watched(run.cluster.member(s.server), s.name, s.port): s for s in slots}
+        previous = [
+            Watched(run.cluster.member(slot.server), slot.name, slot.port)
+            for slot in replaced
+            if slot.runs and str(slot) not in map(str, slots)
+        ]
+        watch = Watch(run, list(new), previous)
+        verdict = watch.verdict(run.settings.watch_seconds)
+        suspect = new[watch.suspect]
+        record_of(run).note_check(suspect.server, "watch", began, not verdict)
+        if verdict is None:
+            return []
+        log = act(run, "log", suspect, how, ceil(monotonic() - began) + 1)
+        # Only the cause, because other lines may be about visitors.
+        lines = (*verdict.pages, *(log.lines[-1:] if log else ()))
+        return [Problem(suspect.server, f"watch: {verdict.fault}", lines, stays=verdict.stays)]

@@ -133,13 +133,15 @@ def goal_of(run: Run) -> Goal:
     revisions = {
         each.name: (decision.revision_of(each), decision.profile) for each in run.cluster.app
     }
-    return replace(goal, revisions=revisions, draining="keep" if run.work == "deploy" else "move")
+    if run.work == "deploy":
+        return replace(goal, revisions=revisions, watches=bool(settings.watch_seconds))
+    return replace(goal, revisions=revisions, draining="move")
 
 
-def recovery_goal(run: Run, is_release_bad: bool) -> Goal:
-    """Return the goal after a failure: a bad release leaves the servers that already have it."""
-    goal, revisions = replace(goal_of(run), keep=1), {}
-    if is_release_bad and run.work == "deploy" and run.settings.rollback_on_failure == "fleet":
+def recovery_goal(run: Run, goes_back: bool) -> Goal:
+    """Return the goal after a failure; with `goes_back`, updated servers leave the release too."""
+    goal, revisions = replace(goal_of(run), keep=1, watches=False), {}
+    if goes_back and run.work == "deploy":
         for member in run.cluster.app:
             facts = run.facts(member)
             stores = {each.name: each.profile for each in facts.revisions}

@@ -71,6 +71,8 @@ class Planner:
             starting = [slot for slot in batch if not self._runs_as(slot)]
             for slot in batch:
                 self.plan.methods.setdefault(self._method(slot), []).append(slot)
+                before = self.having("active", slot.server)
+                self.plan.replaced += [s for s in before if s.revision not in ("", slot.revision)]
             self._start(starting)
             self.add("check", batch)
             for old in [
@@ -90,6 +92,10 @@ class Planner:
                 stopping.append(slot)
             elif moves:
                 moving.append(_running(replace(slot, revision=revision, until=0)))
+        watches = self.goal.watches and bool(self.plan.replaced)
+        replaced = set(map(str, self.plan.replaced))
+        standby = [slot for slot in stopping if watches and slot.runs and str(slot) in replaced]
+        stopping = [slot for slot in stopping if slot not in standby]
         if moving:
             self._start(moving)
             self.add("check", moving)
@@ -99,6 +105,10 @@ class Planner:
         self._stop(stopping, is_final=True)
         # Only now may a host end them: no load balancer takes them for active any more.
         self.add("drain", [self.slots[str(slot)] for slot in untimed])
+        if watches:
+            self.add("watch", [s for s in self.having("active") if s in self.plan.slots("accept")])
+            # No load balancer knows them.
+            self.add("stop", [Slot(slot.server, slot.name) for slot in standby])
         if self.had_redis and all(slot.store != "clustered" for slot in self.slots.values()):
             self._count("in Redis", self.site.sessions_in_redis)
 

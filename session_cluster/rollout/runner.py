@@ -14,6 +14,7 @@ from roles.engine.member import Member
 from roles.engine.steps.run import FAILED, PHASE
 from roles.lb import steps as lb
 from roles.lb.backends import Backend
+from session_cluster.reports.record import record_of
 from session_cluster.rollout.announcement import phase_title, rehearsed_slots, step_title
 from session_cluster.rollout.observing import observe, proxied_app
 from session_cluster.rollout.planner import plan_rollout
@@ -76,12 +77,15 @@ class Runner:
         return any(
             member in self._outdated(step)
             if step.action == "route"
-            else step.action != "probe" and member.name in {slot.server for slot in step.slots}
+            else step.action not in ("probe", "watch")
+            and member.name in {slot.server for slot in step.slots}
             for step in self.plan.steps
         )
 
     def _announce(self, step: Step) -> None:
-        logger.info(step_title(step), extra={PHASE: phase_title(step, self.plan)})
+        phase = phase_title(step, self.plan)
+        record_of(self.run).begin_phase(phase)
+        logger.info(step_title(step), extra={PHASE: phase})
 
     def revert_unfinished(self) -> None:
         """Restart suspended slots. If one fails, the release that follows may be its repair."""
@@ -99,6 +103,7 @@ class Runner:
             if not (problems := self._carry_out(step)):
                 continue
             logger.info("That step has failed.", extra={PHASE: FAILED})
+            record_of(self.run).fail_phase()
             self.checks.forget()
             if not self._change_method(problems):
                 raise StepError(step, problems)
@@ -106,6 +111,8 @@ class Runner:
             if self.plan.refusal:
                 raise StepError(step, [Problem(problems[0].host, self.plan.refusal)])
             return self.carry_out()
+        if "in Redis" in self.plan.losses:
+            record_of(self.run).lost_sessions.append(self.plan.losses["in Redis"])
 
     def _change_method(self, problems: list[Problem]) -> bool:
         """Let failed servers try the other method once; return whether all can."""
@@ -132,11 +139,14 @@ class Runner:
     def _carry_out(self, step: Step) -> list[Problem]:
         if step.action == "route":
             settings = self.run.settings
-            seconds = max(
-                settings.linger_seconds, LEAST_LINGER + settings.drain_timeout * step.drains
-            )
+            least = LEAST_LINGER + settings.drain_timeout * step.drains
+            # A rollback needs the previous release until the end of the watch.
+            least += 2 * settings.watch_seconds * self.goal.watches
+            seconds = max(settings.linger_seconds, least)
             self.linger_ends = int(time()) + seconds
             return _each(lambda member: self._load(member, step), self._outdated(step))
+        if step.action == "watch":
+            return self.checks.watch(step.slots, self.plan.replaced, self.how)
         if step.action == "check":
             return self._check(step)
         if step.action == "start":

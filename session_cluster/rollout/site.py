@@ -8,7 +8,9 @@ from roles.lb.backends import Backend
 
 # A time that is set when its step runs, because the steps before it may take minutes.
 AFTER_LINGER = -1
-Action = Literal["route", "probe", "suspend", "start", "check", "accept", "revert", "drain", "stop"]
+Action = Literal[
+    "route", "probe", "suspend", "start", "check", "accept", "revert", "drain", "stop", "watch"
+]
 
 
 @dataclass(frozen=True)
@@ -77,6 +79,8 @@ class Goal:
     # For restarts in place: how many servers at once, and how many must stay in rotation.
     batch: int = 1
     keep: int = 1
+    # After the cutover, the previous revision keeps running until the new one has been watched.
+    watches: bool = False
     # For a patch: the server that stops with its requests held, or is checked afterwards.
     suspends: str = ""
     resumes: str = ""
@@ -105,6 +109,8 @@ class Plan:
     held: list[Slot] = field(default_factory=list)
     # The slots that become active, by "blue-green", "in place", "running" or "first".
     methods: dict[str, list[Slot]] = field(default_factory=dict)
+    # The active slots that another revision replaces.
+    replaced: list[Slot] = field(default_factory=list)
     refusal: str = ""
 
     @property

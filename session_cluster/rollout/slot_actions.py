@@ -2,10 +2,12 @@
 
 import os
 from dataclasses import dataclass
+from time import time
 
 from pyinfra import logger
 
 from roles.app.environment import render_lines
+from roles.app.facts import SlotFacts
 from roles.app.files import MOST_REVISIONS, slot_variables
 from roles.app.log import log_summary, masked
 from roles.app.spring import stop_seconds
@@ -14,7 +16,7 @@ from roles.engine.scripts import BUSY_TIMEOUT
 from roles.engine.steps.changes import change
 from roles.redis.app_environment import redis_place, redis_tls_variables
 from session_cluster.cluster.journey import variables as variables_of_journey
-from session_cluster.reports.steps import Check, record_of
+from session_cluster.reports.record import Check, record_of
 from session_cluster.rollout.site import Slot
 from session_cluster.run.run import Run
 
@@ -28,6 +30,8 @@ class Problem:
     lines: tuple[str, ...] = ()
     # If the other method may succeed: a reason against a second JVM, or "" if one is needed.
     obstacle: str | None = None
+    # Why a release stays although its watch has failed.
+    stays: str | None = None
 
 
 def _secrets(run: Run) -> list[str]:
@@ -81,6 +85,7 @@ def act(
     output = facts_in(result.lines)
     if result.succeeded and action != "log":
         _report(run, slot, output)
+        _record(run, action, slot, found, output)
         return None
     if action == "start" and output["failure"]:
         check = output["failure"][0].partition(":")[0]
@@ -112,3 +117,22 @@ def _report(run: Run, slot: Slot, output: Found) -> None:
             host.log(text)
         else:
             host.log_styled(text, fg="yellow", log_func=logger.warning)
+
+
+def _record(run: Run, action: str, slot: Slot, before: SlotFacts, output: Found) -> None:
+    """Note the sessions that have ended, and which release serves at the slot's address."""
+    record = record_of(run)
+    lost = next((int(counts.split()[1]) for counts in output["sessions"]), None)
+    had_sessions = before.store == "sticky" and before.listens and before.sessions != 0
+    if lost is None and not had_sessions:
+        lost = 0
+    if action == "start":
+        # A revert would load the same sessions again.
+        record.lost_by_candidate[str(slot)] = lost
+    elif action in ("revert", "stop"):
+        record.lost_by_candidate.pop(str(slot), None)
+        record.lost_sessions.append(lost)
+    elif action == "accept":
+        record.lost_sessions.append(record.lost_by_candidate.pop(str(slot), 0))
+        address = f"{run.cluster.member(slot.server).url_address}:{slot.port}"
+        record.releases.append((time(), address, slot.revision.rpartition(".")[0]))

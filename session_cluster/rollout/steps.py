@@ -13,7 +13,7 @@ from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, lost_lock, refuse, step
 from roles.engine.steps.locking import has_waited
 from roles.engine.steps.once import Once
-from roles.engine.steps.run import SESSIONS_LOST, Failure
+from roles.engine.steps.run import PLAN, Failure
 from roles.redis.password_rotation import announced_renewal
 from roles.redis.steps import announced_restart, announced_versions
 from roles.system.steps import mark_format
@@ -22,7 +22,7 @@ from session_cluster.provision.differences import show_differences
 from session_cluster.provision.firewall import announced_firewall
 from session_cluster.provision.redis_moves import replaced_at_once
 from session_cluster.provision.warnings import announced_doubts
-from session_cluster.rollout.announcement import lost_sessions, sentences
+from session_cluster.rollout.announcement import sentences
 from session_cluster.rollout.observing import goal_of, recovery_goal
 from session_cluster.rollout.runner import Runner, StepError, read_again
 from session_cluster.run.run import Run
@@ -69,7 +69,7 @@ def announce(run: Run) -> None:
 
 def _print_plan(run: Run, runner: Runner, others: Sequence[str] = ()) -> None:
     for sentence in [*sentences(run, runner.site, runner.plan), *others]:
-        logger.info(f"    {sentence}", extra={SESSIONS_LOST: lost_sessions(runner.plan)})
+        logger.info(f"    {sentence}", extra={PLAN: True})
 
 
 @step("Print the new plan, if the run has waited for the lock")
@@ -89,7 +89,9 @@ def _recover(run: Run, error: StepError) -> str:
     if run.lease.lost_on:
         return lost_lock(run.lease.lost_on)
     read_again(run)
-    goal = recovery_goal(run, is_release_bad=error.step.action != "route")
+    action, stays = error.step.action, error.problems[0].stays
+    is_for_fleet = action != "route" and run.settings.rollback_on_failure == "fleet"
+    goal = recovery_goal(run, goes_back=not stays if action == "watch" else is_for_fleet)
     try:
         Runner(run, goal, is_recovery=True).carry_out()
     except StepError as again:
@@ -97,6 +99,8 @@ def _recover(run: Run, error: StepError) -> str:
         return f"The recovery stopped at {problem.host} ({problem.reason}): see the status."
     if goal.revisions:
         return f"Rolled back: {', '.join(goal.revisions)}."
+    if stays:
+        return f"The release stays, because {stays}."
     active = (f"{m.name}: {run.facts(m).release or 'none'}" for m in run.cluster.app)
     return f"Active releases: {', '.join(active)}."
 

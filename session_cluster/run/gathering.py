@@ -46,8 +46,20 @@ def gather_facts(hosts: Hosts, member: Member, variables: Mapping[str, str]) -> 
     return parse_facts(result.lines)
 
 
-def fact_variables(cluster: Cluster, member: Member, desired_release: str) -> dict[str, str]:
+def fact_variables(
+    cluster: Cluster, member: Member, desired_release: str = "", checks_health: bool = False
+) -> dict[str, str]:
+    """Return the variables of facts.sh. Health checks send requests, so a deploy does without."""
+    settings = cluster.settings
+    host = f"{settings.site_host or member.url_address}:{settings.visitor_port}"
+    pages = (s.path for s in settings.journey if s.method == "GET" and "{" not in s.path)
     return {
+        "health_of": " ".join(cluster.roles(member)) if checks_health else "",
+        "site_url": f"{settings.scheme}://{host}",
+        "health_page": next(pages, f"{settings.actuator.site}/"),
+        "visitor_port": str(settings.visitor_port),
+        "by_proxy": "--haproxy-protocol" if settings.proxy_protocol else "",
+        "replicas": str(max(0, len(cluster.every_redis) - 1)),
         **_system_variables(cluster),
         **_app_variables(cluster, member, desired_release),
         **_lb_variables(cluster, member),

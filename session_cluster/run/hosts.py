@@ -42,6 +42,7 @@ class ClusterHosts(Hosts):
     paths: Paths
     # Its files are verified, like those of the running release.
     desired_release = ""
+    checks_health = False
 
     def __init__(self, inventory: Inventory) -> None:
         """Read the cluster; raises RefusedError."""
@@ -92,7 +93,7 @@ class ClusterHosts(Hosts):
         }
 
     def _try_to_read(self, member: Member) -> HostFacts | RefusedError:
-        variables = fact_variables(self.cluster, member, self.desired_release)
+        variables = fact_variables(self.cluster, member, self.desired_release, self.checks_health)
         try:
             facts = gather_facts(self, member, variables)
         except RefusedError as error:

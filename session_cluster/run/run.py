@@ -43,7 +43,7 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         super().__init__(inventory)
         self.work: Work = work
         settings = self.settings
-        self.lock_wait = settings.lock_wait
+        self.lock_wait, self.checks_health = settings.lock_wait, work == "status"
         if work == "rotation" and (error := renewal_error(self.cluster.redis_group)):
             raise RefusedError(error)
         if work != "status":

@@ -23,7 +23,13 @@ from session_cluster.cluster.facts import HostFacts
 from session_cluster.provision.network import closed_to_this_machine
 from session_cluster.run.run import Run
 from session_cluster.status.rows import StatusRow, status_rows
-from session_cluster.status.states import backup_warning, service_problem, with_states
+from session_cluster.status.states import (
+    Found,
+    backup_warning,
+    service_problem,
+    symptoms,
+    with_states,
+)
 
 HEADINGS = (
     *("host", "role", "release", "also installed", "profile"),
@@ -71,7 +77,7 @@ def _result(run: Run) -> NothingToExecuteError:
         return NothingToExecuteError(output, advice, is_for_machines=True)
     all_facts = (facts for facts in found.values() if isinstance(facts, HostFacts))
     locks = {facts.lock for facts in all_facts if facts.lock}
-    output = _page(rows, locks, backup_warning(run.cluster, found))
+    output = _page(rows, found, locks, backup_warning(run.cluster, found))
     return NothingToExecuteError(output, advice, is_for_machines=False)
 
 
@@ -92,13 +98,16 @@ def show_backup(stored: Stored) -> NoReturn:
     raise NothingToExecuteError(f"{result}\n", [], is_for_machines=False)
 
 
-def _page(rows: Sequence[StatusRow], locks: Iterable[str], backup: str | None) -> str:
+def _page(rows: Sequence[StatusRow], found: Found, locks: Iterable[str], backup: str | None) -> str:
     is_terminal = sys.stdout.isatty()
     console = Console(width=None if is_terminal else WIDE, force_terminal=is_terminal)
     with console.capture() as capture:
         console.print(_table(rows))
         if backup:
             console.print(f"Backups: {backup}", markup=False)
+        for row in rows:
+            for symptom in symptoms(row.role, found[row.host]):
+                console.print(f"{row.host}: {symptom}", markup=False, style="red")
         console.print(_versions(rows))
         for text in sorted(locks):
             if lock := read_lock(text):

@@ -18,6 +18,8 @@ def service_problem(role: str, facts: HostFacts | RefusedError) -> str | None:
     """Report why a host doesn't serve in a role; None if it does."""
     if isinstance(facts, RefusedError):
         return "it can't be read"
+    if down := [each.sentence for each in facts.symptoms if each.role == role and each.is_down]:
+        return down[0]
     if role == "lb":
         return None if facts.sends_to else "nginx does not serve the site"
     if role == "app":
@@ -26,6 +28,11 @@ def service_problem(role: str, facts: HostFacts | RefusedError) -> str | None:
     if not facts.redis_answers or redis is None:
         return "Redis does not answer"
     return None if redis.leads or redis.hears else "Redis does not follow the primary"
+
+
+def symptoms(role: str, facts: HostFacts | RefusedError) -> list[str]:
+    found = facts.symptoms if isinstance(facts, HostFacts) else ()
+    return [each.sentence for each in found if each.role == role]
 
 
 def role_problem(
@@ -60,6 +67,9 @@ def _is_down(cluster: Cluster, role: str, rows: Sequence[StatusRow], found: Foun
         and not service_problem(role, found[row.host])
         and False not in (row.in_rotation, row.has_virtual_ip)
     ]
+    read = [each for each in found.values() if isinstance(each, HostFacts)]
+    if role == "redis" and not any(each.redis_accepts_writes for each in read):
+        return True
     return len(serving) < (cluster.redis_group.majority if role == "redis" else 1)
 
 
@@ -74,14 +84,20 @@ def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> li
         is_slow = row.role == "app" and isinstance(facts, HostFacts) and facts.wants_archive
         candidates = (
             role_problem(cluster, member, row.role, facts),
+            *symptoms(row.role, facts),
             "it is out of rotation" if row.in_rotation is False else None,
             *(row.drift or ()),
             "its Java has no class archive: patch or deploy" if is_slow else None,
             backup if [member] == backed_up(cluster)[:1] else None,
         )
+        is_down = _is_down(cluster, row.role, rows, found)
         problems = list(dict.fromkeys(filter(None, candidates)))
         has_expired = any("has ended" in each for each in row.drift or ())
-        is_critical = has_expired or _is_down(cluster, row.role, rows, found)
+        is_critical = has_expired or is_down
+        if is_down and not problems and row.role == "redis":
+            problems = ["no Redis accepts writes"]
+        if row.health in ("well", "ready", "answers", "leads") and symptoms(row.role, facts):
+            row = replace(row, health="unhealthy")
         state = "critical" if is_critical else "warning"
         return replace(row, state=state if problems else "ok", problems=problems)
 

@@ -8,11 +8,13 @@ import re
 from collections.abc import Sequence
 from time import monotonic
 
+import httpx
+
 from roles.engine.member import Member
 from roles.engine.ssh.transport import transport_of
 from session_cluster.cluster.journey import StartPage, may_have_session
 from session_cluster.cluster.secrets import journey_secrets
-from session_cluster.reports.steps import record_of
+from session_cluster.reports.record import record_of
 from session_cluster.run.run import Run
 from session_cluster.visits.clients import server_client
 from session_cluster.visits.in_redis import Forgotten, forget, refused_sessions
@@ -170,6 +172,40 @@ class Visits:
         is_starting = bool(page) and not re.search("/health|/readyz", page)
         tried = keep_trying(SMOKE, seconds, arrive, is_starting)
         return passed[0] if passed else None, tried
+
+    def failed_journey(self) -> str | None:
+        """Return why a new visitor gets no session, even after retries; None if one does."""
+        try:
+            return self.new_session(self.port)[1].failed
+        finally:
+            self.forget()
+
+    def failed_attempt(self) -> str | None:
+        """Return why the journey fails right now; None if it doesn't."""
+        seconds = self.settings.smoke_timeout
+        try:
+            within(seconds, self._visitor(self.port, seconds).arrive)
+        except StepFailedError as error:
+            return str(error)
+        finally:
+            self.forget()
+        return None
+
+    def fails(self, path: str) -> bool:
+        """Return whether a visitor without a session gets a server error, or no response."""
+        client = self._visitor(self.port, self.settings.smoke_timeout).client
+        try:
+            # The path is from the log: it must not be taken for another host's URL.
+            with client.stream(
+                "GET", client.base_url.copy_with(raw_path=path.encode())
+            ) as response:
+                return response.is_server_error
+        except httpx.InvalidURL:
+            return False
+        except httpx.HTTPError:
+            return True
+        finally:
+            self.forget()
 
     def _redis_check(self, smoke: Visitor, forgotten: Forgotten) -> str | None:
         if forgotten.trouble:

@@ -3,13 +3,27 @@ groups:
 - name: session-cluster
   rules:
     - alert: SessionClusterSiteDown
-      # A host that is switched off has no metrics.
-      expr: max by (app, role) (last_over_time(session_cluster_up[1h]))
-        unless max by (app, role) (session_cluster_up) == 1
+      # A host that is switched off has no metrics, but the others still name its role.
+      expr: (max by (job, app, site, role) (session_cluster_role_needed or session_cluster_up)
+        unless max by (job, app, site, role) (session_cluster_up) == 1)
+        or label_replace(max by (job, app, site) (session_cluster_redis_accepts_writes) == 0, "role", "redis", "", "")
       for: 2m
       labels: {severity: critical}
       annotations:
-        summary: "{{ $labels.app }} has no healthy {{ $labels.role }} host. Run session-cluster status."
+        summary: "{{ $labels.app }} ({{ $labels.site }}) has no healthy {{ $labels.role }} host. Run session-cluster status."
+    - alert: SessionClusterSiteDown
+      expr: max by (job, app, site) (last_over_time(session_cluster_role_needed[15d]))
+        unless max by (job, app, site) (session_cluster_role_needed)
+      for: 2m
+      labels: {severity: critical}
+      annotations:
+        summary: "No host of {{ $labels.app }} ({{ $labels.site }}) sends metrics."
+    - alert: SessionClusterDegraded
+      expr: session_cluster_degraded == 1
+      for: 2m
+      labels: {severity: warning}
+      annotations:
+        summary: "Visitors of {{ $labels.app }} get errors on {{ $labels.instance }}. Run session-cluster status."
     - alert: SessionClusterServiceDown
       expr: session_cluster_up == 0
       for: 5m
@@ -41,14 +55,14 @@ groups:
       annotations:
         summary: "The Redis primary on {{ $labels.instance }} lacks a replica."
     - alert: SessionClusterBackupOverdue
-      expr: time() - max by (app) (session_cluster_backup_timestamp_seconds)
-        > max by (app) (session_cluster_backup_max_age_seconds > 0)
+      expr: time() - max by (job, app, site) (session_cluster_backup_timestamp_seconds)
+        > max by (job, app, site) (session_cluster_backup_max_age_seconds > 0)
       for: 15m
       labels: {severity: warning}
       annotations:
         summary: "{{ $labels.app }} has no backup within backup_max_hours."
     - alert: SessionClusterBackupFailed
-      expr: max by (app) (session_cluster_backup_failed) == 1
+      expr: max by (job, app, site) (session_cluster_backup_failed) == 1
       for: 1m
       labels: {severity: warning}
       annotations:

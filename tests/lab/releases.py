@@ -1,5 +1,6 @@
 """Make releases for tests: the sample app with one change in its JAR."""
 
+import subprocess
 from collections.abc import Callable
 from pathlib import Path
 from zipfile import ZipFile, ZipInfo
@@ -106,3 +107,18 @@ def with_renamed_class(file: Path, jar: str, name: str, new_name: str) -> str:
             new.writestr(item, content)
         assert f"BOOT-INF/classes/kit/{renamed}.class" in new.namelist()
     return f"app_jar={file}"
+
+
+def with_fault(file: Path, fault: str) -> tuple[str, str]:
+    """Write a release that passes its health checks, but has a fault of Faulty.java."""
+    setting, folder = release(file), file.with_suffix("")
+    with ZipFile(file, "a") as jar:
+        libraries = [
+            n for n in jar.namelist() if "/tomcat-embed-core" in n or "/spring-context-" in n
+        ]
+        path = ":".join(jar.extract(name, folder) for name in libraries)
+        source = Path(__file__).with_name("Faulty.java")
+        subprocess.run(["javac", "--release", "17", "-cp", path, "-d", folder, source], check=True)
+        for each in sorted(folder.rglob("*.class")):
+            jar.writestr(ZipInfo(f"BOOT-INF/classes/{each.relative_to(folder)}"), each.read_bytes())
+    return setting, f'app_environment={{"FAULT": "{fault}"}}'

@@ -2,7 +2,6 @@
 
 import json
 import re
-import shlex
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -12,18 +11,12 @@ from tenacity import retry, stop_after_delay, wait_fixed
 
 from lab import commands
 from lab.certificates import NAMES, issue
-from roles.engine.templates import TEMPLATES
-from session_cluster.cluster.paths import Paths
+from tests.lab import prometheus
+from tests.lab.prometheus import FOLDER, PATHS, RULES, start_prometheus
 from tests.lab.redis_hosts import RedisHosts
 from tests.lab.redundant_site import check_status, redundant_site
 from tests.lab.rig import APP, Rig
 from tests.lab.test_virtual_ip import settings
-
-PATHS = Paths(APP)
-FOLDER = "/var/lib/prometheus/node-exporter"
-RULES = (TEMPLATES / "prometheus/session-cluster.rules.yml").read_text()
-CONSOLE = "consoles/session-cluster.html"
-INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends"
 
 
 @pytest.fixture(scope="module")
@@ -53,32 +46,11 @@ def test_drill_survives_failures_and_restores_a_tested_backup(rig: Rig, tmp_path
     assert exercises[1]["failed"] > 0 and "3 sessions restored" in exercises[3]["result"]
 
 
-def start_prometheus(rig: Rig, hosts: list[str]) -> None:
-    for host in hosts:
-        rig.run(
-            host, f"{INSTALL} prometheus-node-exporter; systemctl start prometheus-node-exporter"
-        )
-    targets = [{"targets": [f"{rig.address(host)}:9100" for host in hosts]}]
-    job = {"job_name": "node", "params": {"collect[]": ["textfile"]}, "static_configs": targets}
-    often = {"scrape_interval": "2s", "evaluation_interval": "2s"}
-    main = {"global": often, "rule_files": ["rules.yml"], "scrape_configs": [job]}
-    files = {
-        "prometheus.yml": json.dumps(main),
-        # Without the waiting times.
-        "rules.yml": re.sub(r"for: \d+m", "for: 0m", RULES),
-        CONSOLE: (TEMPLATES / "prometheus" / CONSOLE).read_text(),
-    }
-    rig.run("app1", f"{INSTALL} prometheus; mkdir -p /etc/prometheus/consoles")
-    for name, text in files.items():
-        rig.run("app1", f"printf %s {shlex.quote(text)} >/etc/prometheus/{name}")
-    rig.run("app1", "systemctl restart prometheus")
-
-
 @retry(stop=stop_after_delay(60), wait=wait_fixed(1), reraise=True)
 def wait_for_dashboard(rig: Rig, alerts: set[str]) -> None:
-    page = rig.run("app1", f"curl -s localhost:9090/{CONSOLE}")
+    page = prometheus.dashboard(rig)
     assert "Redis replicas" in page and "no data" not in page, page
-    assert set(re.findall(r"SessionCluster(\w+) \(firing", page)) == alerts
+    assert prometheus.firing(page) == alerts
 
 
 def test_each_alert_fires_for_its_fault(rig: Rig, tmp_path: Path) -> None:
@@ -93,8 +65,7 @@ def test_each_alert_fires_for_its_fault(rig: Rig, tmp_path: Path) -> None:
     start_prometheus(rig, hosts)
 
     def expect(*alerts: str) -> None:
-        for host in hosts:
-            rig.run(host, f"systemctl reset-failed; systemctl restart {PATHS.metrics_unit}")
+        prometheus.write_metrics(rig, hosts)
         firing.update(alerts)
         wait_for_dashboard(rig, firing)
 
@@ -112,17 +83,16 @@ def test_each_alert_fires_for_its_fault(rig: Rig, tmp_path: Path) -> None:
     expect("Drift")
     rig.run(replica, "systemctl stop redis-server")
     expect("ServiceDown", "ReplicaMissing")
-    redis.ask(primary, "config set maxmemory 1mb")
-    expect("RedisMemoryLow")
     assert check_status(rig, *data)[0] == 1
-    for lb in rig.members("lb"):
-        rig.run(lb, "systemctl stop nginx")
-    expect("SiteDown")
+    redis.ask(primary, "config set maxmemory 1mb")
+    # It refuses writes now.
+    expect("RedisMemoryLow", "SiteDown")
     assert check_status(rig, *data)[0] == 2
     age = f"sed -i '/^session_cluster_written/s/ .*/ 1/' {FOLDER}/session*.prom"
     rig.run(hosts.pop(), f"systemctl stop {PATHS.metrics_unit}.timer {PATHS.metrics_unit}; {age}")
     expect("MetricsStale")
-    assert firing == set(re.findall(r"alert: SessionCluster(\w+)", RULES))
+    # test_outages.py causes this one.
+    assert firing | {"Degraded"} == set(re.findall(r"alert: SessionCluster(\w+)", RULES))
 
     rig.deploy_well(*site)
     assert rig.run("lb1", f"find {FOLDER} /etc/systemd -name '*{PATHS.metrics_unit}*'") == ""

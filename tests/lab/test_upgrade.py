@@ -96,7 +96,7 @@ def test_upgrade_keeps_sessions_and_releases(site, tmp_path, commit, profile):
             assert rig.started() == started and "draining" in rig.slots()
         else:
             before = rig.releases()
-            site.run(PROJECT, "deploy.py", second, *data, "smoke_timeout=60")
+            site.run(PROJECT, "deploy.py", second, *data, "smoke_timeout=60", "watch_seconds=5")
             visitors.join()
             site.run(PROJECT, "rollback.py", *data, "smoke_timeout=60")
             assert rig.releases() == before

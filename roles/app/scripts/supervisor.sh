@@ -81,7 +81,9 @@ look_at_draining_slot() {
     if [ "$(available_mb)" -lt "$least_mb" ] && [ ! -e "$slots/$other_slot/suspended" ]; then
         say "$slot stops, because the host is short of memory"
         empty_slot
-        note_lost "${live:-unknown}"
+        is_standby || note_lost "${live:-unknown}"
+    elif is_standby; then
+        has_live_run || { say "$slot stops, because the run that kept it for a rollback has ended" && empty_slot; }
     elif [ "$late" -ge 1 ] && [ "$late" -le 3 ] && [ -z "$slot_is_past" ]; then
         restart_with_active_revision
     # Around slot_until, the load balancers would take a stop for a restart. A run may want the slot back.

@@ -14,9 +14,8 @@ from roles.engine.scripts import ScriptResult, run_script
 from roles.engine.setting_types import RoleSettings
 from roles.engine.steps.lock import FoundLock, Lease, Lock
 
-# The attribute of the plan's log records with the number of lost sessions, "0" or the counts. The
-# quiet output finds the plan by it, and repeats the number at the end.
-SESSIONS_LOST = "sessions_lost"
+# The attributes of log records with a sentence of the plan, and with what a run has measured.
+PLAN, MEASURED = "plan", "measured"
 # The attribute of log records from within a long step: the title of the phase that begins, "" if
 # the current one continues, or FAILED.
 PHASE, FAILED = "phase", "failed"

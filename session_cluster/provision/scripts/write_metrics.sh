@@ -20,4 +20,5 @@ mkdir -p "${metrics_file%/*}"
     [ ! -s "$redis_admin_password_file" ] ||
         ask_redis_for "$redis_admin_password_file" info | tr -d '\r' | sed 's/^/info_/; s/:/ /'
 } | awk -v app="$app_name" -v roles="$roles" -v replicas="$replicas" -v backup_hours="$backup_hours" \
-    -v virtual_ip="$virtual_ip" "$conversion" >"$metrics_file.new" && mv "$metrics_file.new" "$metrics_file"
+    -v virtual_ip="$virtual_ip" -v site="$site" -v needed_roles="$needed_roles" \
+    "$conversion" >"$metrics_file.new" && mv "$metrics_file.new" "$metrics_file"

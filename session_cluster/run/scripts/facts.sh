@@ -20,6 +20,9 @@
 . redis/scripts/parts/sentinel_facts.sh
 . redis/scripts/parts/redis_tls.sh
 . monitoring/scripts/parts/metrics.sh
+. lb/scripts/parts/health.sh
+. app/scripts/parts/health.sh
+. redis/scripts/parts/health.sh
 
 print_room() {
     disks=
@@ -90,4 +93,6 @@ print_line backup_error "$state/backup-error"
 print_line host_format "$state/format"
 print_sockets
 print_firewall
+# The one definition of healthy, for the status, the verification and the metrics.
+for role in $health_of; do "print_${role}_health"; done
 true

@@ -29,9 +29,10 @@ from pyinfra import host, logger
 from pyinfra.api import FunctionCommand, operation
 from pyinfra.operations import files, server
 
-from roles.engine.steps.run import PHASE, SESSIONS_LOST
+from roles.engine.steps.run import MEASURED, PHASE, PLAN
 
-logger.info("    Rolls app1.", extra={{SESSIONS_LOST: "3 in Redis"}})
+logger.info("    Rolls app1.", extra={{PLAN: True}})
+logger.info("Requests: 3 served.", extra={{MEASURED: True}})
 files.put(name="Write a file", src=StringIO("new\\n"), dest="{folder}/file")
 host.log("is the host")
 server.shell(name="Do something long", commands=["{command}"])

@@ -21,6 +21,11 @@ use_slot() { # use_slot NAME [candidate]: sets the slot_ variables
     [ ! "$slots/active" -ef "$slot_folder" ] || slot_state=active
 }
 
+# The active slot serves its sessions too, so no load balancer knows it.
+is_standby() {
+    [ "$slot_state $slot_store" = "draining clustered" ] && grep -qsx slot_store=clustered "$slots/active/checked/record"
+}
+
 slot_process() { systemctl show -p MainPID --value "$slot_unit"; }
 
 listens() { [ -n "$(ss -Hltn "sport = :$slot_port")" ]; }

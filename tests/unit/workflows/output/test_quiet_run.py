@@ -16,9 +16,8 @@ from tests.unit.doubles.role import PROJECT
 PLAN = ["--> The plan:", "    Rolls app1."]
 STEPS = ["Write a file: @local", "Do something long: @local"]
 CHANGES = [f"    ✓ {step}" for step in STEPS]
-SUMMARY = re.compile(
-    r"--> 2 changes made to @local; it took \d+ s; expected sessions lost: 3 in Re"
-)
+SUMMARY = re.compile(r"--> 2 changes made to @local; it took \d+ s.")
+MEASURED = "--> Requests: 3 served."
 
 
 @pytest.fixture
@@ -27,13 +26,13 @@ def kit(tmp_path: Path) -> Kit:
 
 
 def test_run_prints_plan_changes_and_summary(kit: Kit) -> None:
-    *lines, last_line = kit.run("-y")
+    *lines, changes, measured = kit.run("-y")
     assert lines == [
         *("--> Loading config...", "    [@local] is the host"),
         *PLAN,
         *("--> The run:", *CHANGES),
     ]
-    assert SUMMARY.match(last_line)
+    assert SUMMARY.match(changes) and measured == MEASURED
 
 
 @pytest.mark.thorough
@@ -47,7 +46,7 @@ def test_long_step_is_shown_while_it_runs_and_printed_with_its_duration(kit: Kit
 
 def test_step_with_phases_is_printed_as_these(kit: Kit) -> None:
     kit.does("true", "", "Start", "Start", "", "Cut over")
-    assert kit.run("-y")[-5:-1] == [*CHANGES, "    ✓ Start", "    ✓ Cut over"]
+    assert kit.run("-y")[-6:-2] == [*CHANGES, "    ✓ Start", "    ✓ Cut over"]
 
 
 @pytest.mark.thorough
@@ -94,8 +93,9 @@ def test_failed_run_ends_with_its_cause_and_the_next_command(kit: Kit) -> None:
     kit.does("echo the reason >&2; false")
     output = kit.run("-y", "--data", "password=s3cret", exit_code=1)
     command = f"session-cluster deploy {kit.folder}/site.py"
-    assert output[-4:] == [
+    assert output[-5:] == [
         "    ✗ Do something long: @local",
+        MEASURED,
         "--> The run has failed:",
         "    [@local] the reason",
         f"--> Fix the cause, then run `{command}` again, with the same options.",
@@ -121,12 +121,12 @@ def test_other_pyinfra_commands_keep_pyinfra_output() -> None:
 
 
 def test_summary_counts_changes_and_is_parsed_by_the_lab() -> None:
-    changed = summary({"lb1": 2, "app1": 1}, 61.4, "0")
-    assert changed == "3 changes made to lb1, app1; it took 61 s; expected sessions lost: 0."
+    changed = summary({"lb1": 2, "app1": 1}, 61.4)
+    assert changed == "3 changes made to lb1, app1; it took 61 s."
     assert printed_changes(f"more\n--> {changed}\n") == 3
-    unchanged = summary({}, 0.2, None)
+    unchanged = summary({}, 0.2)
     assert unchanged == "Nothing was changed; it took 1 s."
     assert printed_changes(f"--> {unchanged}\n") == 0
-    assert printed_changes(f"--> {summary({'app1': 1}, 2, None)}\n") == 1
+    assert printed_changes(f"--> {summary({'app1': 1}, 2)}\n") == 1
     with pytest.raises(LabError, match="did not print its summary line"):
         printed_changes("Nothing was changed. app1 does not answer; it took its time")

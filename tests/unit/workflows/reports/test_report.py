@@ -1,50 +1,68 @@
 """The report of a run."""
 
 import json
-import subprocess
+import logging
+from dataclasses import replace
+from datetime import UTC, datetime
+from time import time
 
-import pytest
-
-from roles.engine.scripts import script_text
 from roles.engine.steps.run import Outcome
-from session_cluster.reports.steps import Check, record_of, write_report
+from session_cluster.reports.record import Check, record_of
+from session_cluster.reports.steps import write_report
+from session_cluster.reports.timeline import timeline
+from tests.unit.doubles.access_logs import requests
 from tests.unit.doubles.held_lock import HELD
 
-
-def entries(*statuses):
-    return "".join(
-        f'{{"uri":"/,\\"status\\":500","status":{each},"bytes":5}}\n' for each in statuses
-    )
+SERVER = ["blue_state active", "blue_release r1", "blue_port 8080", "blue_store clustered"]
 
 
-@pytest.mark.parametrize("is_rotated", [False, True])
-def test_only_the_requests_during_the_run_count(tmp_path, is_rotated):
-    log = tmp_path / "log"
-    log.write_text(entries(500, 200))
-    variables = {"access_log": str(log), "log_end": f"{log.stat().st_ino} {log.stat().st_size}"}
-    log.write_text(entries(500, 200, 404, 502))
-    if is_rotated:
-        log.rename(tmp_path / "log.1")
-    with log.open("a") as stream:
-        stream.write(entries(200, 499))
-    command = ["sh", "-c", script_text("count_requests", variables)]
-    assert subprocess.check_output(command, text=True) == "2 1 1\n"
-
-
-def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tmp_path):
+def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tmp_path, caplog):
     run = hosts.run(report_folder=str(tmp_path))
-    hosts.all_facts["redis1"], hosts.answers["count_requests"] = ["sessions_in_redis 7"], ["9 1 0"]
+    hosts.all_facts["redis1"], hosts.all_facts["app1"] = ["sessions_in_redis 7"], SERVER
+    now = datetime.now(UTC).isoformat(timespec="seconds")
+    hosts.answers["read_log"] = [
+        f"requests {now} 192.0.2.11:8080 200 - GET / - 9 1.250",
+        f"requests {now} 192.0.2.11:8080 500 203.0.113.1 GET /%3Cscript%3E /x 1 0.1",
+        *("position 1 1", f"now {time():.0f}"),
+    ]
+    caplog.set_level(logging.INFO, "pyinfra")
     for member in run.members:
         run.facts(member)
     hosts.all_facts["redis1"] = ["sessions_in_redis 8"]
     record_of(run).checks.append(Check("app1", "readiness", 2.5, False))
-    write_report(run, Outcome(HELD, "the page <script>", has_worked=True))
+    record_of(run).begin_phase("Start")
+    record_of(run).fail_phase()
+    record_of(run).lost_sessions += [2, None]
+    write_report(run, Outcome(replace(HELD, since=now), "the page <script>", has_worked=True))
     page, data = sorted(tmp_path.iterdir())
     report = json.loads(data.read_text())
     assert report["sessions"][0] == {"store": "Redis", "before": 7, "after": 8}
     assert [(each["seconds"], each["passed"]) for each in report["health_checks"]] == [(2.5, False)]
     assert (report["who"], report["requests"][0]["failed"]) == (HELD.holder, 1)
     assert "failed: the page &lt;script&gt;" in page.read_text()
+    assert "<script" not in page.read_text() and "GET /&lt;script&gt;" in page.read_text()
+    assert "r1: 9 served, 1 failed" in page.read_text() and 'class="failed"' in page.read_text()
+    assert [(each["phase"], each["passed"]) for each in report["phases"]] == [("Start", False)]
+    assert (
+        "Requests: 9 served, 1 failed, longest wait 1.2 s. Sessions: at least 8 kept (at least 7 "
+        "before), at least 2 lost."
+    ) in caplog.messages
+
+
+def test_timeline_follows_an_address_from_one_release_to_the_next():
+    seen = [
+        requests(3, time=100),
+        requests(1, 500, time=102),
+        requests(5, time=103),
+        requests(2, 503, time=101, to="-"),
+        requests(7, 499, time=101),
+    ]
+    assert timeline(seen, [(0, "a:1", "old"), (102.5, "a:1", "new")], 100, 3)["releases"] == {
+        "old": {"served": [3, 0, 0, 0], "failed": [0, 0, 0, 0]},
+        "nginx alone": {"served": [0, 0, 0, 0], "failed": [0, 2, 0, 0]},
+        "new": {"served": [0, 0, 0, 5], "failed": [0, 0, 1, 0]},
+    }
+    assert timeline(seen, [], 100, 3600)["step_seconds"] == 31
 
 
 def test_folder_that_cannot_be_written_fails_no_run(hosts, caplog):

@@ -106,6 +106,7 @@ class Model:
         plan, lost, is_exact = self.plan(goal), 0, not self.fuse
         counted = sum(n or 0 for where, n in plan.losses.items() if where != "in Redis")
         assert not counted or self._has_reason_to_lose(goal), "the plan gives up sessions"
+        failing = "watch" if goal.watches else "check"
         for step in plan.steps:
             for lb in range(len(self.lbs)) if step.action == "route" else ():
                 self.lbs[lb], self.is_holding = tuple(map(timed, step.backends)), True
@@ -116,7 +117,7 @@ class Model:
                 lost += len(before - self.in_memory())
                 assert lost <= counted, "sessions end that the plan has not counted"
                 self._changed(plan)
-                if not works or (step.action == "check" and slot.server in fails_on):
+                if not works or (step.action == failing and slot.server in fails_on):
                     return False
         assert lost == counted or not is_exact, "the plan has counted too many"
         if "in Redis" in plan.losses:
@@ -145,9 +146,9 @@ class Model:
         self.fuse = None
         return False
 
-    def deploy(self, store, fails_on=()):
+    def deploy(self, store, fails_on=(), watches=False):
         revision = (f"r{next(self.numbers)}", store)
-        if self.run(revision, fails_on):
+        if self.run(revision, fails_on, watches=watches):
             self.history.append(revision)
         return revision[0]
 

@@ -89,7 +89,7 @@ class Host:
         elif action == "stop":
             assert slot.name != self.active
             self.units[slot.name] = Unit()
-        return unit.runs or action not in ("probe", "check", "accept")
+        return unit.runs or action not in ("probe", "check", "accept", "watch")
 
     def supervise(self, now):
         """Do what systemd and the supervisor do while no run is alive."""
@@ -98,7 +98,8 @@ class Host:
             unit.runs = bool(unit.checked)
             if name == self.active or not unit.checked or not unit.checked.until:
                 continue
-            if unit.checked.store == "sticky" and not unit.sessions:
+            is_standby = unit.checked.store == "clustered" == self.units[self.active].checked.store
+            if is_standby or (unit.checked.store == "sticky" and not unit.sessions):
                 self.units[name] = Unit()
             elif unit.checked.until <= now and all(each.is_saveable for each in unit.sessions):
                 unit.checked = replace(

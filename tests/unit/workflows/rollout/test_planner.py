@@ -91,3 +91,18 @@ def test_slot_that_has_left_redis_gets_no_sessions_from_there_after_a_kill(steps
     site.wait()
     site.check()
     assert site.in_redis == sessions
+
+
+def test_previous_release_runs_until_the_end_of_the_watch():
+    steps = plan(site_after("clustered"), "clustered", watches=True).steps
+    assert [step.action for step in steps][-4:] == ["route", "drain", "watch", "stop"]
+    assert not plan(site_after(), "clustered", watches=True).slots("watch")
+
+
+def test_previous_release_ends_by_itself_if_the_run_dies_during_the_watch():
+    site = site_after("clustered")
+    site.fuse = (len(plan(site, "clustered", watches=True).steps) - 3, site.kill)
+    new = site.deploy("clustered", watches=True)
+    assert len({slot.revision for slot in site.slots() if slot.runs}) == 2
+    site.wait()
+    assert [slot.revision for slot in site.slots() if slot.runs] == [new]

@@ -29,13 +29,13 @@ class Rollouts(RuleBasedStateMachine):
         self.site = Model(hosts, lbs, batch)
         self.site.deploy(store)
 
-    @rule(store=STORES)
-    def deploy(self, store):
-        self.site.deploy(store)
+    @rule(store=STORES, watches=st.booleans())
+    def deploy(self, store, watches):
+        self.site.deploy(store, watches=watches)
 
-    @rule(store=STORES, server=ANY)
-    def deploy_and_fail(self, store, server):
-        self.site.deploy(store, fails_on=[one_of(self.site.inventory, server)])
+    @rule(store=STORES, server=ANY, in_watch=st.booleans())
+    def deploy_and_fail(self, store, server, in_watch):
+        self.site.deploy(store, [one_of(self.site.inventory, server)], in_watch)
 
     @rule()
     def rollback(self):

@@ -16,6 +16,7 @@ from roles.engine.steps import changes, holding, waiting
 from roles.engine.steps.lock import LockAction, new_lock
 from roles.firewall import steps as firewall
 from roles.lb import steps as lb
+from roles.lb.access_log import AccessLog
 from roles.lb.upstream import ProxiedApp
 from roles.redis import cache_eviction
 from roles.redis import steps as redis
@@ -28,6 +29,7 @@ from session_cluster.provision import differences
 from session_cluster.retire import steps as retiring
 from session_cluster.retire.settings import Retirement
 from session_cluster.visits import in_redis
+from session_cluster.watch.witness import Watched, look_at
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.lb import backends
@@ -44,8 +46,8 @@ from tests.unit.doubles.steps_of_servers import (
 NAMES = sorted(path.stem for each in PACKAGES for path in each.glob("**/scripts/*.sh"))
 USED_NAME = re.compile(r"\$\{?([a-z][a-z0-9_]*)")
 ASSIGNED_NAME = re.compile(r"\b([a-z][a-z0-9_]*)=|\bfor (\w+) in\b|\bread (?:-r )?([\w ]+)")
-# awk has variables of its own.
-AWK = re.compile(r"awk '[^']*'")
+# awk and Perl have variables of their own.
+AWK = re.compile(r"""(?:awk |parse_request=|"\$parse_request")'[^']*'""")
 COMMENT = re.compile(r"(?:^| )# .*$", re.MULTILINE)
 FUNCTION = re.compile(r"^(\w+)\(\) (?:\{ [^\n]* \}$|[{(]$.*?^[})]$)", re.MULTILINE | re.DOTALL)
 
@@ -54,8 +56,8 @@ def without_unused_functions(text: str) -> str:
     """Return a script without the functions of its parts that it doesn't call."""
     text = COMMENT.sub("", text)
     for name, body in {found[1]: found[0] for found in FUNCTION.finditer(text)}.items():
-        # slot.sh calls these by the name of its action.
-        if not name.startswith("do_") and len(re.findall(rf"\b{name}\b", text)) == 1:
+        # slot.sh calls these by the name of its action, and facts.sh by that of a role.
+        if not re.match("do_|print_.*_health", name) and len(re.findall(rf"\b{name}\b", text)) == 1:
             return without_unused_functions(text.replace(body, ""))
     return text
 
@@ -97,6 +99,8 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         (archive,) = app.archive_classes._inner(run, server, artifact)
         archive.execute(host.state, host, {})
     hosts.script_text("addresses", {})
+    look_at(run, Watched(server, "blue", 8080))
+    AccessLog(run, lb1, "0 0").read()
     opening_advice(lambda *asked: run.ask(*asked).lines, lb1, [80], None)
     bring(hosts)
     rehearse(hosts)

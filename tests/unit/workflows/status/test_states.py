@@ -14,7 +14,7 @@ from session_cluster.status.states import with_states
 from tests.unit.doubles.examples import SENDING, cluster
 
 READY = ["active active", "fresh yes", "answered 200"]
-REDIS = ["redis_answers yes", "redis_replication master"]
+REDIS = ["redis_answers yes", "redis_replication master", "redis_accepts_writes yes"]
 BACKED_UP = [*REDIS, f"backup_time {time():.0f}"]
 HEALTHY = {"192.0.2.1": SENDING, "app1": READY, "app2": READY, "redis1": BACKED_UP}
 
@@ -27,6 +27,26 @@ HEALTHY = {"192.0.2.1": SENDING, "app1": READY, "app2": READY, "redis1": BACKED_
         ({"app1": [], "app2": []}, {}, "critical app1"),
         ({"app1": [*READY, "exposed yes"]}, {}, "warning app1: other users"),
         ({"app1": [*READY, "wants_archive yes"]}, {}, "warning app1: its Java"),
+        (
+            {"192.0.2.1": [*SENDING, "symptom down lb request 000"]},
+            {},
+            "critical 192.0.2.1: a request through nginx gets no answer",
+        ),
+        (
+            {"192.0.2.1": [*SENDING, "symptom degraded lb errors 9 50"]},
+            {},
+            "warning 192.0.2.1: 9 of",
+        ),
+        (
+            {"app1": [*READY, "symptom degraded app crashes active 2"]},
+            {},
+            "warning app1: the active",
+        ),
+        (
+            {"redis1": [*REDIS[:2], "symptom down redis refuses_writes OOM"]},
+            {},
+            "critical redis1: Redis refuses",
+        ),
         ({"192.0.2.1": []}, {}, "critical 192.0.2.1: nginx"),
         ({}, {"virtual_ip": "192.0.2.9"}, "critical 192.0.2.1: keepalived"),
         ({"app1": [], "redis1": []}, {}, "critical redis1: Redis does not answer"),

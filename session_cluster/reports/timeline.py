@@ -1,0 +1,52 @@
+"""Sorts a run's requests by release and time."""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Sequence
+from math import ceil
+from typing import Any
+
+from roles.lb.access_log import ABANDONED, Requests
+
+MOST_BARS, MOST_PAGES = 120, 10
+# Stands for the release of requests that no app server has answered.
+NGINX = "nginx alone"
+
+
+def timeline(
+    requests: Iterable[Requests],
+    releases: Sequence[tuple[float, str, str]],
+    began: float,
+    seconds: int,
+) -> dict[str, Any]:
+    """Return each release's served and failed requests, in steps of some seconds.
+
+    `releases` has, oldest first, from which time an address has served a release.
+    """
+    step = ceil((seconds + 1) / MOST_BARS)
+    bars = seconds // step + 1
+    counts = defaultdict[str, dict[str, list[int]]](
+        lambda: {"served": [0] * bars, "failed": [0] * bars}
+    )
+    for each in sorted(requests, key=lambda each: each.time):
+        if each.status == ABANDONED:
+            continue
+        # The log has whole seconds.
+        served = (
+            name
+            for at, to, name in reversed(releases)
+            if to == each.upstream and at < each.time + 1
+        )
+        bar = min(bars - 1, max(0, int(each.time - began) // step))
+        counts[next(served, NGINX)]["failed" if each.has_failed else "served"][bar] += each.count
+    return {"step_seconds": step, "releases": dict(counts)}
+
+
+def failed_pages(requests: Iterable[Requests]) -> list[dict[str, object]]:
+    failed = Counter[tuple[str, int]]()
+    for each in requests:
+        if each.has_failed:
+            failed[each.page, each.status] += each.count
+    return [
+        {"page": page, "status": status, "failed": count}
+        for (page, status), count in failed.most_common(MOST_PAGES)
+    ]

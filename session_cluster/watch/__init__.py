@@ -1,0 +1,1 @@
+"""Watches a release after its cutover."""

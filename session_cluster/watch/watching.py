@@ -1,0 +1,118 @@
+"""Collects the evidence for a release: its requests, its processes and its journey."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from time import monotonic, time
+
+import gevent
+from gevent.pool import Group
+from pyinfra import logger
+
+from roles.lb.access_log import ABANDONED, AccessLog, Requests
+from session_cluster.cluster.facts import HostFacts
+from session_cluster.reports.record import record_of
+from session_cluster.run.run import Run
+from session_cluster.watch.error_rates import Tally
+from session_cluster.watch.judge import Judge, Verdict
+from session_cluster.watch.witness import Slots, Watched, look_at
+
+LOOK_SECONDS, JOURNEY_SECONDS = 1, 10
+# The previous release is judged by about its last 5,000 requests, within an hour.
+BASELINE_BYTES, BASELINE_SECONDS = 2 * 2**20, 3600
+# As in roles/app/scripts/parts/health.sh.
+MANY_CRASHES = 2
+
+
+class Watch:
+    """One watch; `previous` are the slots that still run the previous release."""
+
+    def __init__(self, run: Run, new: Sequence[Watched], previous: Sequence[Watched]) -> None:
+        self.run, self.new, self.previous = run, new, previous
+        self.slots = Slots(run, new, previous)
+        self.judge = Judge(self.slots, Tally())
+        self.began = time()
+        self.logs = [
+            AccessLog(run, lb, run.first_facts.get(lb, HostFacts()).log_end)
+            for lb in run.cluster.lb
+        ]
+        self.looks = {each: look_at(run, each) for each in new}
+        # The slot that a verdict is about.
+        self.suspect = new[0]
+        self._crash: str | None = None
+
+    def _read(self, back: int = 0) -> list[Requests]:
+        parts = Group().map(lambda log: log.read(back) or [], self.logs)
+        # Without an upstream, nginx has answered by itself, as in maintenance mode.
+        return [r for part in parts for r in part if r.upstream != "-" and r.status != ABANDONED]
+
+    def _count_requests(self) -> None:
+        requests = self._read()
+        new, old = ({each.address for each in slots} for slots in (self.new, self.previous))
+        self.judge.old.add(each for each in requests if each.upstream in old)
+        # After a restart in place, the previous release had the same address.
+        self.judge.add([r for r in requests if r.upstream in new and r.time >= self.began - 1])
+
+    def _find_crash(self, instance: Watched) -> None:
+        before, now = self.looks[instance], look_at(self.run, instance)
+        if now.process is None:
+            return
+        self.looks[instance] = now
+        if before.process is not None and (now.process != before.process or not now.process):
+            seconds = time() - self.began
+            self.suspect = instance
+            self._crash = self._crash or f"{instance} has crashed after {seconds:.0f} s"
+            record_of(self.run).lost_sessions.append(before.sessions or 0)
+
+    def _failed_journey(self, wait: float) -> str | None:
+        gevent.sleep(wait)
+        for instance in self.new:
+            if error := self.slots.visits(instance).failed_journey():
+                self.suspect = instance
+                return f"the journey fails on {instance}: {error}"
+        return None
+
+    def _of_crash(self) -> Verdict | None:
+        if not self._crash:
+            return None
+        if self.slots.at_first.crashes >= MANY_CRASHES:
+            return Verdict(self._crash, stays="the previous release has kept crashing too")
+        return self.judge.of_crash(self._crash)
+
+    def verdict(self, seconds: int) -> Verdict | None:
+        """Watch for so long, or until the release is clearly worse; None if nothing is wrong."""
+        earlier = self._read(BASELINE_BYTES)
+        self.judge.old.add(each for each in earlier if each.time > self.began - BASELINE_SECONDS)
+        end = monotonic() + seconds
+        journey = gevent.spawn(self._failed_journey, min(JOURNEY_SECONDS, seconds))
+        try:
+            while not self.run.lease.lost_on:
+                gevent.wait([journey], LOOK_SECONDS)
+                counting = gevent.spawn(self._count_requests)
+                Group().map(self._find_crash, self.new)
+                counting.get()
+                if found := self._of_crash() or self.judge.of_errors():
+                    return found
+                if not journey.ready():
+                    continue
+                error, left = journey.get(), end - monotonic()
+                if error and (found := self.judge.of_journey(error)):
+                    return found
+                # A journey that has failed without an excuse is repeated, even after the end.
+                if left <= 0 and (not error or self.judge.excused):
+                    return self._last_word(error)
+                wait = 0 if error else min(JOURNEY_SECONDS, left)
+                journey = gevent.spawn(self._failed_journey, wait)
+        finally:
+            journey.kill()
+        return None
+
+    def _last_word(self, journey_error: str | None) -> Verdict | None:
+        excused = self.judge.excused
+        if excused and (journey_error or self._crash):
+            return excused
+        if excused and (outage := self.slots.outage()):
+            return replace(excused, stays=outage)
+        log = logger.warning if self.judge.new.errors else logger.info
+        for line in self.judge.summary():
+            log(line)
+        return None

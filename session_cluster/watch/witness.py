@@ -1,0 +1,82 @@
+"""Looks at the slots of a release and of the previous one, on their hosts and as a visitor."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from roles.engine.facts import facts_in, number, read_facts
+from roles.engine.member import Member
+from session_cluster.run.run import Run
+from session_cluster.visits.health_checks import Visits
+
+LOOK_SECONDS = 10
+UNAVAILABLE = 503
+
+
+@dataclass(frozen=True)
+class Watched:
+    """A slot of a server."""
+
+    member: Member
+    name: str
+    port: int
+
+    @property
+    def address(self) -> str:
+        return f"{self.member.url_address}:{self.port}"
+
+    def __str__(self) -> str:
+        return f"{self.member.name} ({self.name})"
+
+
+@dataclass(frozen=True)
+class Look:
+    """The output of look_at_slot.sh; `process` is None if the host doesn't answer."""
+
+    process: int | None = number()
+    sessions: int | None = number()
+    crashes: int = number(0)
+    health: int = number(0)
+
+
+def look_at(run: Run, instance: Watched, is_thorough: bool = False) -> Look:
+    variables = {
+        "name": instance.name,
+        "thorough": "yes" * is_thorough,
+        "url_address": instance.member.url_address,
+        "actuator": run.decision.actuator,
+    }
+    result = run.ask(instance.member, "look_at_slot", variables, LOOK_SECONDS)
+    return read_facts(Look, facts_in(result.lines))
+
+
+class Slots:
+    """The new release's slots, and those that still run the previous one, as a witness."""
+
+    def __init__(self, run: Run, new: Sequence[Watched], previous: Sequence[Watched]) -> None:
+        self.run, self.new = run, new
+        # After restarts in place, only the new release can report on the database and Redis.
+        self.old = previous[0] if previous else None
+        self.at_first = look_at(run, self.old or new[0], is_thorough=True)
+
+    def visits(self, instance: Watched) -> Visits:
+        return Visits(self.run, instance.member, instance.port)
+
+    def outage(self) -> str | None:
+        if self.old and (error := self.visits(self.old).failed_attempt()):
+            return f"the previous release fails its journey too ({error})"
+        instance = self.old or self.new[0]
+        health = look_at(self.run, instance, is_thorough=True).health
+        # Some apps always report a part as down.
+        if health == UNAVAILABLE != self.at_first.health:
+            return f"Actuator on {instance} reports an outage, such as of the database or Redis"
+        return None
+
+    def fails(self, path: str) -> tuple[bool, bool]:
+        if self.old is None:
+            return False, False
+        # The new release first: an outage that begins meanwhile then hits the previous one too.
+        # And last: one that has ended meanwhile no longer hits it.
+        first, old, last = (
+            self.visits(each).fails(path) for each in (self.new[0], self.old, self.new[0])
+        )
+        return first and last, old

@@ -1,0 +1,41 @@
+package kit.sample;
+
+import jakarta.servlet.Filter;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletResponse;
+import jakarta.servlet.http.HttpServletRequest;
+import java.io.IOException;
+import java.util.Timer;
+import java.util.TimerTask;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.springframework.stereotype.Component;
+
+/** Gives the sample app the fault in the variable FAULT, which only visitors from nginx meet. */
+@Component
+public class Faulty implements Filter {
+    private final AtomicInteger visits = new AtomicInteger();
+
+    @Override
+    public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
+            throws IOException, ServletException {
+        HttpServletRequest http = (HttpServletRequest) request;
+        String fault = System.getenv("FAULT");
+        boolean isFromNginx = String.valueOf(http.getHeader("X-Request-ID")).matches("[0-9a-f]{32}");
+        int visit = isFromNginx ? visits.incrementAndGet() : -1;
+        if (fault.equals("crash") && visit == 1) {
+            new Timer(true).schedule(new TimerTask() {
+                @Override
+                public void run() {
+                    Runtime.getRuntime().halt(3);
+                }
+            }, 30_000);
+        }
+        if (fault.equals("page") && http.getRequestURI().equals("/compose")
+                || fault.equals("share") && visit % 20 == 0) {
+            throw new IllegalStateException("the release is faulty");
+        }
+        chain.doFilter(request, response);
+    }
+}

@@ -1,0 +1,85 @@
+"""Forty visitors from several addresses, who request a page every second and note its status."""
+
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field
+from itertools import cycle
+from threading import Event, Thread
+from time import monotonic
+
+import httpx
+
+from session_cluster.visits.clients import lb_client
+from session_cluster.visits.visitor import Visitor
+from session_cluster.visits.walk import StepFailedError
+from tests.lab.regulars import PATIENCE_SECONDS
+
+VISITORS = 40
+
+
+@dataclass
+class Noted:
+    # When each request that failed has ended, and each that had to wait for a restart.
+    errors: list = field(default_factory=list)
+    waits: list = field(default_factory=list)
+    requests: int = 0
+    sessions_lost: int = 0
+
+    def __str__(self):
+        first = min(self.errors, default=0)
+        last = max(self.errors, default=0)
+        held = max((each for each in self.waits if each > last > 0), default=last)
+        return (
+            f"{VISITORS} visitors, {self.requests} requests, {len(self.errors)} failed, "
+            f"{self.sessions_lost} sessions lost; after the first error, the last came at "
+            f"{last - first:.1f} s, and the last held request ended at {held - first:.1f} s"
+        )
+
+
+def _browse(visitor, pages, noted, is_over, number):
+    # Spread over a second.
+    is_over.wait(number / VISITORS)
+    for page in cycle(pages):
+        began, has_failed = monotonic(), True
+        with suppress(httpx.HTTPError):
+            has_failed = visitor.client.get(page).is_server_error
+        noted.requests += 1
+        if has_failed or monotonic() - began > 3:
+            (noted.errors if has_failed else noted.waits).append(monotonic())
+        if is_over.wait(1):
+            return
+
+
+@contextmanager
+def browsing(target, pages):
+    """Let visitors with a session, and as many without, request pages; then check the sessions."""
+    settings, lb = target.cluster.settings, target.cluster.lb[0]
+    sources, noted, is_over = cycle(target.visitor_addresses(lb)), Noted(), Event()
+    clients = [
+        lb_client(settings, target.visitors_address(lb), next(sources), PATIENCE_SECONDS)
+        for _ in range(VISITORS)
+    ]
+    visitors = [Visitor(client, settings.journey, {}) for client in clients]
+    for visitor in visitors:
+        visitor.client.headers["Connection"] = "close"
+    for visitor in visitors[::2]:
+        visitor.arrive()
+    threads = [
+        Thread(target=_browse, args=(visitor, pages, noted, is_over, number))
+        for number, visitor in enumerate(visitors)
+    ]
+    for thread in threads:
+        thread.start()
+    try:
+        yield noted
+    finally:
+        is_over.set()
+        for thread in threads:
+            thread.join()
+    for visitor in visitors[::2]:
+        try:
+            visitor.look()
+        except StepFailedError:
+            noted.sessions_lost += 1
+    for client in clients:
+        client.close()
+    print(noted)

@@ -1,0 +1,111 @@
+"""The scripts that read the access log: for a run, and for the health of a load balancer."""
+
+import os
+import subprocess
+from time import time
+
+import pytest
+
+from roles.engine.scripts import script_part, script_text
+from roles.lb.access_log import parse_log
+from tests.unit.doubles.access_logs import line
+
+
+def read(log, position="0 0", back=0, now=None):
+    variables = {"access_log": str(log), "position": position, "back": str(back)}
+    output = subprocess.check_output(["sh", "-c", script_text("read_log", variables)], text=True)
+    return parse_log(output.splitlines(), now or time())
+
+
+def statuses(found):
+    return sorted(each.status for each in found for _ in range(each.count))
+
+
+@pytest.mark.parametrize("rotation", ["none", "move", "truncate"])
+def test_each_request_is_read_once(tmp_path, rotation):
+    log = tmp_path / "log"
+    log.write_text(line(500) + line(200) + line(200) + line(503)[:20])
+    found, position = read(log)
+    assert statuses(found) == [200, 200, 500]
+    with log.open("a") as stream:
+        stream.write(line(503)[20:])
+    if rotation == "move":
+        log.rename(tmp_path / "log.1")
+    with log.open("w" if rotation == "truncate" else "a") as stream:
+        stream.write(line(499) + line(404))
+    found, position = read(log, position)
+    assert statuses(found) == [200, 499, *[503] * (rotation != "truncate")]
+    assert read(log, position) == ([], position)
+
+
+def test_only_the_end_of_a_large_log_is_read(tmp_path):
+    log = tmp_path / "log"
+    with log.open("w") as stream:
+        # Reading it all would take a terabyte of memory.
+        stream.seek(2**40)
+        stream.write(line(500) * 3)
+    position = f"{log.stat().st_ino} {log.stat().st_size}"
+    with log.open("a") as stream:
+        stream.write(line(502))
+    assert statuses(read(log, position, back=len(line()) * 2 + 9)[0]) == [500, 500]
+    assert statuses(read(log, position)[0]) == [502]
+
+
+@pytest.mark.parametrize(
+    ("uri", "page"),
+    [
+        ("/cart/12/items?token=s3cret", "GET /cart/*/items"),
+        ("/cart;jsessionid=s3cret", "GET /cart"),
+        ("/reset/0123456789abcdef0123/v1", "GET /reset/*/v1"),
+        ("/장바구니 100%", "GET /장바구니 100%"),
+        ('/","status":200,"x":"\\', 'GET /","status":200,"x":"\\'),
+        ("/\x1b[2J", "GET /%1B[2J"),
+    ],
+)
+def test_path_is_text_without_query_and_ids(tmp_path, uri, page):
+    (tmp_path / "log").write_text(line(500, uri, "192.0.2.11:8080 : [2001:db8::1]:8080"))
+    ((found,), _) = read(tmp_path / "log")
+    assert (found.page, found.status, found.upstream) == (page, 500, "[2001:db8::1]:8080")
+    assert "s3cret" not in found.example
+
+
+def test_health_checks_websockets_and_damaged_lines_distort_nothing(tmp_path):
+    own = line(502, visitor_request_id="session-cluster-health")
+    text = own + line(101, seconds=3600) + "not JSON\n" + line(seconds=2.5)
+    (tmp_path / "log").write_bytes(text.encode() + line(uri="/?").encode().replace(b"?", b"\xff"))
+    found, _ = read(tmp_path / "log")
+    assert statuses(found) == [200] * 3 and max(each.longest_seconds for each in found) == 2.5
+
+
+def test_times_follow_this_machines_clock(tmp_path):
+    (tmp_path / "log").write_text(line())
+    ((found,), _) = read(tmp_path / "log", now=time() + 3600)
+    assert abs(found.time - time() - 3600) < 60
+
+
+@pytest.mark.parametrize(
+    ("parts", "symptoms"),
+    [
+        (([()] * 99 + [(500,)]) * 4, ""),
+        (([()] * 19 + [(500,)]) * 4 + [()] * 20, "errors 4 100"),
+        ([(502,)] * 50, "errors 50 50|page 50 GET /"),
+        ([(502, "/_errors/502.html")] * 50 + [()] * 10, ""),
+        (([()] * 99 + [(500, "/pay/7")]) * 5, "page 5 GET /pay/*"),
+        ([(500, "/", "-", time() - 600)] * 50, ""),
+    ],
+    ids=["1 %", "5 %", "all", "over", "one page", "long ago"],
+)
+def test_recent_errors_are_a_symptom(tmp_path, parts, symptoms):
+    (tmp_path / "log").write_text("".join(line(*each) for each in parts))
+    (tmp_path / "site").touch()
+    script = f"{script_part('lb/scripts/parts/health.sh')}\nprint_recent_errors"
+    places = {"access_log": tmp_path / "log", "state": tmp_path, "site_file": tmp_path / "site"}
+
+    def found():
+        output = subprocess.check_output(["sh", "-c", script], env=os.environ | places, text=True)
+        return output.replace("symptom degraded lb ", "").strip().replace("\n", "|")
+
+    assert found() == symptoms
+    # A cutover.
+    (tmp_path / "lb").touch()
+    assert found() == ""
