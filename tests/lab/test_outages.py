@@ -14,7 +14,10 @@ DATA = (f"metrics_folder={FOLDER}", "backup_max_hours=0")
 APPS, HOSTS = ["app1", "app2"], ["lb1", "app1", "app2", "redis1"]
 REDIS = f"REDISCLI_AUTH=$(cat {PATHS.redis_admin_password_file}) redis-cli"
 PROCESS = f"$(systemctl show -p MainPID --value {ACTIVE_UNIT})"
-CRASH = f"kill -KILL {PROCESS}; until [ {PROCESS} = 0 ]; do :; done; while [ {PROCESS} = 0 ]; do sleep 0.2; done"
+CRASH = (
+    f"kill -KILL {PROCESS}; until [ {PROCESS} = 0 ]; do :; done;"
+    f" while [ {PROCESS} = 0 ]; do sleep 0.2; done"
+)
 UPSTREAM = f"{PATHS.upstream_file} && systemctl reload nginx"
 # The hosts, the fault, its end, and what the status says.
 OUTAGES = {

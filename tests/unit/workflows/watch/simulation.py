@@ -52,7 +52,7 @@ class Site:
         old = Tally()
         old.add(self._visits(self.old, self.earlier_requests))
         self.judge = Judge(self, old)
-        for self.second in range(1, 61):  # noqa: B020
+        for self.second in range(1, 61):
             count = int(self.per_second + self.random.random())
             self.judge.add(self._visits(self.new, count))
             if verdict := self.judge.of_errors():
