@@ -20,7 +20,6 @@ from session_cluster.patch.host_patch import find_updates
 from session_cluster.provision.hosts import metrics_script
 from session_cluster.rehearsal import copies
 from session_cluster.rehearsal.pages import Instance, Pages
-from session_cluster.reports.steps import count_requests
 from session_cluster.rollout.site import Slot
 from session_cluster.rollout.slot_actions import act
 from session_cluster.visits import virtual_ip as virtual_ip_visit
@@ -88,7 +87,6 @@ def patch_and_monitor(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) ->
         host_patch.HostPatch(run, member, Updates())._update(Updates())
     with pytest.raises(RefusedError, match="No load balancer took the virtual address"):
         move_address(run, member, run.cluster.lb)
-    count_requests(run, member)
     (install,) = monitoring.apply._inner(run, member, metrics_script(run.cluster, member))
     install.function(run.inventory.state, run.host(member), *install.args)
 

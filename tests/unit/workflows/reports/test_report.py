@@ -44,8 +44,8 @@ def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tm
     assert "r1: 9 served, 1 failed" in page.read_text() and 'class="failed"' in page.read_text()
     assert [(each["phase"], each["passed"]) for each in report["phases"]] == [("Start", False)]
     assert (
-        "Requests: 9 served, 1 failed, longest wait 1.2 s. Sessions: at least 8 kept (at least 7 "
-        "before), at least 2 lost."
+        "Requests: 9 served, 1 failed, longest wait 1.2 s. Sessions: 8 kept (7 before), "
+        "at least 2 lost."
     ) in caplog.messages
 
 
