@@ -31,7 +31,7 @@ OUTAGES = {
     ),
     "no route to the apps": (
         ["lb1"],
-        "ip rule add pref 9 ipproto tcp dport 8080 unreachable",
+        "ip rule add pref 9 ipproto 6 dport 8080 unreachable",
         "ip rule del pref 9",
         "a request through nginx gets 502",
     ),
@@ -57,7 +57,7 @@ OUTAGES = {
     # Each app is ready, and so is Redis.
     "one app can't reach Redis": (
         ["app2"],
-        "ip rule add pref 9 ipproto tcp dport 6379 unreachable",
+        "ip rule add pref 9 ipproto 6 dport 6379 unreachable",
         "ip rule del pref 9",
         "requests have failed",
     ),

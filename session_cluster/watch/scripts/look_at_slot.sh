@@ -4,7 +4,6 @@
 . engine/scripts/parts/basics.sh
 . app/scripts/parts/slots.sh
 . app/scripts/parts/actuator.sh
-. app/scripts/parts/health.sh
 
 use_slot "$name"
 count_sessions

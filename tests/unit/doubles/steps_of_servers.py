@@ -87,7 +87,7 @@ def patch_and_monitor(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) ->
         host_patch.HostPatch(run, member, Updates())._update(Updates())
     with pytest.raises(RefusedError, match="No load balancer took the virtual address"):
         move_address(run, member, run.cluster.lb)
-    (install,) = monitoring.apply._inner(run, member, metrics_script(run.cluster, member))
+    (install,) = monitoring.apply._inner(run, member, metrics_script(run, member))
     install.function(run.inventory.state, run.host(member), *install.args)
 
 

@@ -23,3 +23,11 @@ ask_readiness() { # sets status (000: no answer), and answer: the status and a r
         -H 'X-Forwarded-Proto: https' "$url" || true)
     status=${answer%% *}
 }
+
+# From loopback, so that the supervisor doesn't take it for a visitor. Without the first header, Spring Security
+# would create a session to continue the request after a login.
+status_from_loopback() { # status_from_loopback URL [METHOD]: prints 000 if there is no answer
+    case "$1" in "http://["*) from=::1 ;; *) from=127.0.0.1 ;; esac
+    curl --noproxy '*' -sg -X "${2:-GET}" -o /dev/null -w '%{http_code}' --max-time 4 --interface "$from" \
+        -H 'X-Requested-With: XMLHttpRequest' -H 'X-Forwarded-Proto: https' "$1" || true
+}

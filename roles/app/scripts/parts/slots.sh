@@ -46,3 +46,9 @@ count_sessions() { # sets loaded, live, expired and unsaveable; the last is empt
     loaded=${1:-} live=${2:-} expired=${3:-} unsaveable=''
     [ "${5:-}" != true ] || unsaveable=$((live > 200 ? $4 * live / 200 : $4))
 }
+
+count_crashes() { # count_crashes SINCE: how often systemd has restarted the slot, within ten minutes at most
+    set -- "$1" "$(($(date +%s) - 600))"
+    journalctl -q -o cat --since "@$(($1 > $2 ? $1 : $2))" "UNIT=$slot_unit" \
+        MESSAGE_ID=5eb03494b6584870a536b337290809b3 2>/dev/null | wc -l
+}
