@@ -16,6 +16,7 @@ from bench.repeating import repeat, round_title
 from bench.site import Site, bare_site
 from bench.slots import slot_figures
 from bench.verifying import verification_figures
+from bench.watch import watch_figures
 from lab.phases import Phases
 
 LAB = "session-bench"
@@ -97,6 +98,7 @@ PARTS: Mapping[str, Callable[[Phases], list[Figure]]] = {
     "requests": request_figures,
     "release": release_figures,
     "slots": slot_figures,
+    "watch": watch_figures,
     "growth": growth_figures,
     "servers": many_servers_figures,
     "verification": verification_figures,

@@ -1,6 +1,8 @@
 """While visitors get errors, neither the status, nor the verification, nor the alerts say OK."""
 
+import shlex
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -92,6 +94,15 @@ def visit(rig, times):
     with rig.client() as client:
         for _ in range(times):
             client.post("/note", content="a note")
+
+
+def test_site_down_tells_sites_apart_and_lasts(rig):
+    cases = shlex.quote(Path(__file__).with_name("alerts.yml").read_text())
+    script = f"printf %s {cases} >/tmp/alerts.yml && promtool test rules /tmp/alerts.yml 2>&1; true"
+    assert "SUCCESS" in (output := rig.run("app1", script)), output
+    assert 'site="lab"' in rig.run(
+        "lb1", f"systemctl start {PATHS.metrics_unit}; cat {FOLDER}/session*.prom"
+    )
 
 
 @pytest.mark.parametrize("outage", OUTAGES)
