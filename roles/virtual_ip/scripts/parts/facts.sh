@@ -2,8 +2,8 @@
 # keepalived's virtual addresses, and another host that has the configured one.
 
 apps_with() { # apps_with ADDRESS
-    grep -lF "# Virtual address: $1 at " "${site_link%/*}"/* 2>/dev/null | while read -r site; do
-        printf ' %s' "$(basename "$site")"
+    grep -lF "# Virtual address: $1 at " "${site_link%/*}"/* 2>/dev/null | while read -r other; do
+        printf ' %s' "$(basename "$other")"
     done
 }
 
