@@ -64,9 +64,12 @@ class AccessLog:
     def __init__(self, hosts: Hosts, lb: Member, position: str) -> None:
         self.hosts, self.lb, self.position = hosts, lb, position
 
-    def read(self, back: int = 0) -> list[Requests] | None:
-        """Return the new requests, or those of `back` bytes before; None if the host is down."""
-        variables = {"position": self.position, "back": str(back)}
+    def read(self, back: int = 0, since: int = 0) -> list[Requests] | None:
+        """Return the new requests, or those of `back` bytes before; None if the host is down.
+
+        Only requests after `since` count, a Unix time by the host's clock.
+        """
+        variables = {"position": self.position, "back": str(back), "since": str(since)}
         result = self.hosts.ask(self.lb, "read_log", variables, READ_SECONDS)
         if not result.succeeded or not result.lines:
             return None

@@ -25,6 +25,8 @@ class HostFacts(
     redis_accepts_writes: bool = flag()
     # The inode and the size of a load balancer's access log.
     log_end: str = text("0 0")
+    # When it last loaded its configuration, by its own clock.
+    last_cutover: int = number(0)
     # The Unix time of the last backup, and the error if the last attempt failed.
     backup_time: int = number(0)
     backup_error: str | None = text()

@@ -31,17 +31,18 @@ class Watch:
         self.slots = Slots(run, new, previous)
         self.judge = Judge(self.slots, Tally())
         self.began = time()
-        self.logs = [
-            AccessLog(run, lb, run.first_facts.get(lb, HostFacts()).log_end)
-            for lb in run.cluster.lb
-        ]
+        self.before = {lb: run.first_facts.get(lb, HostFacts()) for lb in run.cluster.lb}
+        self.logs = [AccessLog(run, lb, facts.log_end) for lb, facts in self.before.items()]
         self.looks = {each: look_at(run, each) for each in new}
         # The slot that a verdict is about.
         self.suspect = new[0]
         self._crash: str | None = None
 
     def _read(self, back: int = 0) -> list[Requests]:
-        parts = Group().map(lambda log: log.read(back) or [], self.logs)
+        # Errors from before the last cutover may be those of a release that was rolled back.
+        parts = Group().map(
+            lambda log: log.read(back, self.before[log.lb].last_cutover) or [], self.logs
+        )
         # Without an upstream, nginx has answered by itself, as in maintenance mode.
         return [r for part in parts for r in part if r.upstream != "-" and r.status != ABANDONED]
 
@@ -80,7 +81,8 @@ class Watch:
 
     def verdict(self, seconds: int) -> Verdict | None:
         """Watch for so long, or until the release is clearly worse; None if nothing is wrong."""
-        earlier = self._read(BASELINE_BYTES)
+        addresses = {each.address for each in self.previous or self.new}
+        earlier = (each for each in self._read(BASELINE_BYTES) if each.upstream in addresses)
         self.judge.old.add(each for each in earlier if each.time > self.began - BASELINE_SECONDS)
         end = monotonic() + seconds
         journey = gevent.spawn(self._failed_journey, min(JOURNEY_SECONDS, seconds))

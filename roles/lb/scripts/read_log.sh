@@ -5,7 +5,9 @@
 
 # shellcheck disable=SC2086
 perl -e "$parse_request"'
-    my ($log, $inode, $offset, $back) = @ARGV;
+    use POSIX "strftime";
+    my ($log, $inode, $offset, $back, $since) = @ARGV;
+    $since = strftime("%Y-%m-%dT%H:%M:%S", localtime $since);
     my ($position, %count, %longest, %example, %paths) = "$inode $offset";
     for my $name ("$log.1", $log) {
         open(my $file, "<", $name) or next;
@@ -20,6 +22,7 @@ perl -e "$parse_request"'
             last if $line !~ /\n$/;
             $at += length $line;
             my $r = parse_request($line) or next;
+            next if substr($r->{time}, 0, 19) le $since;
             my $failed = $r->{status} >= 499;
             # Scanners ask for thousands of paths.
             my $path = $failed || $paths{$r->{group}} || keys %paths < 500 ? $r->{group} : "*";
@@ -33,4 +36,4 @@ perl -e "$parse_request"'
     }
     printf "requests %s %s %d %.3f\n", $_, $example{$_}, $count{$_}, $longest{$_} for keys %count;
     print "position $position\nnow ", time, "\n";
-' "$access_log" $position "$back"
+' "$access_log" $position "$back" "$since"

@@ -37,6 +37,10 @@ print_recent_errors() {
         if (@failed >= 3 && @failed >= 0.03 * $requests && $expected < 10) {
             printf "symptom degraded lb errors %d %d\n", scalar @failed, $requests;
         }
+        # An outage that has just begun is still a small share of five minutes.
+        elsif (@failed >= 5 && $requests - $failed[-5] < 25 && $expected < 10) {
+            printf "symptom degraded lb errors 5 %d\n", $requests - $failed[-5] + 1;
+        }
         my ($worst) = sort { $streak{$b} <=> $streak{$a} } keys %streak;
         print "symptom degraded lb page $streak{$worst} $worst\n" if $streak{$worst} >= 5;
     ' "$access_log" "$state/lb" "$(grep '^# Maintenance: on' "$site_file")"

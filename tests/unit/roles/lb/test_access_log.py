@@ -11,8 +11,9 @@ from roles.lb.access_log import parse_log
 from tests.unit.doubles.access_logs import line
 
 
-def read(log, position="0 0", back=0, now=None):
+def read(log, position="0 0", back=0, now=None, since=0):
     variables = {"access_log": str(log), "position": position, "back": str(back)}
+    variables["since"] = str(since)
     output = subprocess.check_output(["sh", "-c", script_text("read_log", variables)], text=True)
     return parse_log(output.splitlines(), now or time())
 
@@ -77,6 +78,11 @@ def test_health_checks_websockets_and_damaged_lines_distort_nothing(tmp_path):
     assert statuses(found) == [200] * 3 and max(each.longest_seconds for each in found) == 2.5
 
 
+def test_requests_before_a_cutover_are_left_out(tmp_path):
+    (tmp_path / "log").write_text(line(500, at=time() - 90) + line(200, at=time() - 30))
+    assert statuses(read(tmp_path / "log", since=int(time()) - 60)[0]) == [200]
+
+
 def test_times_follow_this_machines_clock(tmp_path):
     (tmp_path / "log").write_text(line())
     ((found,), _) = read(tmp_path / "log", now=time() + 3600)
@@ -91,9 +97,10 @@ def test_times_follow_this_machines_clock(tmp_path):
         ([(502,)] * 50, "errors 50 50|page 50 GET /"),
         ([(502, "/_errors/502.html")] * 50 + [()] * 10, ""),
         (([()] * 99 + [(500, "/pay/7")]) * 5, "page 5 GET /pay/*"),
+        ([()] * 500 + [(500,), ()] * 5, "errors 5 10"),
         ([(500, "/", "-", time() - 600)] * 50, ""),
     ],
-    ids=["1 %", "5 %", "all", "over", "one page", "long ago"],
+    ids=["1 %", "5 %", "all", "over", "one page", "just begun", "long ago"],
 )
 def test_recent_errors_are_a_symptom(tmp_path, parts, symptoms):
     (tmp_path / "log").write_text("".join(line(*each) for each in parts))
