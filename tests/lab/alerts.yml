@@ -2,14 +2,16 @@
 rule_files: [/etc/prometheus/rules.yml]
 tests:
   - name: staging is up, and production is down
+    interval: 1m
     input_series:
       - {series: 'session_cluster_up{app="shop", site="staging", role="lb"}', values: 1x10}
-      - {series: 'session_cluster_up{app="shop", site="production", role="lb"}', values: 0x10}
+      - {series: 'session_cluster_up{app="shop", site="production", role="lb"}', values: "0x10"}
     promql_expr_test:
       - expr: count by (site) (ALERTS{alertname="SessionClusterSiteDown"})
         eval_time: 9m
         exp_samples: [{labels: '{site="production"}', value: 1}]
   - name: the app server has been off for three hours
+    interval: 1m
     input_series:
       - {series: 'session_cluster_role_needed{app="shop", site="production", role="app"}', values: 1x200}
       - {series: 'session_cluster_up{app="shop", site="production", role="app"}', values: 1x10}
@@ -18,6 +20,7 @@ tests:
         eval_time: 190m
         exp_samples: [{labels: '{site="production"}', value: 1}]
   - name: all hosts have been off for three hours
+    interval: 1m
     input_series:
       - {series: 'session_cluster_role_needed{app="shop", site="production", role="app"}', values: 1x10}
       - {series: 'session_cluster_up{app="shop", site="production", role="app"}', values: 1x10}
@@ -26,6 +29,7 @@ tests:
         eval_time: 190m
         exp_samples: [{labels: '{site="production"}', value: 1}]
   - name: a swap to sticky ends the role redis
+    interval: 1m
     input_series:
       - {series: 'session_cluster_role_needed{app="shop", site="production", role="app"}', values: 1x30}
       - {series: 'session_cluster_up{app="shop", site="production", role="app"}', values: 1x30}

@@ -39,6 +39,9 @@ def _browse(visitor, pages, noted, is_over, number):
     # Spread over a second.
     is_over.wait(number / VISITORS)
     for page in cycle(pages):
+        # In `sticky`, only new visitors meet a new release.
+        if number % 2 and page == pages[-1]:
+            visitor.client.cookies.clear()
         began, has_failed = monotonic(), True
         with suppress(httpx.HTTPError):
             has_failed = visitor.client.get(page).is_server_error
@@ -51,7 +54,7 @@ def _browse(visitor, pages, noted, is_over, number):
 
 @contextmanager
 def browsing(target, pages):
-    """Let visitors with a session, and as many without, request pages; then check the sessions."""
+    """Let visitors with a session, and as many new ones, request pages; then check the sessions."""
     settings, lb = target.cluster.settings, target.cluster.lb[0]
     sources, noted, is_over = cycle(target.visitor_addresses(lb)), Noted(), Event()
     clients = [

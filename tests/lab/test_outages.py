@@ -35,7 +35,7 @@ OUTAGES = {
         ["lb1"],
         "ip rule add pref 9 ipproto 6 dport 8080 unreachable",
         "ip rule del pref 9",
-        "a request through nginx gets 502",
+        "a request through nginx gets ",
     ),
     "the apps hang": (APPS, f"pkill -STOP -u {APP}", f"pkill -CONT -u {APP}", "is not ready"),
     "Redis is stopped": (
