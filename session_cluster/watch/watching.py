@@ -51,7 +51,11 @@ class Watch:
         new, old = ({each.address for each in slots} for slots in (self.new, self.previous))
         self.judge.old.add(each for each in requests if each.upstream in old)
         # After a restart in place, the previous release had the same address.
-        self.judge.add([r for r in requests if r.upstream in new and r.time >= self.began - 1])
+        own = [each for each in requests if each.upstream in new and each.time >= self.began - 1]
+        self.judge.add(own)
+        failing = {each.upstream for each in own if each.has_failed}
+        if not self._crash:
+            self.suspect = next((s for s in self.new if s.address in failing), self.suspect)
 
     def _find_crash(self, instance: Watched) -> None:
         before, now = self.looks[instance], look_at(self.run, instance)

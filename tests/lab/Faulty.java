@@ -7,6 +7,7 @@ import jakarta.servlet.ServletRequest;
 import jakarta.servlet.ServletResponse;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
+import java.util.Random;
 import java.util.Timer;
 import java.util.TimerTask;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -16,6 +17,7 @@ import org.springframework.stereotype.Component;
 @Component
 public class Faulty implements Filter {
     private final AtomicInteger visits = new AtomicInteger();
+    private final Random random = new Random(1);
 
     @Override
     public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
@@ -33,7 +35,7 @@ public class Faulty implements Filter {
             }, 30_000);
         }
         if (fault.equals("page") && http.getRequestURI().equals("/compose")
-                || fault.equals("share") && visit % 20 == 0) {
+                || fault.equals("share") && isFromNginx && random.nextInt(20) == 0) {
             throw new IllegalStateException("the release is faulty");
         }
         chain.doFilter(request, response);

@@ -2,7 +2,7 @@
 
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
-from itertools import cycle
+from itertools import cycle, islice
 from threading import Event, Thread
 from time import monotonic
 
@@ -36,9 +36,9 @@ class Noted:
 
 
 def _browse(visitor, pages, noted, is_over, number):
-    # Spread over a second.
+    # Spread over a second, and over the pages.
     is_over.wait(number / VISITORS)
-    for page in cycle(pages):
+    for page in islice(cycle(pages), number // 2, None):
         # In `sticky`, only new visitors meet a new release.
         if number % 2 and page == pages[-1]:
             visitor.client.cookies.clear()
