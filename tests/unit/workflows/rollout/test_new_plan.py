@@ -81,6 +81,7 @@ def test_new_plan_matches_the_current_state_of_the_hosts(
         NEW_PLAN,
         f"Starts app2 with release {run.decision.release}.",
         f"Rolls app1 from 0ld to {run.decision.release}, in place.",
+        "Watches the release for 60 s, and goes back if it is worse.",
         "Requests for app1 (blue) wait for one restart, or two if it fails.",
         "0 sessions lost.",
     ]
