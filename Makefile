@@ -1,7 +1,7 @@
 # The commands of the kit; README.md explains them. LAB_NAME, SUITE and TOPOLOGY choose a lab.
 PYTHON := .venv/bin/python
 PYTEST := .venv/bin/pytest
-APPS := shop guestbook mirror faults
+APPS := shop guestbook mirror faults library
 # Tools that check the Python packages. Deploys don't need them.
 SUPPLY_CHAIN := .venv-supply-chain
 # Ansible, which the benchmarks compare the kit with.

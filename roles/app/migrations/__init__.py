@@ -1,0 +1,1 @@
+"""The database migrations in an app's JAR, and what they do to the release before it."""

@@ -1,0 +1,1 @@
+create table loan (reader varchar(64) not null, title varchar(64) not null);
