@@ -59,6 +59,10 @@ allow_downtime = False
 # with their sessions. "auto": blue-green where that is possible; the plan gives the reason if not.
 restarts = "auto"
 
+# Overrides the kit's judgement of a release's database migrations. "compatible": the running
+# release keeps serving while the new one migrates. "breaking": it stops first, and requests wait.
+migrations = "auto"
+
 # How long a draining slot keeps its release, before it restarts with the active one (s, m, h or
 # d). None is session_timeout.
 linger: str | None = None

@@ -99,6 +99,8 @@ class AppFacts(SystemFacts):
     # An unfinished run has updated this server.
     moved: bool = flag()
     revisions: tuple[Revision, ...] = all_of("kept", _revision)
+    # The revisions that have a list of their migrations.
+    with_migrations: tuple[str, ...] = all_of()
     history: tuple[str, ...] = all_of()
     rolled_back: tuple[str, ...] = all_of("rolled-back")
 

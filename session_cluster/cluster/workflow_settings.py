@@ -25,6 +25,7 @@ class RolloutSettings(SiteSettings):
     allow_session_loss: bool
     linger: SessionTimeout | None
     restarts: Literal["auto", "in_place", "side_by_side"]
+    migrations: Literal["auto", "compatible", "breaking"]
     rolling_batch: Servers
     rolling_keep: Servers
     journey: Journey

@@ -38,6 +38,9 @@ class Record:
     # The sessions that each restart, stop or crash has ended; None is an unknown number.
     lost_sessions: list[int | None] = field(default_factory=list)
     lost_by_candidate: dict[str, int | None] = field(default_factory=dict)
+    # Whether a release has been started, and what became of each migration, by host and name.
+    started: bool = False
+    migrations: dict[tuple[str, str], str] = field(default_factory=dict)
 
     def note_check(self, host: str, check: str, began: float, passed: bool) -> None:
         """Record a health check that has just ended; `began` is from the monotonic clock."""

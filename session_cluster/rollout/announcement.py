@@ -4,6 +4,10 @@ from collections.abc import Iterable, Iterator
 
 from roles.engine.member import Member
 from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.database import ddl_warnings
+from session_cluster.migrations.comparison import changes_of
+from session_cluster.migrations.wording import planned
+from session_cluster.rollout.overlap import announced_jobs
 from session_cluster.rollout.site import Plan, Site, Slot, Step
 from session_cluster.run.run import Run
 
@@ -18,6 +22,7 @@ TITLES = {
     "start": "Start",
     "check": "Run the health checks",
     "accept": "Record as healthy",
+    "recheck": "Run the journey on the previous release",
     "revert": "Return to the last checked state",
     "drain": "Drain",
     "stop": "Stop",
@@ -39,8 +44,8 @@ def step_title(step: Step) -> str:
 
 def phase_title(step: Step, plan: Plan) -> str:
     """Return the phase that a step belongs to; "" if it continues the current one."""
-    if step.action in ("suspend", "start", "check", "revert", "watch"):
-        return f"{TITLES[step.action.replace('suspend', 'start')]}: {_listed(step.slots)}"
+    if step.action in ("suspend", "start", "check", "recheck", "revert", "watch"):
+        return f"{TITLES[step.action]}: {_listed(step.slots)}"
     if step.action == "accept":
         return f"Cut over: {_listed(step.slots)}"
     return "Update nginx and the slots" if step.is_final and not plan.slots("accept") else ""
@@ -130,9 +135,16 @@ def _visitors(run: Run, plan: Plan) -> Iterator[str]:
     yield f"Sessions that end: {_lost_sessions(plan)}." if plan.losses else "0 sessions lost."
 
 
+def _database(run: Run, plan: Plan) -> Iterator[str]:
+    yield from planned(changes_of(run))
+    if (artifact := run.decision.artifact) and plan.slots("start"):
+        yield from ddl_warnings(artifact, run.settings)
+        yield from announced_jobs(run, artifact, plan)
+
+
 def sentences(run: Run, site: Site, plan: Plan) -> list[str]:
     absent = [*announced_departures(run), *announced_left_behind(run.cluster)]
-    return [*_servers(run, site, plan), *_visitors(run, plan), *absent]
+    return [*_servers(run, site, plan), *_database(run, plan), *_visitors(run, plan), *absent]
 
 
 def announced_left_behind(cluster: Cluster) -> list[str]:

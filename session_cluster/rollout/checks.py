@@ -36,6 +36,8 @@ class Checks:
 
     def prepare(self, slot: Slot) -> None:
         """Get a session from the running release, if the next one must read it."""
+        if slot in self._prepared:
+            return
         visits = self._prepared[slot] = self._visits(slot)
         if self.run.facts(visits.member).sessions == slot.store == "clustered":
             visits.write_probe()
@@ -69,6 +71,10 @@ class Checks:
                 break
             del failures[slot]
         return failures
+
+    def failed_journey(self, slot: Slot) -> str | None:
+        """Return why a slot with visitors fails twice; more attempts would prolong their errors."""
+        return self._visits(slot).failed_attempt() and self._visits(slot).failed_attempt()
 
     def rehearse(self, new: Slot, old: Slot | None, failures: dict[Slot, str]) -> dict[Slot, str]:
         """Return the failures after a rehearsal: real sessions count more than a test visitor's."""

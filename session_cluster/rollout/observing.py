@@ -11,6 +11,7 @@ from roles.engine.member import Member
 from roles.lb.upstream import ProxiedApp
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.cluster.settings import Settings
+from session_cluster.migrations.comparison import changes_of
 from session_cluster.rollout.site import Goal, Server, Site, Slot
 from session_cluster.run.run import Run
 
@@ -134,13 +135,14 @@ def goal_of(run: Run) -> Goal:
         each.name: (decision.revision_of(each), decision.profile) for each in run.cluster.app
     }
     if run.work == "deploy":
-        return replace(goal, revisions=revisions, watches=bool(settings.watch_seconds))
+        watches, migrates = bool(settings.watch_seconds), changes_of(run).method
+        return replace(goal, revisions=revisions, watches=watches, migrates=migrates)
     return replace(goal, revisions=revisions, draining="move")
 
 
 def recovery_goal(run: Run, goes_back: bool) -> Goal:
     """Return the goal after a failure; with `goes_back`, updated servers leave the release too."""
-    goal, revisions = replace(goal_of(run), keep=1, watches=False), {}
+    goal, revisions = replace(goal_of(run), keep=1, watches=False, migrates=""), {}
     if goes_back and run.work == "deploy":
         for member in run.cluster.app:
             facts = run.facts(member)

@@ -5,6 +5,7 @@ After each step, and so wherever a run may die:
 2. No visitor reaches an unchecked revision.
 3. No session ends unless the plan has counted it.
 4. A session that has ended never returns.
+5. No visitor reaches the previous revision while a run carries out a breaking migration.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -35,6 +36,11 @@ class Planner:
     def __init__(self, site: Site, goal: Goal) -> None:
         self.site, self.goal, self.plan = site, goal, Plan()
         self.slots = {str(slot): slot for server in site.servers for slot in server.slots}
+        for slot in self.having("active"):
+            if slot.server in goal.failing:
+                self.slots[str(slot)] = replace(slot, answers=False)
+        # The slots that are stopped for a migration, with their sessions saved and requests held.
+        self.paused = set[str]()
         self.loaded = set(site.loaded)
         present = {server.host for server in site.servers if server.slots}
         absent = {each.store for lb in site.loaded for each in lb if each.host not in present}
@@ -45,6 +51,8 @@ class Planner:
             self.plan.steps.append(Step(action, supplied))
             if action not in ("start", "check"):
                 self.slots |= {str(slot): slot for slot in supplied}
+            if action in ("accept", "stop"):
+                self.paused -= set(map(str, supplied))
 
     def having(self, state: str, server: str = "") -> list[Slot]:
         return [s for s in self.slots.values() if s.state == state and server in ("", s.server)]
@@ -66,13 +74,19 @@ class Planner:
     def update_servers(self) -> None:
         if len(self.goal.ports) == 1 and self.goal.revisions:
             self._stop(self.having("draining"))
+        if self.goal.migrates == "breaking":
+            self._pause_previous()
         targets = [slot for server in self.site.servers if (slot := self._target(server))]
-        for batch in self._batches(targets):
+        for number, batch in enumerate(self._batches(targets)):
             starting = [slot for slot in batch if not self._runs_as(slot)]
             for slot in batch:
                 self.plan.methods.setdefault(self._method(slot), []).append(slot)
                 before = self.having("active", slot.server)
-                self.plan.replaced += [s for s in before if s.revision not in ("", slot.revision)]
+                self.plan.replaced += [
+                    replace(old, runs=old.runs and str(old) not in self.paused)
+                    for old in before
+                    if old.revision not in ("", slot.revision)
+                ]
             self._start(starting)
             self.add("check", batch)
             for old in [
@@ -81,19 +95,41 @@ class Planner:
                 if old.state != "empty":
                     self.slots[str(old)] = replace(old, state="draining", until=0)
             self.add("accept", batch)
+            if self.goal.migrates == "compatible" and number == 0:
+                running = {slot.revision: slot for slot in self._previous() if slot.answers}
+                self.add("recheck", running.values())
+
+    def _previous(self) -> list[Slot]:
+        """Return the slots that have another revision than their server should run."""
+        return [
+            slot
+            for slot in self.slots.values()
+            if slot.state != "empty" and slot.server in self.goal.revisions
+            if slot.revision != self.goal.revisions[slot.server][0]
+        ]
+
+    def _pause_previous(self) -> None:
+        previous = self._previous()
+        in_use = [slot for slot in previous if slot in self.in_use(slot.server)]
+        self.paused = set(map(str, in_use))
+        self.plan.held += in_use
+        self._route()
+        self.add("suspend", in_use)
+        self.add("stop", [Slot(s.server, s.name) for s in previous if s not in in_use])
 
     def finish_draining(self) -> None:
         moving, stopping = [], []
         for slot in self.having("draining"):
             revision = self.having("active", slot.server)[0].revision
-            moves = self.goal.draining == "move" and slot.revision != revision
+            must_move = self.goal.draining == "move" or str(slot) in self.paused
+            moves = must_move and slot.revision != revision
             is_lost = moves and slot.store == "sticky" and slot.unsaveable is None
             if is_lost or self.goal.draining == "stop" or slot not in self.in_use(slot.server):
                 stopping.append(slot)
             elif moves:
                 moving.append(_running(replace(slot, revision=revision, until=0)))
         watches = self.goal.watches and bool(self.plan.replaced)
-        replaced = set(map(str, self.plan.replaced))
+        replaced = {str(slot) for slot in self.plan.replaced if slot.runs}
         standby = [slot for slot in stopping if watches and slot.runs and str(slot) in replaced]
         stopping = [slot for slot in stopping if slot not in standby]
         if moving:
@@ -124,6 +160,8 @@ class Planner:
         if self._runs_as(blue_green) and other.answers:
             return blue_green
         if server.obstacle or len(self.goal.ports) == 1 or active.state == "empty":
+            return in_place
+        if str(active) in self.paused and active.store == in_place.store:
             return in_place
         costs = self._cost(active, in_place), self._cost(other, blue_green)
         prefers_one_jvm = bool(server.drawback) or not active.runs
@@ -168,12 +206,13 @@ class Planner:
         return "in place" if self.slots[str(new)].state == "active" else "blue-green"
 
     def _serving(self) -> list[Slot]:
-        return [slot for slot in self.having("active") if slot.answers]
+        return [s for s in self.having("active") if s.answers and str(s) not in self.paused]
 
     def _batches(self, targets: list[Slot]) -> Iterator[list[Slot]]:
         """Yield the slots that aren't in rotation, all at once, and then the others."""
-        if targets and not self.having("active"):
-            # A new site's servers must not fill an empty database at the same time.
+        if targets and (self.goal.migrates or not self.having("active")):
+            # Servers must not migrate or fill the database at the same time.
+            targets.sort(key=lambda slot: self.slots[str(slot)] in self._serving())
             yield [targets.pop(0)]
         waiting = [slot for slot in targets if self.slots[str(slot)] in self._serving()]
         if spare := [slot for slot in targets if slot not in waiting]:
@@ -206,11 +245,11 @@ class Planner:
             if slot in self.in_use(slot.server)
             and (slot.store == "sticky" or slot.store not in {other.store for other in others})
         ]
-        self.plan.held += waiting
+        self.plan.held += [slot for slot in waiting if str(slot) not in self.paused]
         for old, new in zip(slots, next_states, strict=True):
             self._count(f"on {old}", old.loss(new.store))
         # Nobody who is held should also wait for other visitors' downloads.
-        self._route(slots, drains=not waiting and any(slot.runs for slot in slots))
+        self._route(slots, drains=not (waiting or self.paused) and any(slot.runs for slot in slots))
 
     def _leave_redis_to_others(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
         """Take slots that change their store out of nginx: a hold would end if the run died."""
@@ -247,7 +286,8 @@ class Planner:
     def _backends(self, server: Server, held: Sequence[Slot]) -> Iterator[Backend]:
         for slot in self.in_use(server.name):
             is_out = slot.state == "active" and not slot.answers and self._serving()
-            state, held_by = "out" if is_out else slot.state, self.goal.run * (slot in held)
+            is_held = slot in held or str(slot) in self.paused
+            state, held_by = "out" if is_out else slot.state, self.goal.run * is_held
             address = f"{server.host}:{slot.port}"
             yield Backend(slot.id, address, slot.store, state, slot.until, held_by)
         if not self.in_use(server.name):

@@ -77,7 +77,7 @@ class Runner:
         return any(
             member in self._outdated(step)
             if step.action == "route"
-            else step.action not in ("probe", "watch")
+            else step.action not in ("probe", "recheck", "watch")
             and member.name in {slot.server for slot in step.slots}
             for step in self.plan.steps
         )
@@ -105,7 +105,9 @@ class Runner:
             logger.info("That step has failed.", extra={PHASE: FAILED})
             record_of(self.run).fail_phase()
             self.checks.forget()
-            if not self._change_method(problems):
+            if step.action == "recheck":
+                self._leave_previous(problems[0])
+            elif not self._change_method(problems):
                 raise StepError(step, problems)
             self._plan_again()
             if self.plan.refusal:
@@ -113,6 +115,13 @@ class Runner:
             return self.carry_out()
         if "in Redis" in self.plan.losses:
             record_of(self.run).lost_sessions.append(self.plan.losses["in Redis"])
+
+    def _leave_previous(self, problem: Problem) -> None:
+        logger.warning(
+            f"    The previous release on {problem.host} fails after the migration: "
+            f"{problem.reason}. All visitors move to the new one now."
+        )
+        self.goal = replace(self.goal, migrates="breaking")
 
     def _change_method(self, problems: list[Problem]) -> bool:
         """Let failed servers try the other method once; return whether all can."""
@@ -133,7 +142,8 @@ class Runner:
     def _act(self, step: Step, slot: Slot) -> Problem | None:
         server = next(each for each in self.site.servers if each.name == slot.server)
         has_choice = bool(server.drawback) and any(each.state == "empty" for each in server.slots)
-        can_drain = has_choice and slot in self.plan.methods.get("in place", [])
+        is_in_place = slot in self.plan.methods.get("in place", [])
+        can_drain = has_choice and is_in_place and self.goal.migrates != "breaking"
         return act(self.run, step.action, self._timed(slot), self.how, can_drain=can_drain)
 
     def _carry_out(self, step: Step) -> list[Problem]:
@@ -149,10 +159,14 @@ class Runner:
             return self.checks.watch(step.slots, self.plan.replaced, self.how)
         if step.action == "check":
             return self._check(step)
-        if step.action == "start":
+        if step.action == "recheck":
+            errors = ((slot, self.checks.failed_journey(slot)) for slot in step.slots)
+            return [Problem(slot.server, error) for slot, error in errors if error]
+        if step.action in ("suspend", "start"):
             self.restarted.update(map(str, step.slots))
+            starting = step.slots if step.action == "start" else self.plan.slots("start")
             # A restored revision needn't read the sessions of the one that failed.
-            Group().map(self.checks.prepare, () if self.is_recovery else step.slots)
+            Group().map(self.checks.prepare, () if self.is_recovery else starting)
         return _each(lambda slot: self._act(step, slot), step.slots)
 
     def _timed(self, each: Timed) -> Timed:

@@ -9,8 +9,9 @@ from roles.lb.backends import Backend
 # A time that is set when its step runs, because the steps before it may take minutes.
 AFTER_LINGER = -1
 Action = Literal[
-    "route", "probe", "suspend", "start", "check", "accept", "revert", "drain", "stop", "watch"
-]
+    "route", "probe", "suspend", "start", "check", "accept", "recheck", "revert", "drain", "stop",
+    "watch",
+]  # fmt: skip
 
 
 @dataclass(frozen=True)
@@ -81,6 +82,10 @@ class Goal:
     keep: int = 1
     # After the cutover, the previous revision keeps running until the new one has been watched.
     watches: bool = False
+    # The new revision migrates the database. If that is "breaking", no other may run meanwhile.
+    migrates: Literal["", "compatible", "breaking"] = ""
+    # Servers that are ready, but fail the journey.
+    failing: frozenset[str] = frozenset()
     # For a patch: the server that stops with its requests held, or is checked afterwards.
     suspends: str = ""
     resumes: str = ""

@@ -16,6 +16,9 @@ from roles.engine.scripts import BUSY_TIMEOUT
 from roles.engine.steps.changes import change
 from roles.redis.app_environment import redis_place, redis_tls_variables
 from session_cluster.cluster.journey import variables as variables_of_journey
+from session_cluster.migrations.comparison import desired_migrations
+from session_cluster.migrations.log import LINES, outcomes
+from session_cluster.migrations.stored import render_list
 from session_cluster.reports.record import Check, record_of
 from session_cluster.rollout.site import Slot
 from session_cluster.run.run import Run
@@ -60,10 +63,13 @@ def act(
     """
     settings, member = run.settings, run.cluster.member(slot.server)
     found = next(each for each in run.facts(member).slots if each.name == slot.name)
-    texts = dict.fromkeys(("environment", "properties", "unit_text"), "")
+    texts = dict.fromkeys(("environment", "properties", "unit_text", "migrations"), "")
+    if (action, how) == ("start", "deploy"):
+        texts = run.decision.app_files(member)
+        texts["migrations"] = render_list(desired_migrations(run))
     variables = {
         **slot_variables(settings, member.url_address),
-        **(run.decision.app_files(member) if (action, how) == ("start", "deploy") else texts),
+        **texts,
         **_redis_variables(run),
         **{
             key: str(getattr(slot, key))
@@ -78,11 +84,16 @@ def act(
         "most_revisions": str(MOST_REVISIONS),
         "can_drain": "yes" * can_drain,
         "seconds": str(seconds),
+        "migration_lines": LINES,
     }
     stop = stop_seconds(settings.spring_properties, settings.app_environment)
     timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
     result = change(run, run.host(member), "slot", variables, timeout)
     output = facts_in(result.lines)
+    record_of(run).started |= action == "start"
+    for name, outcome in outcomes(output["migration"]).items():
+        record_of(run).migrations[slot.server, name] = outcome
+        run.host(member).log(f"migration {name}: {outcome}")
     if result.succeeded and action != "log":
         _report(run, slot, output)
         _record(run, action, slot, found, output)

@@ -10,7 +10,7 @@ from pyinfra.api.state import State, StateStage
 from roles.app.steps import install_slots
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.steps.changes import Commands, lost_lock, refuse, step
+from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.locking import has_waited
 from roles.engine.steps.once import Once
 from roles.engine.steps.run import PLAN, Failure
@@ -23,8 +23,9 @@ from session_cluster.provision.firewall import announced_firewall
 from session_cluster.provision.redis_moves import replaced_at_once
 from session_cluster.provision.warnings import announced_doubts
 from session_cluster.rollout.announcement import sentences
-from session_cluster.rollout.observing import goal_of, recovery_goal
-from session_cluster.rollout.runner import Runner, StepError, read_again
+from session_cluster.rollout.observing import goal_of
+from session_cluster.rollout.recovery import recover
+from session_cluster.rollout.runner import Runner, StepError
 from session_cluster.run.run import Run
 
 ROLLOUT_STEP = "Update the slots and nginx"
@@ -84,27 +85,6 @@ def print_new_plan(run: Run, member: Member) -> Commands:
         yield FunctionCommand(refuse, (str(error),), {})
 
 
-def _recover(run: Run, error: StepError) -> str:
-    """Return to a state that serves visitors, and describe it."""
-    if run.lease.lost_on:
-        return lost_lock(run.lease.lost_on)
-    read_again(run)
-    action, stays = error.step.action, error.problems[0].stays
-    is_for_fleet = action != "route" and run.settings.rollback_on_failure == "fleet"
-    goal = recovery_goal(run, goes_back=not stays if action == "watch" else is_for_fleet)
-    try:
-        Runner(run, goal, is_recovery=True).carry_out()
-    except StepError as again:
-        problem = again.problems[0]
-        return f"The recovery stopped at {problem.host} ({problem.reason}): see the status."
-    if goal.revisions:
-        return f"Rolled back: {', '.join(goal.revisions)}."
-    if stays:
-        return f"The release stays, because {stays}."
-    active = (f"{m.name}: {run.facts(m).release or 'none'}" for m in run.cluster.app)
-    return f"Active releases: {', '.join(active)}."
-
-
 def _roll_out(run: Run, runner: Runner) -> None:
     """Raise RefusedError after a failure."""
     if runner.plan.refusal:
@@ -123,7 +103,8 @@ def _roll_out(run: Run, runner: Runner) -> None:
         is_check = error.step.action in ("start", "check", "probe") and not run.lease.lost_on
         details = [f"{'health check failed: ' * is_check}{first.reason}", *first.lines]
         unit = "nginx" if is_lb else run.paths.unit
-        advice = f"{_recover(run, error)} Read the log: `journalctl -u {unit}` on {first.host}."
+        state = "\n".join(recover(run, error))
+        advice = f"{state} Read the log: `journalctl -u {unit}` on {first.host}."
         raise RefusedError(
             "\n".join([what, *(f"    {line}" for line in details), advice])
         ) from None

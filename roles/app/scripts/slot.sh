@@ -22,6 +22,11 @@ fail() {
     exit 1
 }
 
+say_migrations() {
+    [ ! -e "$slot_files/migrations" ] || slot_log "$began" | grep -aE "$migration_lines" |
+        sed 's/^/migration /' 2>/dev/null || true
+}
+
 supervise() { systemctl restart --no-block "$supervisor_unit"; }
 
 do_suspend() {
@@ -37,13 +42,15 @@ do_start() {
         place "$work/candidate/environment" 0600 "$environment"
         place "$work/candidate/properties" 0600 "$properties"
         place "$work/candidate/unit" 0600 "$unit_text"
+        [ -z "$migrations" ] || place "$work/candidate/migrations" 0600 "$migrations"
         echo "$release" | place_input "$work/candidate/release" 0600
     else
         failure="start: revision $revision is missing or incomplete on this server"
         has_whole "$revision" || fail
         copy_kept_revision "$work/candidate"
     fi
-    do_suspend
+    # Before a breaking migration, the run has stopped it already.
+    grep -qsxF "$lock_id" "$slot_folder/suspended" || do_suspend
     systemctl is-active --quiet "$unit" || systemctl start "$unit" "$slot_unit" || true
     mv "$work/candidate" "$slot_folder/candidate"
     slot_files=$slot_folder/candidate slot_revision=$revision slot_store=$store slot_id=$id slot_port=$port
@@ -57,10 +64,12 @@ do_start() {
         ! conflict=$(slot_log "$began" | grep -m 1 -iE "$conflicts") || say "conflict $conflict"
         [ ! -e "$slot_runtime@$slot.full" ] || say "conflict the host ran short of memory"
         ! slot_log "$began" | grep -q 'Exception: This release cannot load the saved sessions' || say "unloadable yes"
+        say_migrations
         began=${began%.*}
         fail
     fi
     say "times $began $started $(date +%s.%N)"
+    say_migrations
     ! count_lost || say "sessions $kept $lost"
 }
 

@@ -114,6 +114,10 @@ print_kept() {
                 print "kept " name, first_of(folder "/release"), first_of(folder "/fingerprint") named
             }
         }' "$@"
+    for list in "$state/revisions"/*/migrations; do
+        folder=${list%/*}
+        [ ! -e "$list" ] || echo "with_migrations ${folder##*/}"
+    done
     for list in history rolled-back; do
         [ ! -e "$state/$list" ] || sed "s/^/$list /" "$state/$list"
     done

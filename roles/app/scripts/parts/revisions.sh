@@ -14,7 +14,7 @@ fingerprint_of() { # fingerprint_of ENVIRONMENT PROPERTIES UNIT RELEASE
 
 # The revisions of an app server: each is a release with the settings with which it passed the health checks.
 # In $state:
-#   revisions/NAME/  its environment, properties, unit, release and fingerprint
+#   revisions/NAME/  its environment, properties, unit, release and fingerprint, and its migrations if it has any
 #   healthy          a link to the last one that passed the health checks
 #   history          their names in the order of their deploys
 #   rolled-back      the revisions that were rolled back

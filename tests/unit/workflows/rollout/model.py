@@ -37,6 +37,10 @@ class Model:
     def slots(self):
         return [slot for name in self.inventory for slot in self.hosts[name].report().slots]
 
+    def _revisions_that_run(self):
+        units = (unit for name in self.inventory for unit in self.hosts[name].units.values())
+        return {unit.process.revision for unit in units if unit.process}
+
     def reach(self, lb, session=None):
         return destinations(self.lbs[lb], self.hosts, session, self.now, self.is_holding)
 
@@ -111,6 +115,11 @@ class Model:
             for lb in range(len(self.lbs)) if step.action == "route" else ():
                 self.lbs[lb], self.is_holding = tuple(map(timed, step.backends)), True
                 self._changed(plan)
+            if step.action == "recheck" and "previous" in fails_on:
+                return self._carry_out(replace(goal, migrates="breaking"))
+            if step.action == "start" and goal.migrates == "breaking":
+                candidates = {slot.revision for slot in step.slots}
+                assert self._revisions_that_run() <= candidates, "the previous release still runs"
             for slot in step.slots:
                 before = self.in_memory()
                 works = self.hosts[slot.server].act(step.action, timed(slot))
@@ -146,9 +155,9 @@ class Model:
         self.fuse = None
         return False
 
-    def deploy(self, store, fails_on=(), watches=False):
+    def deploy(self, store, fails_on=(), watches=False, migrates=""):
         revision = (f"r{next(self.numbers)}", store)
-        if self.run(revision, fails_on, watches=watches):
+        if self.run(revision, fails_on, watches=watches, migrates=migrates):
             self.history.append(revision)
         return revision[0]
 

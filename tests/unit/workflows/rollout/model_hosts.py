@@ -68,7 +68,7 @@ class Host:
     def act(self, action, slot):
         """Return whether the action succeeds."""
         unit = self.units[slot.name]
-        if action in ("suspend", "start"):
+        if action == "suspend" or (action == "start" and not unit.is_suspended):
             unit.suspend()
         if action == "start":
             assert not self.at(slot.port), "the port is in use"

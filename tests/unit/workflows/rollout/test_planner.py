@@ -106,3 +106,27 @@ def test_previous_release_ends_by_itself_if_the_run_dies_during_the_watch():
     assert len({slot.revision for slot in site.slots() if slot.runs}) == 2
     site.wait()
     assert [slot.revision for slot in site.slots() if slot.runs] == [new]
+
+
+def actions(planned):
+    return [(step.action, len(step.slots)) for step in planned.steps if step.action != "route"]
+
+
+def test_compatible_migration_runs_on_one_server_and_the_previous_release_is_checked_again():
+    planned = plan(site_after("clustered", servers=3), "clustered", migrates="compatible")
+    first = [("start", 1), ("check", 1), ("accept", 1), ("recheck", 1), ("start", 2)]
+    assert actions(planned)[:5] == first and not planned.held
+    assert planned.slots("recheck")[0].revision != "new"
+
+
+def test_breaking_migration_holds_everybody_once_and_needs_no_spare_server():
+    site = site_after("sticky", "sticky", servers=2)
+    planned = plan(site, "sticky", migrates="breaking", keep=2)
+    assert all(backend.held_by for backend in planned.steps[0].backends)
+    assert actions(planned)[:2] == [("suspend", 4), ("start", 1)]
+    assert (len(planned.held), planned.losses, planned.refusal) == (4, {}, "")
+
+
+def test_server_that_fails_the_journey_gets_no_new_visitors():
+    planned = site_after("clustered", servers=2).plan(Goal("run", (8080,), failing={"app2"}))
+    assert [backend.state for backend in planned.steps[-1].backends] == ["active", "out"]

@@ -1,4 +1,4 @@
-"""Random sequences of runs and failures keep the planner's four invariants."""
+"""Random sequences of runs and failures keep the planner's invariants."""
 
 from hypothesis import HealthCheck, seed, settings
 from hypothesis import strategies as st
@@ -9,6 +9,7 @@ from tests.unit.workflows.rollout.model_hosts import Host
 
 STORES = st.sampled_from(["sticky", "sticky", "clustered"])
 HOSTS = st.sampled_from([{}, {}, {"obstacle": "files"}, {"drawback": "memory"}])
+MIGRATES = st.sampled_from(["", "", "compatible", "breaking"])
 ANY, STEPS = st.integers(0, 5), st.integers(0, 16)
 
 
@@ -29,13 +30,17 @@ class Rollouts(RuleBasedStateMachine):
         self.site = Model(hosts, lbs, batch)
         self.site.deploy(store)
 
-    @rule(store=STORES, watches=st.booleans())
-    def deploy(self, store, watches):
-        self.site.deploy(store, watches=watches)
+    @rule(store=STORES, watches=st.booleans(), migrates=MIGRATES)
+    def deploy(self, store, watches, migrates):
+        self.site.deploy(store, watches=watches, migrates=migrates)
 
-    @rule(store=STORES, server=ANY, in_watch=st.booleans())
-    def deploy_and_fail(self, store, server, in_watch):
-        self.site.deploy(store, [one_of(self.site.inventory, server)], in_watch)
+    @rule(store=STORES, server=ANY, in_watch=st.booleans(), migrates=MIGRATES)
+    def deploy_and_fail(self, store, server, in_watch, migrates):
+        self.site.deploy(store, [one_of(self.site.inventory, server)], in_watch, migrates)
+
+    @rule(store=STORES)
+    def break_the_previous_release(self, store):
+        self.site.deploy(store, ["previous"], migrates="compatible")
 
     @rule()
     def rollback(self):

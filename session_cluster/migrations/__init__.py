@@ -1,0 +1,1 @@
+"""What a release does to the database: its new migrations, and those that have run."""

@@ -1,0 +1,124 @@
+"""Compares the migrations of the desired revision with those of the running ones."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from functools import cache
+from typing import Literal
+
+from pyinfra.api.state import StateStage
+
+from roles.app.artifact import Artifact
+from roles.app.configuration import Configuration
+from roles.app.migrations.judging import judge
+from roles.app.migrations.migration import Judgement, Migration, edited, pending
+from roles.app.migrations.reading import read_migrations, schema_mode
+from roles.app.revisions import has_kept
+from roles.engine.member import Member
+from roles.engine.steps.once import Once
+from session_cluster.migrations.stored import Stored, read_list
+from session_cluster.run.run import Run
+
+Method = Literal["", "compatible", "breaking"]
+
+
+@dataclass(frozen=True)
+class Changes:
+    """What a run does to the database, and the `method` of its rollout.
+
+    `left` are migrations that have run, but that the desired revision lacks. `unseen` says why the
+    schema may change in further ways.
+    """
+
+    new: Sequence[Judgement] = ()
+    edited: Sequence[Migration] = ()
+    left: Sequence[Migration] = ()
+    unseen: Sequence[str] = ()
+    method: Method = ""
+
+    @property
+    def judged_method(self) -> Method:
+        if any(each.risk != "compatible" for each in self.new):
+            return "breaking"
+        return "compatible" if self.new or self.unseen else ""
+
+
+def compare(desired: Sequence[Migration], running: Sequence[Stored]) -> Changes:
+    """Return what differs from any of the running revisions."""
+    seen = [each for each in desired if not each.is_opaque]
+    new = {each.key for old in running for each in pending(seen, old.checksums)}
+    changed = {each.key for old in running for each in edited(seen, old.checksums)}
+    keys = {each.key for each in desired}
+    left = {each.key: each for old in running for each in old.migrations if each.key not in keys}
+    unseen = [f"The kit can't see the migrations in {e.name}." for e in desired if e.is_opaque]
+    if any(old.is_estimate for old in running):
+        unseen.append(
+            "An earlier kit has installed the running release, so changes within a migration's "
+            "file go unnoticed this time."
+        )
+    return Changes(
+        judge([each for each in seen if each.key in new]) if new else (),
+        [each for each in seen if each.key in changed],
+        list(left.values()),
+        unseen,
+    )
+
+
+def _configuration(run: Run, artifact: Artifact) -> Configuration:
+    return Configuration(artifact, run.settings, run.decision.secrets)
+
+
+@cache
+def desired_migrations(run: Run) -> Sequence[Migration]:
+    artifact = run.decision.artifact
+    return read_migrations(artifact, _configuration(run, artifact)) if artifact else ()
+
+
+def _replaced(run: Run) -> dict[str, Member]:
+    """Return the revisions that the run replaces, each with a server that has it."""
+    return {
+        revision: server
+        for server in run.cluster.app
+        if (revision := run.facts(server).revision) and has_kept(run.facts(server), revision)
+        if revision != run.decision.revision and run.needs_update(server)
+    }
+
+
+def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Changes:
+    desired, setting = desired_migrations(run), run.settings.migrations
+    changes = compare(desired, [read_list(run, s, name, desired) for name, s in replaced.items()])
+    if all(run.facts(server).release == run.decision.release for server in replaced.values()):
+        # Other settings bring other migrations only if they name another location.
+        changes = replace(changes, unseen=())
+        setting = setting if changes.new else "auto"
+    elif schema_mode(_configuration(run, artifact)) == "update":
+        update = "With ddl-auto=update, Hibernate changes the schema in ways that the kit can't see."
+        changes = replace(changes, unseen=[*changes.unseen, update])
+    return replace(changes, method=changes.judged_method if setting == "auto" else setting)
+
+
+def _of_rollback(run: Run, replaced: dict[str, Member]) -> Changes:
+    running = [read_list(run, server, name) for name, server in replaced.items()]
+    applied = {each.key: each for old in running for each in old.migrations}
+    if not applied:
+        return Changes()
+    revision = run.decision.revision
+    source = next(each for each in run.cluster.app if has_kept(run.facts(each), revision))
+    known = read_list(run, source, revision, list(applied.values())).checksums
+    return Changes(left=[each for key, each in applied.items() if key not in known])
+
+
+def _find_changes(run: Run) -> Changes:
+    artifact = run.decision.artifact
+    if run.work not in ("deploy", "rollback") or not (replaced := _replaced(run)):
+        return Changes()
+    return _of_deploy(run, artifact, replaced) if artifact else _of_rollback(run, replaced)
+
+
+@cache
+def _changes(run: Run, stage: StateStage) -> Once[Changes]:
+    return Once(lambda: _find_changes(run))
+
+
+def changes_of(run: Run) -> Changes:
+    """Return the changes as they were before the rollout; raises RefusedError."""
+    return _changes(run, run.stage).get()

@@ -1,0 +1,9 @@
+# shellcheck shell=sh
+# Prints the migrations of a revision. Without a list, as from an earlier kit, it prints those of `files` that the
+# release contains: a ZIP archive has its names as plain text.
+if [ -e "$state/revisions/$revision/migrations" ]; then
+    sed 's/^/listed /' "$state/revisions/$revision/migrations"
+else
+    cd "$releases/${revision%.*}" || exit
+    printf '%s\n' "$files" | LC_ALL=C grep -saohFf - ./*.[jw]ar lib/*.jar | sort -u | sed 's/^/contains /'
+fi

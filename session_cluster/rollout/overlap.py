@@ -1,0 +1,36 @@
+"""Says for how long two releases run, because each runs the app's jobs."""
+
+from roles.app.artifact import Artifact
+from roles.app.configuration import Configuration
+from roles.app.jobs import unlocked_jobs
+from session_cluster.cluster.settings import Settings
+from session_cluster.rollout.site import Plan
+from session_cluster.run.run import Run
+
+MOST_NAMES = 3
+
+
+def _overlap(settings: Settings, plan: Plan) -> str:
+    """Return when the previous release ends; "" if it does before the new one starts."""
+    previous = {str(slot) for slot in plan.replaced if slot.runs}
+    restarted = set(map(str, plan.slots("start")))
+    if (previous - restarted) & set(map(str, plan.slots("drain"))):
+        linger = settings.linger or settings.session_timeout
+        return (
+            f"up to {linger} after the cutover. Then they run twice in the new release, until the "
+            "last session of the draining slot ends"
+        )
+    if previous - restarted and plan.slots("watch"):
+        return f"{settings.watch_seconds} s after the cutover"
+    return "the last cutover" if previous - restarted or len(previous) > 1 else ""
+
+
+def announced_jobs(run: Run, artifact: Artifact, plan: Plan) -> list[str]:
+    if not (end := _overlap(run.settings, plan)):
+        return []
+    jobs = unlocked_jobs(artifact, Configuration(artifact, run.settings, run.decision.secrets))
+    if not jobs:
+        return []
+    more = len(jobs) - MOST_NAMES
+    names = ", ".join(job.name for job in jobs[:MOST_NAMES]) + f" and {more} more" * (more > 0)
+    return [f"Jobs without a lock ({names}) run in both releases, from the first start until {end}."]
