@@ -1,54 +1,99 @@
-"""Reads the names of caches from the annotations in a class file (JVM specification, chapter 4)."""
+"""Reads the annotations in a class file (JVM specification, chapter 4)."""
 
-import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from io import BytesIO
 
-CACHE_ANNOTATION = re.compile(
-    r"Lorg/springframework/cache/annotation/Cache(able|Put|Evict|Config);"
-)
-TEXT, LONG, DOUBLE = 1, 5, 6
+TEXT, INTEGER, LONG, DOUBLE = 1, 3, 5, 6
 # The sizes of the constants that don't have four bytes, by their tag.
 SIZES = {LONG: 8, DOUBLE: 8, 7: 2, 8: 2, 15: 3, 16: 2, 19: 2, 20: 2}
 
 
-def _number(stream: BytesIO, size: int = 2) -> int:
-    return int.from_bytes(stream.read(size), "big")
+@dataclass(frozen=True)
+class Annotation:
+    """An annotation of a method or field, or of the class if `member` is "".
+
+    `values` has a list for each element that is written out: strings, whole numbers, and the names
+    of enum constants, all as text.
+    """
+
+    type: str
+    member: str
+    values: Mapping[str, list[str]]
+
+    def value(self, element: str) -> str:
+        return "".join(self.values.get(element, []))
 
 
-def _read_constants(stream: BytesIO) -> dict[int, str]:
-    texts, indexes = {}, iter(range(1, _number(stream)))
-    for index in indexes:
-        tag = _number(stream, 1)
-        if tag == TEXT:
-            texts[index] = stream.read(_number(stream)).decode(errors="replace")
-        else:
-            stream.read(SIZES.get(tag, 4))
-        if tag in (LONG, DOUBLE):
-            next(indexes, None)
-    return texts
+def read_annotations(code: bytes) -> list[Annotation]:
+    """Return a class's annotations, including those inside others; none if it is damaged."""
+    try:
+        return list(_ClassFile(code).annotations())
+    except (EOFError, KeyError, RecursionError):
+        return []
 
 
-def cache_names(code: bytes) -> Iterator[str]:
-    """Yield the caches that a class names in @Cacheable and its relatives."""
-    stream = BytesIO(code[8:])
-    texts = _read_constants(stream)
-    members = stream.read()
-    for index, text in texts.items():
-        if CACHE_ANNOTATION.fullmatch(text):
-            # An annotation starts with its type, and the number of its elements.
-            for start in re.finditer(re.escape(index.to_bytes(2, "big")) + b"(?=\0)", members):
-                yield from _names(BytesIO(members[start.end() :]), texts)
+class _ClassFile:
+    def __init__(self, code: bytes) -> None:
+        self._stream = BytesIO(code[8:])
+        self._constants: dict[int, str] = {}
+        indexes = iter(range(1, self._number()))
+        for index in indexes:
+            tag = self._number(1)
+            if tag == TEXT:
+                self._constants[index] = self._read(self._number()).decode(errors="replace")
+            else:
+                number = int.from_bytes(self._read(SIZES.get(tag, 4)), "big", signed=True)
+                self._constants[index] = str(number) if tag in (INTEGER, LONG) else ""
+            if tag in (LONG, DOUBLE):
+                next(indexes, None)
 
+    def annotations(self) -> Iterator[Annotation]:
+        # The flags, the class, its superclass, and its interfaces.
+        self._read(6)
+        self._read(2 * self._number())
+        for _ in ("fields", "methods"):
+            for _ in range(self._number()):
+                _flags, name, _type = self._number(), self._constant(), self._number()
+                yield from self._attributes(name)
+        yield from self._attributes("")
 
-def _names(annotation: BytesIO, texts: dict[int, str]) -> Iterator[str]:
-    for _ in range(_number(annotation)):
-        element, tag = texts.get(_number(annotation)), annotation.read(1)
-        if tag in (b"s", b"Z"):
-            annotation.read(2)
-        elif tag == b"[" and element in ("value", "cacheNames"):
-            values = [(annotation.read(1), _number(annotation)) for _ in range(_number(annotation))]
-            yield from (texts[index] for kind, index in values if kind == b"s" and index in texts)
-        else:
-            # Other bytes that look like the start of an annotation.
-            return
+    def _attributes(self, member: str) -> list[Annotation]:
+        found: list[Annotation] = []
+        for _ in range(self._number()):
+            name, size = self._constant(), self._number(4)
+            if name == "RuntimeVisibleAnnotations":
+                for _ in range(self._number()):
+                    self._annotation(member, found)
+            else:
+                self._read(size)
+        return found
+
+    def _annotation(self, member: str, found: list[Annotation]) -> None:
+        name = self._constant()[1:-1].replace("/", ".")
+        values = {self._constant(): self._values(member, found) for _ in range(self._number())}
+        found.append(Annotation(name, member, values))
+
+    def _values(self, member: str, found: list[Annotation]) -> list[str]:
+        tag = self._read(1)
+        if tag == b"[":
+            return [each for _ in range(self._number()) for each in self._values(member, found)]
+        if tag == b"@":
+            self._annotation(member, found)
+            return []
+        if tag == b"e":
+            # The enum's type.
+            self._read(2)
+        return [self._constant()]
+
+    def _constant(self) -> str:
+        return self._constants[self._number()]
+
+    def _number(self, size: int = 2) -> int:
+        return int.from_bytes(self._read(size), "big")
+
+    def _read(self, size: int) -> bytes:
+        content = self._stream.read(size)
+        if len(content) < size:
+            raise EOFError
+        return content

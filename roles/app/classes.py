@@ -1,10 +1,11 @@
 """Read from a JAR's classes which Java they need, and how they use Redis and Spring Security."""
 
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass
 from zipfile import ZipFile
 
-from roles.app.bytecode import cache_names
+from roles.app.bytecode import read_annotations
 
 # The folders of the app's own classes in Spring Boot's JARs and WARs.
 CLASSES = ("BOOT-INF/classes/", "WEB-INF/classes/")
@@ -21,6 +22,9 @@ FACTORY = re.compile(rb"\)Lorg/springframework/data/redis/connection/[\w/]*Conne
 CACHE_MANAGER = re.compile(rb"\)Lorg/springframework/[\w/]*CacheManager;")
 # The name of a class that the code instantiates, unlike the types in a signature.
 CREATES_FACTORY = re.compile(rb"(lettuce/Lettuce|jedis/Jedis)ConnectionFactory(?![;$\w])")
+CACHE_ANNOTATION = re.compile(
+    r"org\.springframework\.cache\.annotation\.Cache(able|Put|Evict|Config)"
+)
 OWN_CACHE_KEYS = (b"computePrefixWith", b"prefixCacheNameWith", b"disableKeyPrefix")
 OWN_SECURITY = (b"/web/SecurityFilterChain;", b"WebSecurityConfigurerAdapter")
 ACTUATOR_RULES = (b"/actuator", b"/EndpointRequest")
@@ -99,8 +103,14 @@ def redis_code(classes: dict[str, bytes]) -> RedisCode:
     is_own = _mention(beans, *OWN_CACHE_KEYS) or (managers and not in_redis)
     if is_own or not _mention(classes, b"/EnableCaching;"):
         cached = []
-    names = frozenset(name for code in cached for name in cache_names(code))
+    names = frozenset(name for code in cached for name in _cache_names(code))
     return RedisCode(tuple(factories), _mention(factories, b"setUsername"), names, in_redis)
+
+
+def _cache_names(code: bytes) -> Iterator[str]:
+    for each in read_annotations(code):
+        if CACHE_ANNOTATION.fullmatch(each.type):
+            yield from (*each.values.get("value", []), *each.values.get("cacheNames", []))
 
 
 def _version(archive: ZipFile, name: str) -> int | None:

@@ -50,7 +50,10 @@ class Configuration:
 
     def value(self, name: str) -> str:
         """Return a property with its placeholders replaced; "" if it is not set."""
-        text = self._text(name)
+        return self.resolved(self._text(name))
+
+    def resolved(self, text: str) -> str:
+        """Return a text with its placeholders replaced."""
         for _ in range(MOST_REPLACEMENTS):
             text = PLACEHOLDER.sub(lambda found: self._text(found[1], found[2] or ""), text, 1)
         return text
