@@ -19,6 +19,10 @@ MIGRATIONS = {
         "alter table loan add column note varchar(64);",
         "addColumn: {tableName: loan, columns: [column: {name: note, type: varchar(64)}]}",
     ),
+    "extend": (
+        "alter table loan add column due date;",
+        "addColumn: {tableName: loan, columns: [column: {name: due, type: date}]}",
+    ),
     "rename": (
         "alter table loan rename column title to book;",
         "renameColumn: {tableName: loan, oldColumnName: title, newColumnName: book, "

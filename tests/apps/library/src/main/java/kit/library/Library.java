@@ -8,7 +8,7 @@ import org.springframework.security.config.Customizer;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.web.SecurityFilterChain;
 
-/** Requires a login except for health checks. */
+/** Requires a login except for the start page and health checks. */
 @SpringBootApplication
 @EnableScheduling
 public class Library {
@@ -21,7 +21,7 @@ public class Library {
     SecurityFilterChain chain(HttpSecurity http) throws Exception {
         return http
             .authorizeHttpRequests(requests -> requests
-                .requestMatchers("/actuator/health/**", "/error").permitAll()
+                .requestMatchers("/", "/actuator/health/**", "/error").permitAll()
                 .anyRequest().authenticated())
             .formLogin(Customizer.withDefaults())
             .csrf(csrf -> csrf.disable())

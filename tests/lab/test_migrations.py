@@ -1,0 +1,118 @@
+"""Releases with migrations, on PostgreSQL and MariaDB, with visitors who are logged in."""
+
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+from lab.commands import LAB_INVENTORY, lab_environment
+from session_cluster.verify.target import open_target
+from tests.lab.browsers import browsing
+from tests.apps.library_releases import library
+from tests.lab.databases import empty_database, install_databases
+from tests.lab.regulars import regulars
+from tests.lab.rig import WORKER, Rig, wait_until
+
+
+@pytest.fixture(scope="module")
+def rig():
+    with Rig.of(f"session-test-database{WORKER}", "bookworm").running() as rig:
+        install_databases(rig)
+        yield rig
+
+
+@dataclass
+class Library:
+    rig: Rig
+    folder: Path
+    data: tuple[str, ...]
+
+    def deploy(self, *migrations, broken="none", data=(), exit_code=0):
+        name = "-".join(["library", *migrations, broken.replace("/", "page-")])
+        jar = library(self.folder / f"{name}.jar", *migrations, broken_page=broken)
+        return self.run(f"app_jar={jar}", *data, exit_code=exit_code)
+
+    def run(self, *data, exit_code=0, script="deploy.py"):
+        outcome = self.rig.deploy(*self.data, *data, script=script)
+        print(outcome.output)
+        assert outcome.exit_code == exit_code, outcome.output
+        return outcome.output
+
+
+@pytest.fixture
+def site(rig, tmp_path):
+    def deploy_first_release(server, tool, *data):
+        site = Library(rig, tmp_path, (*empty_database(rig, server, tool), *data))
+        site.deploy()
+        rig.stop_draining(*site.data)
+        return site
+
+    return deploy_first_release
+
+
+def assert_says(output, *texts):
+    assert [text for text in texts if text not in output] == [], output
+
+
+@pytest.mark.parametrize(
+    "kind",
+    [
+        "postgresql flyway session_profile=clustered",
+        "mariadb liquibase session_profile=sticky",
+        "mariadb flyway session_profile=sticky restarts=in_place",
+    ],
+)
+def test_visitors_keep_their_sessions_through_migrations(site, kind):
+    library = site(*kind.split())
+    with regulars(library.rig, *library.data) as visitors:
+        added = library.deploy("add")
+        assert_says(added, "New migrations, compatible", "on the previous release", "add")
+        assert added.count(": ran") == 1 and "Loans.remind) run in both releases" in added
+        visitors.join()
+        assert_says(library.run(script="rollback.py"), "The database keeps migrations that")
+        failed = library.deploy("add", "extend", broken="/loans", exit_code=1)
+        assert_says(failed, "on app1: ran.", "on app2 passes the journey.", "Fix the release")
+        renamed = library.deploy("add", "extend", "rename")
+        assert_says(renamed, "may not survive it (renames loan.title", "Holds all requests")
+        before = library.rig.releases()
+        assert_says(library.run(script="rollback.py", exit_code=1), "which the database keeps")
+        assert library.rig.releases() == before
+
+
+def test_release_that_breaks_the_schema_and_fails_is_reported_and_a_hotfix_repairs_it(site):
+    library = site("postgresql", "liquibase")
+    output = library.deploy("rename", broken="/loans", exit_code=1)
+    assert_says(output, "::rename::library on app1: ran.", "on app1 fails the journey now")
+    assert_says(output, "Visitors get errors. Deploy a release that works with this database")
+    library.deploy("rename")
+    library.rig.verify_well(*library.data, f"app_jar={library.folder}/library-rename-none.jar")
+
+
+def test_visitors_leave_a_release_that_a_compatible_migration_has_broken(site):
+    library = site("postgresql", "flyway", "session_profile=sticky")
+    with regulars(library.rig, *library.data) as visitors:
+        output = library.deploy("rename", data=["migrations=compatible"])
+        assert_says(output, "fails after the migration", "All visitors move to the new one")
+        assert visitors.failed
+        visitors.failed.clear()
+        looks = len(visitors.waits)
+        wait_until(lambda: len(visitors.waits) > looks + 20)
+
+
+@pytest.mark.parametrize(
+    ("migration", "said"),
+    [
+        ("add", "Rolled back: app1, app2."),
+        ("rename", "The release stays, because the previous one fails with the migrated database"),
+    ],
+)
+def test_watch_goes_back_across_a_migration_only_to_a_release_that_works(site, migration, said):
+    library = site("postgresql", "flyway")
+    environment = lab_environment(library.rig.topology)
+    with (
+        open_target(str(LAB_INVENTORY), library.data, environment) as target,
+        browsing(target, ["/"]) as noted,
+    ):
+        output = library.deploy(migration, broken="/", data=["watch_seconds=120"], exit_code=1)
+    assert_says(output, "GET /: ", said, "The database keeps these changes", "passes the journey")
+    assert noted.sessions_lost == 0

@@ -1,0 +1,84 @@
+"""The plan compares the JAR's migrations with those that the servers have listed."""
+
+import subprocess
+
+import pytest
+
+from roles.engine.errors import RefusedError
+from roles.engine.scripts import script_text
+from session_cluster.migrations.comparison import changes_of, desired_migrations
+from session_cluster.migrations.stored import render_list
+from session_cluster.migrations.wording import planned
+from tests.unit.doubles.examples import KEPT_REVISIONS
+from tests.unit.doubles.jars import write_app
+from tests.unit.doubles.role import FRESH_HOST
+
+CREATE = {"V1__create.sql": "create table loan (title text);"}
+ADD = {"V2__add.sql": "alter table loan add note text;"}
+RENAME = {"V2__rename.sql": "alter table loan rename column title to book;"}
+
+
+@pytest.fixture
+def run_with(hosts, tmp_path_factory):
+    def jar(migrations, properties=""):
+        files = {f"db/migration/{name}": text for name, text in migrations.items()}
+        path = tmp_path_factory.mktemp("app") / "app.jar"
+        return str(write_app(path, "flyway-core-11.7.2", **files, **{"application.yml": properties}))
+
+    def run(running, desired, properties="", has_list=True, work="deploy", **data):
+        listed = render_list(desired_migrations(hosts.run(app_jar=jar(running))))
+        lines = [f"listed {line}" for line in listed.splitlines()]
+        found = [f"contains db/migration/{name}" for name in running]
+        hosts.answers["list_migrations"] = lines if has_list else found
+        facts = [*KEPT_REVISIONS, "release 2ew", *["with_migrations 2ew.1"] * has_list]
+        hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *facts]
+        return hosts.run(work, app_jar=jar(desired, properties), **data)
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("desired", "data", "method", "said"),
+    [
+        (CREATE | ADD, {}, "compatible", "compatible with the running release: V2__add.sql."),
+        (CREATE | RENAME, {}, "breaking", "may not survive it (renames loan.title"),
+        (CREATE | {"V2__odd.sql": "'; ) ("}, {}, "breaking", "the kit can't judge it"),
+        (CREATE | RENAME, {"migrations": "compatible"}, "compatible", "count as compatible"),
+        (CREATE, {"migrations": "breaking"}, "breaking", "count as breaking"),
+        ({"V1__create.sql": "select 1;"}, {}, "", "Edited after it was applied: V1__create.sql"),
+        ({}, {}, "", "doesn't know: V1__create.sql"),
+        (CREATE, {"properties": "spring.jpa.hibernate.ddl-auto: update"}, "compatible", "update"),
+        (CREATE, {"properties": "spring.flyway.locations: filesystem:/x"}, "compatible", "can't see"),
+        (CREATE, {"has_list": False}, "compatible", "An earlier kit"),
+        (CREATE | RENAME, {"has_list": False}, "breaking", "V2__rename.sql"),
+        (CREATE, {"work": "rollback"}, "", "doesn't know: V1__create.sql"),
+    ],
+)
+def test_plan_names_what_differs(run_with, desired, data, method, said):
+    changes = changes_of(run_with(CREATE, desired, **data))
+    assert changes.method == method and said in " ".join(planned(changes))
+
+
+def test_release_without_new_migrations_is_an_ordinary_one(run_with):
+    assert list(planned(changes_of(run_with(CREATE | RENAME, CREATE | RENAME)))) == []
+
+
+def test_app_without_migrations_costs_no_round_trip(hosts):
+    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *KEPT_REVISIONS]
+    assert list(planned(changes_of(hosts.run()))) == [] and "list_migrations" not in hosts.given
+
+
+def test_list_that_cannot_be_read_stops_the_run(run_with, hosts):
+    hosts.failing.add("list_migrations")
+    with pytest.raises(RefusedError, match=r"app1: the migrations of 2ew\.1 can't be read"):
+        changes_of(run_with(CREATE, CREATE))
+
+
+def test_release_of_an_earlier_kit_is_searched_for_the_files(tmp_path):
+    (tmp_path / "0ld-v1.2").mkdir()
+    write_app(tmp_path / "0ld-v1.2/app.jar", **{"db/V1__create.sql": ""})
+    variables = dict.fromkeys(("state", "releases"), str(tmp_path))
+    variables |= {"revision": "0ld-v1.2.abc", "files": "db/V1__create.sql\ndb/V2__add.sql"}
+    text = script_text("list_migrations", variables)
+    printed = subprocess.run(["sh"], input=text, capture_output=True, text=True, check=True)
+    assert printed.stdout == "contains db/V1__create.sql\n"
