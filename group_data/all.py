@@ -66,6 +66,13 @@ journey: list[dict[str, object]] = []
 # The name of the session cookie, if the site sets several that could be it; "" detects it.
 session_cookie = ""
 
+# The database that `session-cluster check` gives the app instead of the site's, and may migrate and
+# fill: its JDBC URL, its user, and the environment variable on this machine that contains the
+# password. It needs another name than the site's database. See docs/check.md.
+scratch_database_url = ""
+scratch_database_user = ""
+scratch_database_password_from = ""
+
 # How long a deploy waits for another process that is installing packages on a host, in seconds. A
 # new VM updates itself at its first boot.
 apt_lock_timeout = 300

@@ -3,6 +3,7 @@
 import signal
 import sys
 from collections.abc import Sequence
+from os.path import isfile
 
 import click
 
@@ -13,7 +14,13 @@ NOT_CHECKED = 2
 
 @click.command(short_help="Test on this machine whether an app works on two servers.")
 @click.argument("jar", required=False)
-@click.option("--inventory", help="Start the app with the settings and secrets of this site.")
+@click.option(
+    "--inventory",
+    help='The site whose settings the app gets; by default the one in this folder, "" is none.',
+)
+@click.option(
+    "--previous", metavar="JAR", help="Test whether this release survives the migrations."
+)
 @click.option("--data", multiple=True, metavar="KEY=VALUE", help="Override a setting.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @click.option("--strict", is_flag=True, help="Fail for warnings too.")
@@ -23,6 +30,7 @@ NOT_CHECKED = 2
 def check(
     jar: str | None,
     inventory: str | None,
+    previous: str | None,
     data: Sequence[str],
     as_json: bool,
     strict: bool,
@@ -33,23 +41,24 @@ def check(
     Needs a JDK, nginx and Redis on this machine. Exits with 0 if nothing breaks, with 1 if
     something does, and with 2 if the check could not run.
     """
-    if not jar and not inventory:
-        raise click.UsageError("Name the app: session-cluster check shop.jar")
     try:
         with showing_refusals():
-            from session_cluster.check.databases import refuse_site_database
-            from session_cluster.check.settings import read_settings, without_app_overrides
-            from session_cluster.check.stages import check_app
+            from session_cluster.check.checking import check_app
+            from session_cluster.check.settings import checked_site, own_inventory
 
+            if inventory is None and (inventory := own_inventory()):
+                click.echo(f"Using the settings of {inventory}.", err=True)
+            if not jar and not inventory:
+                raise click.UsageError("Name the app: session-cluster check shop.jar")
+            if previous is not None and not isfile(previous):
+                raise click.UsageError(f"--previous {previous} is no file: name the site's JAR.")
             for number in (signal.SIGTERM, signal.SIGHUP):
                 # Stops the processes and deletes the files, as Ctrl-C does.
                 signal.signal(number, signal.default_int_handler)
-            settings = read_settings(jar, inventory, data)
-            if not allow_database:
-                others = without_app_overrides(data)
-                site = settings if others == [*data] else read_settings(jar, inventory, others)
-                refuse_site_database(site, settings, has_inventory=bool(inventory))
-            report = check_app(settings)
+            site = checked_site(jar, inventory, data, allow_database)
+            old = checked_site(previous, inventory, data, allow_database) if previous else None
+            servers = len(site.app) if inventory else 0
+            report = check_app(site.settings, servers, old.settings if old else None)
     except click.ClickException as error:
         error.show()
         sys.exit(NOT_CHECKED)

@@ -1,6 +1,7 @@
 """Runs the app on this machine with the environment that a deploy would give it."""
 
 import os
+import re
 import shlex
 import socket
 from collections.abc import Iterator, Sequence
@@ -9,21 +10,48 @@ from pathlib import Path
 from select import select
 
 from roles.app.artifact import read_artifact
+from roles.app.dependencies import has_library
 from roles.app.environment import app_environment
 from roles.app.files import render_properties
 from roles.app.log import root_cause
+from session_cluster.check.databases import configuration_of
 from session_cluster.check.processes import LOOPBACK, program, running, unused_port, wait_until
 from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.database_urls import (
+    DRIVERS,
+    EMBEDDED_DATABASE,
+    EMBEDDED_DRIVERS,
+    MONGO_DRIVER,
+    URL,
+    address,
+    databases,
+)
 from session_cluster.cluster.peers import app_peers
 from session_cluster.cluster.secrets import app_secrets
 
 REPLY_SECONDS = 60
 # Options that name files of the servers, or ports that two instances can't share.
 FOR_SERVERS = ("-javaagent", "-agent", "-Xlog", "-Xms", "-XX:", "-Dcom.sun.management", "@")
+# Java's own errors don't say where a connection was meant to go.
+UNREACHABLE = re.compile(r"java\.net\.(Connect|NoRouteToHost|SocketTimeout|UnknownHost)Exception")
+DRIVER_ERROR = re.compile(r"SQL\w*Exception|SQLServerException|CommunicationsException")
+REJECTED_HISTORY = re.compile(r"FlywayValidateException|liquibase.*ValidationFailedException")
+DATABASE_AT = "the database at"
 
 
 class AppError(Exception):
     """The app did not start, or has ended."""
+
+    @property
+    def fix(self) -> str:
+        if DATABASE_AT in str(self):
+            return "Start that database, or correct its URL: docs/check.md."
+        if REJECTED_HISTORY.search(str(self)):
+            return (
+                "The database has other migrations than the JAR. If they are from an earlier "
+                "check, create the scratch database again."
+            )
+        return "Check spring_profiles, app_environment and app_secrets, and see docs/check.md."
 
 
 class Instance:
@@ -41,6 +69,7 @@ class Instance:
         self._listener.listen()
 
     def start(self, cluster: Cluster, arguments: Sequence[str], redis_password: str) -> None:
+        self._settings = cluster.settings
         own = shlex.split(cluster.settings.app_java_opts)
         command = [
             *(program("java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"),
@@ -100,7 +129,13 @@ class Instance:
 
     def last_error(self) -> str:
         """Return the root cause of the last exception in the app's log; "" if there is none."""
-        return root_cause(self._log.read_text("utf-8", errors="replace"))
+        log = self._log.read_text("utf-8", errors="replace")
+        cause = root_cause(log)
+        if not (UNREACHABLE.match(cause) and DRIVER_ERROR.search(log)):
+            return cause
+        urls = filter(URL.search, databases(configuration_of(self._settings)).values())
+        servers = sorted({address(url) for url in urls if not EMBEDDED_DATABASE.match(url)})
+        return f"{cause} ({DATABASE_AT} {' or '.join(servers)})" if servers else cause
 
 
 @contextmanager
@@ -112,8 +147,13 @@ def two_instances(
     with ExitStack() as stack:
         ports = (settings.app_port, settings.second_port)
         instances = [Instance(folder / str(port), port, stack) for port in ports]
-        for instance in instances:
-            instance.start(cluster, arguments, redis_password)
-        for instance in instances:
-            instance.wait_until_ready(settings.readiness_timeout)
+        # As in a deploy, one instance migrates and seeds a database before the other one starts.
+        has_database = has_library(
+            read_artifact(settings.jar), *DRIVERS, MONGO_DRIVER, *EMBEDDED_DRIVERS
+        )
+        for batch in [instances[:1], instances[1:]] if has_database else [instances]:
+            for instance in batch:
+                instance.start(cluster, arguments, redis_password)
+            for instance in batch:
+                instance.wait_until_ready(settings.readiness_timeout)
         yield instances

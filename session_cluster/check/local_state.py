@@ -6,9 +6,9 @@ from contextlib import suppress
 from os.path import dirname, normpath
 from pathlib import Path
 
-from session_cluster.check.databases import EMBEDDED_DATABASE
 from session_cluster.check.instance import Instance
 from session_cluster.check.report import Finding
+from session_cluster.cluster.database_urls import EMBEDDED_DATABASE
 
 LOCAL_CACHE = re.compile(r"ConcurrentMap|SimpleCacheManager|caffeine|ehcache|cache2k")
 # Logs, the probe's recording, compiled pages, and H2's files, which have their own finding.

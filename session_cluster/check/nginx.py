@@ -62,9 +62,10 @@ def running_nginx(configuration: Path, port: int) -> AbstractContextManager[None
 
 def load_balancer(cluster: Cluster, folder: Path) -> AbstractContextManager[None]:
     settings, paths = cluster.settings, cluster.settings.paths
+    ports = (settings.app_port, settings.second_port)
     backends = [
         Backend(f"{port:010}", f"{server.url_address}:{port}", settings.session_profile)
-        for server, port in zip(cluster.app, (settings.app_port, settings.second_port), strict=True)
+        for server, port in zip(cluster.app, ports, strict=False)
     ]
     # With ip_hash, all visitors from this machine would get the same server.
     app = ProxiedApp(settings.actuator.site, configured_cookie_value(settings, "name"))

@@ -7,12 +7,15 @@ from collections.abc import Iterator
 from roles.app.artifact import Artifact
 from roles.app.dependencies import keeps_own_sessions, own_session_store, session_starters
 from roles.engine.errors import RefusedError
+from session_cluster.check.databases import configuration_of
 from session_cluster.check.processes import PROGRAMS, program
 from session_cluster.check.report import Finding
+from session_cluster.cluster.database import ddl_warnings
 from session_cluster.cluster.jar_checks import refuse_packaged_contradictions
 from session_cluster.cluster.journey import proves_sessions
 from session_cluster.cluster.redis_use import cache_changes, factory_changes
 from session_cluster.cluster.settings import Settings
+from session_cluster.init.database import LOCK_ADVICE, job_sentences
 
 
 def refuse_unsafe_start(artifact: Artifact, settings: Settings) -> None:
@@ -29,7 +32,13 @@ def refuse_unsafe_start(artifact: Artifact, settings: Settings) -> None:
         )
 
 
-def findings(artifact: Artifact, settings: Settings) -> Iterator[Finding]:
+def findings(artifact: Artifact, settings: Settings, servers: int) -> Iterator[Finding]:
+    """Yield the findings for a site with so many app servers; 0 is an unknown number."""
+    for problem in job_sentences(artifact, configuration_of(settings), servers):
+        yield Finding("job", problem, LOCK_ADVICE, severity="warning")
+    for warning in ddl_warnings(artifact, settings):
+        problem, _, fix = warning.partition(". ")
+        yield Finding("database", f"{problem}.", fix, severity="warning")
     if keeps_own_sessions(artifact):
         problem = f"The app stores its sessions with {own_session_store(artifact)}, not in Redis."
         yield Finding("redis", problem, "Deploy it in sticky.", severity="warning")

@@ -9,7 +9,7 @@ from roles.app.log import masked
 
 Kind = Literal[
     "start", "journey", "redis", "serialization", "unsaved", "race", "size", "state", "cookie",
-    "redirect", "websocket",
+    "redirect", "websocket", "job", "database", "migration",
 ]  # fmt: skip
 STAGES = ("one server", "sticky", "clustered")
 PASSED, FAILED, NOT_RUN = "passed", "failed", "not run"
@@ -49,6 +49,31 @@ class SessionCost:
         )
 
 
+@dataclass(frozen=True)
+class Previous:
+    """Whether the previous release `survives` the new `migrations`; None if that stays open.
+
+    `deploy` is the method of a rollout, and `plan` what a deploy would say about it.
+    """
+
+    jar: str
+    survives: bool | None
+    migrations: list[dict[str, str]]
+    deploy: str
+    plan: list[str]
+
+    @property
+    def text(self) -> str:
+        answer = {
+            True: "Yes, it still passes the journey.",
+            False: "No, it fails the journey.",
+            None: "That stays open: see the error below.",
+        }[self.survives]
+        none = [] if self.migrations else ["The kit sees no new migrations."]
+        question = f"Does {self.jar} survive the new release's migrations?"
+        return "\n    ".join([f"{question} {answer}", *none, *self.plan])
+
+
 def size_text(size: int) -> str:
     return f"{size / 1e6:.1f} MB" if size >= 1e6 else f"{size / 1e3:.1f} KB"
 
@@ -62,6 +87,7 @@ class Report:
     stages: dict[str, str] = field(default_factory=lambda: dict.fromkeys(STAGES, NOT_RUN))
     findings: list[Finding] = field(default_factory=list)
     session: SessionCost | None = None
+    previous: Previous | None = None
     seconds: float = 0
 
     def add(self, findings: Iterable[Finding]) -> None:
@@ -82,6 +108,7 @@ class Report:
     def as_text(self) -> str:
         stages = (f"{stage:<12}journey {result}" for stage, result in self.stages.items())
         parts = [self.app, "\n".join(stages), *([self.session.sentence] if self.session else [])]
+        parts += [self.previous.text] if self.previous else []
         for each in self.findings:
             place = f"\n    at {each.place}" if each.place else ""
             parts.append(f"{each.severity} [{each.kind}] {each.problem}{place}\n    {each.fix}")

@@ -1,28 +1,48 @@
 """The settings of a check: a site's own, or those that `init` would write for the JAR."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from roles.app.artifact import read_artifact
 from roles.app.settings import second_port_of
+from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from roles.engine.member import Member
 from roles.site import Profile
 from session_cluster.check.processes import LOOPBACK, is_unused, unused_port
-from session_cluster.cluster.cluster import Cluster, build_cluster
+from session_cluster.check.scratch import safe_settings
+from session_cluster.cluster.cluster import GROUPS, Cluster, build_cluster
 from session_cluster.cluster.settings import Settings
 from session_cluster.init.app import is_fixed, own_places, own_profiles
 
 SITE_NAME = "site.example"
+PRODUCTION = "production.py"
 
 
-def read_settings(jar: str | None, inventory: str | None, data: Sequence[str]) -> Settings:
-    """Read the settings as a deploy does; raises RefusedError."""
+def own_inventory() -> str:
+    """Return the inventory that `init` has written to the current folder; "" if there is none.
+
+    Raises RefusedError if there are several, and none is production.py.
+    """
+    files = (file for file in Path("group_data").glob("*.py") if file.stem not in ("all", *GROUPS))
+    found = sorted(file.name for file in files if Path(file.name).is_file())
+    if PRODUCTION in found:
+        return PRODUCTION
+    if len(found) > 1:
+        raise RefusedError(
+            f"This folder has the inventories {', '.join(found)}: choose one with --inventory."
+        )
+    return "".join(found)
+
+
+def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
+    """Read the site as a deploy does; raises RefusedError."""
     if jar:
         data = [*data, f"app_jar={Path(jar).absolute()}"]
     if inventory:
-        return build_cluster(read_inventory(inventory, data)).settings
+        return build_cluster(read_inventory(inventory, data))
     artifact = read_artifact(Path(jar or "").absolute())
     profiles = own_profiles(artifact)
     places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
@@ -35,10 +55,21 @@ def read_settings(jar: str | None, inventory: str | None, data: Sequence[str]) -
     with TemporaryDirectory() as folder:
         file = Path(folder, "check.py")
         file.write_text(f"lb = app = redis = [{('192.0.2.1', own)!r}]\n", encoding="utf-8")
-        return build_cluster(read_inventory(str(file), data)).settings
+        return build_cluster(read_inventory(str(file), data))
 
 
-def without_app_overrides(data: Sequence[str]) -> list[str]:
+def checked_site(jar: str | None, inventory: str, data: Sequence[str], allows: bool) -> Cluster:
+    """Return the site with the settings that the app is started with; raises RefusedError.
+
+    `allows` is --allow-database.
+    """
+    checked, others = _read_site(jar, inventory, data), _without_app_overrides(data)
+    site = checked if others == [*data] else _read_site(jar, inventory, others)
+    safe = safe_settings(site.settings, checked.settings, bool(inventory), allows)
+    return replace(checked, settings=safe)
+
+
+def _without_app_overrides(data: Sequence[str]) -> list[str]:
     """Return the items of --data that can't name a database."""
     overrides = ("spring_properties=", "app_environment=", "app_java_opts=")
     return [item for item in data if not item.startswith(overrides)]

@@ -4,28 +4,24 @@ from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from pathlib import Path
-from tempfile import TemporaryDirectory
-from time import monotonic
 
 import click
 
 from roles.app.artifact import read_artifact
 from roles.app.dependencies import session_starters
 from roles.site import Profile
-from session_cluster.check import preflight, proxy, size
+from session_cluster.check import proxy, size
 from session_cluster.check.attributes import attribute_findings, read_uses
 from session_cluster.check.browser import Browser
 from session_cluster.check.instance import AppError, Instance, two_instances
 from session_cluster.check.local_state import LocalState, state_findings
 from session_cluster.check.nginx import load_balancer
 from session_cluster.check.races import race_findings
-from session_cluster.check.redis import LocalRedis, local_redis
+from session_cluster.check.redis import LocalRedis
 from session_cluster.check.report import FAILED, PASSED, STAGES, Finding, Report
 from session_cluster.check.settings import local_cluster
 from session_cluster.check.unpacking import unpack_with_probe
-from session_cluster.cluster.secrets import app_secrets, journey_secrets
 from session_cluster.cluster.settings import Settings
-from session_cluster.init.app import description
 from session_cluster.visits.sessions import expects_session
 from session_cluster.visits.walk import StepFailedError
 
@@ -46,8 +42,7 @@ def _start_finding(settings: Settings, profile: Profile, error: AppError) -> Fin
         fix = "For sticky, make the beans that need Spring Session optional: docs/sessions.md."
         is_unused = settings.session_profile == "clustered"
         return Finding("start", problem, fix, severity="warning" if is_unused else "error")
-    fix = "Check spring_profiles, app_environment and app_secrets, and see docs/check.md."
-    return Finding("start", problem, fix)
+    return Finding("start", problem, error.fix)
 
 
 class Stages:
@@ -138,22 +133,3 @@ class Stages:
         elif expects_session(self.settings, browser.cookies):
             fix = "Check that the journey creates a session, and that Spring Session is enabled."
             self.report.add([Finding("redis", "The visitor has no session in Redis.", fix)])
-
-
-def check_app(settings: Settings) -> Report:
-    """Check an app; raises RefusedError if that is not possible."""
-    began, artifact = monotonic(), read_artifact(settings.jar)
-    secrets = app_secrets(settings.app_secrets) | journey_secrets(settings.journey)
-    preflight.refuse_unsafe_start(artifact, settings)
-    report = Report(description(artifact), list(secrets.values()))
-    report.add(preflight.findings(artifact, settings))
-    with TemporaryDirectory(prefix="session-cluster-check-") as name:
-        folder = Path(name).resolve()
-        with local_redis(settings, folder, artifact.sets_up_redis) as redis:
-            stages = Stages(settings, report, redis, folder)
-            stages.run("sticky")
-            if stages.has_spring_session:
-                stages.run("clustered")
-            report.add(redis.refusals())
-    report.seconds = round(monotonic() - began, 1)
-    return report

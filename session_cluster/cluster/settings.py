@@ -17,6 +17,7 @@ from roles.system.settings import SystemSettings
 from session_cluster.cluster.paths import Paths
 from session_cluster.cluster.workflow_settings import (
     BackupSettings,
+    CheckSettings,
     PatchSettings,
     RehearsalSettings,
     RolloutSettings,
@@ -33,6 +34,7 @@ class Settings(
     BaselineSettings,
     MonitoringSettings,
     RehearsalSettings,
+    CheckSettings,
     BackupSettings,
     PatchSettings,
 ):

@@ -1,4 +1,4 @@
-"""Settings of the rollout, the rehearsal, backups and `patch`."""
+"""Settings of the rollout, the rehearsal, `check`, backups and `patch`."""
 
 from datetime import UTC, datetime
 from typing import Annotated, Literal
@@ -6,7 +6,7 @@ from typing import Annotated, Literal
 from pydantic import Field, StringConstraints
 
 from roles.app.actuator import ReadinessPath
-from roles.engine.setting_types import RoleSettings, Seconds, Servers, ShellCommand
+from roles.engine.setting_types import RoleSettings, Seconds, Servers, ShellCommand, TextLine
 from roles.site import SessionTimeout, SiteSettings, seconds_of
 from session_cluster.cluster.journey import Journey
 
@@ -54,6 +54,16 @@ class RehearsalSettings(RoleSettings):
         if isinstance(self.rehearsal_tolerance, int):
             return self.rehearsal_tolerance
         return tested * int(self.rehearsal_tolerance.removesuffix("%")) // 100
+
+
+class CheckSettings(RoleSettings):
+    """The scratch database."""
+
+    scratch_database_url: TextLine
+    scratch_database_user: TextLine
+    scratch_database_password_from: Annotated[
+        str, StringConstraints(pattern=r"^([A-Z_][A-Z0-9_]*)?$")
+    ]
 
 
 class BackupSettings(RoleSettings):

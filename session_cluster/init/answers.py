@@ -151,7 +151,10 @@ def ask_journey(answers: Answers, places: Mapping[str, str]) -> list[dict[str, o
     if not user:
         return []
     variable = answers.ask(
-        "password_from", "The environment variable with its password", "TEST_PASSWORD", _variable
+        "password_from",
+        "The environment variable with its password",
+        "TEST_PASSWORD",
+        valid_variable,
     )
     site = places.get(CONTEXT_PATH, "").removesuffix("/")
     page = answers.ask("page", "A page that differs after the login", f"{site}/", _valid_path)
@@ -167,7 +170,7 @@ def _valid_path(path: str) -> None:
     _check(PagePath, path, f"{path!r} is no path of a page: write it as in /account.")
 
 
-def _variable(name: str) -> None:
+def valid_variable(name: str) -> None:
     _check(
         EnvironmentName,
         name,

@@ -32,6 +32,12 @@ list_option = partial(
 @click.option("--password-from", help="The environment variable with the test user's password.")
 @click.option("--page", help="A page that differs after the login; by default the start page.")
 @click.option("--shows", help="Text that this page shows only after a login.")
+@click.option("--database", help="The JDBC URL of the site's database, without a password.")
+@click.option("--database-user", help="The app's user there.")
+@click.option("--database-password-from", help="The environment variable with its password.")
+@click.option("--scratch-database", help="The JDBC URL of a database that `check` may change.")
+@click.option("--scratch-database-user", help="The app's user there.")
+@click.option("--scratch-database-password-from", help="The variable with its password.")
 @click.option("--add-host-keys", is_flag=True, help="Trust the SSH keys that the hosts show now.")
 @click.option("--inventory", default="production.py", show_default=True, help="The file to write.")
 def init(inventory: str, add_host_keys: bool, **typed: str | None) -> None:

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from roles.engine.templates import jinja_for
 from roles.engine.version import VERSION
+from session_cluster.init.database import Database
 from session_cluster.init.hosts import Host
 
 
@@ -26,6 +27,7 @@ class Site:
     spring_profiles: str = ""
     spring_properties: Mapping[str, str] = field(default_factory=dict)
     journey: Sequence[Mapping[str, object]] = ()
+    database: Database = field(default_factory=Database)
 
     @property
     def needs_sudo(self) -> bool:

@@ -9,6 +9,7 @@ from tempfile import TemporaryDirectory
 import click
 
 from roles.app.artifact import Artifact
+from roles.app.configuration import Configuration
 from roles.app.dependencies import (
     actuator_starter,
     keeps_own_sessions,
@@ -18,6 +19,7 @@ from roles.app.dependencies import (
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from session_cluster.cluster.cluster import GROUPS, Cluster, build_cluster
+from session_cluster.cluster.database import ddl_warnings
 from session_cluster.cluster.jar_checks import actuator_warnings, refuse_packaged_contradictions
 from session_cluster.cluster.journey import variables
 from session_cluster.cluster.redis_use import redis_warnings
@@ -39,6 +41,7 @@ from session_cluster.init.app import (
     own_places,
     own_profiles,
 )
+from session_cluster.init.database import LOCK_ADVICE, ask_database, job_sentences, missing_database
 from session_cluster.init.files import Site, render_site
 from session_cluster.init.hosts import Hosts
 from session_cluster.init.readiness import deploy_error, host_errors
@@ -73,7 +76,7 @@ def write_site(inventory: Path, supplied: Mapping[str, str | None], adds_keys: b
     click.echo(f"Wrote {inventory} and {settings}.")
     if not site.groups["redis"] and not answers.is_given("redis"):
         _explain_sticky(artifact, cluster)
-    for line in [*actuator_warnings(artifact, cluster.settings), *to_do]:
+    for line in [*_warnings(artifact, cluster), *to_do]:
         click.echo(f"\n{line}")
     # The hosts come last, because they may need an answer or take a while.
     for error in check_hosts(site, inventory, adds_keys, is_app_ready=not to_do):
@@ -95,6 +98,7 @@ def _ask_site(answers: Answers, artifact: Artifact) -> Site:
     key, profiles = ask_ssh_key(answers), own_profiles(artifact)
     places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
     journey = ask_journey(answers, places)
+    database = ask_database(answers, artifact, profiles)
     lacks_actuator = actuator_starter(artifact) or artifact.may_guard_actuator
     return Site(
         name=name,
@@ -108,6 +112,7 @@ def _ask_site(answers: Answers, artifact: Artifact) -> Site:
         spring_profiles=profiles if is_fixed(profiles) else "",
         spring_properties=places,
         journey=journey,
+        database=database,
     )
 
 
@@ -141,6 +146,17 @@ def _explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
         click.echo(f"In clustered: {warning}\n")
 
 
+def _warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
+    """Yield what to know about the app, although it can be deployed."""
+    settings = cluster.settings
+    yield from actuator_warnings(artifact, settings)
+    yield from missing_database(artifact, settings)
+    yield from ddl_warnings(artifact, settings)
+    configuration = Configuration(artifact, settings, {})
+    if jobs := list(job_sentences(artifact, configuration, len(cluster.app))):
+        yield "\n".join([*jobs, LOCK_ADVICE])
+
+
 def _app_errors(site: Site, artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     """Yield what to change in the app, in its settings and in this machine's environment."""
     actuator = () if site.readiness_path else actuator_starter(artifact)
@@ -155,6 +171,9 @@ def _app_errors(site: Site, artifact: Artifact, cluster: Cluster) -> Iterator[st
     for name in variables(cluster.settings.journey):
         if name not in environ:
             yield f"Put the test user's password into the variable {name}."
+    for name in cluster.settings.app_secrets:
+        if name not in environ:
+            yield f"Put the database's password into the variable {name}."
 
 
 def check_hosts(site: Site, inventory: Path, adds_keys: bool, is_app_ready: bool) -> list[str]:

@@ -1,0 +1,59 @@
+"""Recognizes databases in an app's libraries and properties."""
+
+import re
+from urllib.parse import unquote
+
+from roles.app.configuration import Configuration
+
+DRIVERS = ("postgresql-", "mysql-connector", "mariadb-java", "mssql-jdbc", "ojdbc")
+MONGO_DRIVER = "mongodb-driver"
+EMBEDDED_DRIVERS = ("h2-", "hsqldb-", "derby-", "sqlite-jdbc")
+DATASOURCE = "spring.datasource.url"
+EMBEDDED_DATABASE = re.compile(
+    r"jdbc:(h2|hsqldb|derby|sqlite|duckdb):(?!(\w+:)?//|tcp:|ssl:)|r2dbc:h2:(mem|file):"
+)
+URL = re.compile(r"\b(jdbc|r2dbc):\w|\b(mongodb(\+srv)?|postgres(ql)?|mysql|mariadb|neo4j|bolt)://")
+# Canonical names of properties and variables with a server's name, such as DB_HOST.
+SERVER = re.compile(
+    r"(db|database|datasource|datasourceproperties|pg|postgres|sql|mongo|cassandra|elasticsearch)"
+    r"(host|hostname|server|servername|uris?|contactpoints)$"
+)
+PASSWORD = re.compile(r"(?:password|pwd)=([^&;]+)|//[^/:@]*:([^/]+)@|thin:[^/@]*/(.+)@", re.I)
+NAME_OPTION = re.compile(r"[?&;](?:databaseName|database|dbname|pgdbname)=([^&;]*)", re.I)
+PORTS = {"postgresql": 5432, "mysql": 3306, "mariadb": 3306, "sqlserver": 1433}
+
+
+def databases(configuration: Configuration) -> dict[str, str]:
+    """Return the properties that name a database or its server, by their canonical names."""
+    return {
+        name: value
+        for name in configuration.entries
+        if (value := configuration.value(name)) and (URL.search(value) or SERVER.search(name))
+    }
+
+
+def password_in(url: str) -> str:
+    found = PASSWORD.search(url)
+    return "".join(found.groups("")) if found else ""
+
+
+def _place(url: str) -> tuple[str, str]:
+    """Return a URL's server and path, without its login and options."""
+    plain = re.split("[?;]", PASSWORD.sub("//", url))[0]
+    if "//" not in plain and "@" not in plain:
+        return "", plain.rpartition(":")[2]
+    server, _, path = plain.split("//", 1)[-1].rpartition("@")[2].lstrip("/").partition("/")
+    return server, path
+
+
+def database_name(url: str) -> str:
+    """Return the name of a URL's database in lower case; "" if it has none."""
+    option = NAME_OPTION.search(url)
+    return unquote(option[1] if option else _place(url)[1]).strip("/").lower()
+
+
+def address(url: str) -> str:
+    """Return the host and the port of a database server's URL."""
+    server = _place(url)[0] or "localhost"
+    port = next((port for kind, port in PORTS.items() if f":{kind}:" in f":{url}"), None)
+    return f"{server}:{port}" if port and not re.search(r":\d+$", server) else server

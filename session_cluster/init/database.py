@@ -1,0 +1,113 @@
+"""The questions about an app's database, and what to know about its jobs."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+from roles.app.artifact import Artifact
+from roles.app.configuration import Configuration
+from roles.app.dependencies import has_library
+from roles.app.jar_properties import active_properties, effective
+from roles.app.jobs import unlocked_jobs
+from roles.engine.errors import RefusedError
+from session_cluster.cluster.database_urls import (
+    DATASOURCE,
+    DRIVERS,
+    EMBEDDED_DRIVERS,
+    database_name,
+    databases,
+    password_in,
+)
+from session_cluster.cluster.settings import Settings
+from session_cluster.init.answers import Answers, valid_variable
+
+PASSWORD = "SPRING_DATASOURCE_PASSWORD"
+LOCK_ADVICE = "To run a job only once, lock it with ShedLock's @SchedulerLock: docs/database.md."
+
+
+@dataclass(frozen=True)
+class Database:
+    """The settings for a site's database and for its scratch one, by their names."""
+
+    site: dict[str, object] = field(default_factory=dict)
+    scratch: dict[str, str] = field(default_factory=dict)
+
+
+def ask_database(answers: Answers, artifact: Artifact, profiles: str) -> Database:
+    """Ask if the app has a database server's driver; raises RefusedError."""
+    is_given = answers.is_given("database") or answers.is_given("scratch_database")
+    if not is_given and not has_library(artifact, *DRIVERS):
+        return Database()
+    packaged = effective(active_properties(artifact.documents, profiles or "prod"), DATASOURCE)
+    instead = "as in the JAR" if packaged else "set it later"
+    question = f"The JDBC URL of the site's database (empty: {instead})"
+    url = answers.ask("database", question, "", _valid_url)
+    site = _site_settings(url, *_ask_login(answers, "database", url, PASSWORD)) if url else {}
+
+    def valid_scratch(text: str) -> None:
+        _valid_url(text)
+        if text and database_name(text) in ("", database_name(url)):
+            raise RefusedError(
+                "The scratch database needs a name, and another one than the site's, such as "
+                "jdbc:postgresql://localhost/shop_scratch."
+            )
+
+    question = "The JDBC URL of a scratch database, which `check` may change (empty: none)"
+    scratch = answers.ask("scratch_database", question, "", valid_scratch)
+    user, variable = _ask_login(answers, "scratch_database", scratch, "")
+    values = {"url": scratch, "user": user, "password_from": variable}
+    return Database(site, {f"scratch_database_{key}": each for key, each in values.items() if each})
+
+
+def _ask_login(answers: Answers, name: str, url: str, variable: str) -> tuple[str, str]:
+    """Return a database's user, and the variable with the password."""
+    if not url:
+        return "", ""
+    user = answers.ask(f"{name}_user", "Its user", "")
+    question = "The environment variable with its password" + " (empty: none)" * (not variable)
+    return user, answers.ask(
+        f"{name}_password_from", question, variable, lambda text: text and valid_variable(text)
+    )
+
+
+def _site_settings(url: str, user: str, variable: str) -> dict[str, object]:
+    environment = {
+        "SPRING_DATASOURCE_URL": url,
+        "SPRING_DATASOURCE_USERNAME": user,
+        PASSWORD: "" if variable in ("", PASSWORD) else f"${{{variable}}}",
+    }
+    return {
+        "app_environment": {name: value for name, value in environment.items() if value},
+        **({"app_secrets": [variable]} if variable else {}),
+    }
+
+
+def _valid_url(url: str) -> None:
+    # Neither error repeats the URL, which may contain a password.
+    if url and not url.startswith("jdbc:"):
+        raise RefusedError("That is no JDBC URL: write it as in jdbc:postgresql://10.0.0.20/shop.")
+    if password_in(url):
+        raise RefusedError(
+            "The URL contains a password, which doesn't belong into a file: leave it out, and name "
+            "an environment variable that has it."
+        )
+
+
+def missing_database(artifact: Artifact, settings: Settings) -> Iterator[str]:
+    """Yield a note if the app seems to need a database that nothing names."""
+    if has_library(artifact, *DRIVERS) and not databases(Configuration(artifact, settings, {})):
+        is_embedded = has_library(artifact, *EMBEDDED_DRIVERS)
+        result = "keep its data in memory" if is_embedded else "not start"
+        yield (
+            f"The app has a database driver, but no database is configured, so it may {result}. "
+            "Set SPRING_DATASOURCE_URL in app_environment: docs/getting-started.md."
+        )
+
+
+def job_sentences(artifact: Artifact, configuration: Configuration, servers: int) -> Iterator[str]:
+    """Yield how often each job without a lock runs; `servers` is 0 if their number is unknown."""
+    where = {0: "each server", 1: "the server"}.get(servers, f"each of the {servers} servers")
+    for job in unlocked_jobs(artifact, configuration):
+        yield (
+            f"The job {job.name} ({job.schedule}) has no lock: it runs on {where}, and twice as "
+            "often while two releases run."
+        )
