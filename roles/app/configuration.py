@@ -47,6 +47,7 @@ class Configuration:
         for source, properties in sources.items():
             entries += [Entry(name, str(value), source) for name, value in flattened(properties)]
         self.entries = {canonical(entry.name): entry for entry in entries}
+        self._in_order = entries
 
     def value(self, name: str) -> str:
         """Return a property with its placeholders replaced; "" if it is not set."""
@@ -54,6 +55,16 @@ class Configuration:
         for _ in range(MOST_REPLACEMENTS):
             text = PLACEHOLDER.sub(lambda found: self._text(found[1], found[2] or ""), text, 1)
         return text
+
+    def values(self, name: str) -> list[str]:
+        """Return the elements of a list property, however it is written."""
+        spelling = re.compile(rf"{canonical(name)}(\[\d+\]|\d*)")
+        found = [each for each in self._in_order if spelling.fullmatch(canonical(each.name))]
+        # Spring doesn't merge the lists of several sources.
+        names = dict.fromkeys(each.name for each in found if each.source == found[-1].source)
+        parts = (part for each in names for part in self.value(each).split(","))
+        # A list from YAML or from the settings has been turned into Python's text for it.
+        return [element for part in parts if (element := part.strip("[]'\" "))]
 
     def _text(self, name: str, default: str = "") -> str:
         entry = self.entries.get(canonical(name))

@@ -2,11 +2,13 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from hashlib import sha256
 from typing import Literal
 
 Risk = Literal["compatible", "unknown", "breaking"]
 # From the least to the most harmful.
 RISKS: tuple[Risk, ...] = ("compatible", "unknown", "breaking")
+CHECKSUM_LENGTH = 16
 
 
 @dataclass(frozen=True)
@@ -15,6 +17,7 @@ class Migration:
 
     `key` is its identity in the tool's history table, `name` is for people, and `file` is its path
     on the class path. One that `repeats` runs again whenever its checksum has changed.
+    One that `is_opaque` stands for a place whose migrations the kit can't see.
     """
 
     key: str
@@ -24,6 +27,11 @@ class Migration:
     repeats: bool = False
     # What it does, in the form that judging.py reads; "" for code.
     text: str = field(default="", repr=False)
+    is_opaque: bool = False
+    # The tool accepts an edit, as with Liquibase's validCheckSum.
+    may_change: bool = False
+    # The database, by the name in its JDBC URL; "" if it isn't known.
+    vendor: str = ""
 
 
 @dataclass(frozen=True)
@@ -35,12 +43,26 @@ class Judgement:
     reason: str = ""
 
 
+def opaque(place: str) -> Migration:
+    """Return what stands for the migrations in a place that can't be read."""
+    return Migration(f"unreadable:{place}", place, place, checksum_of(""), is_opaque=True)
+
+
+def checksum_of(text: str) -> str:
+    return sha256(text.encode(errors="replace")).hexdigest()[:CHECKSUM_LENGTH]
+
+
 def pending(migrations: Sequence[Migration], applied: Mapping[str, str]) -> list[Migration]:
-    """Return those that will run; `applied` has the checksums of those that have run, by key."""
+    """Return those that will run; `applied` has the checksums of those that have run, by key.
+
+    An opaque place may have new ones in any release.
+    """
     return [
         each
         for each in migrations
-        if each.key not in applied or (each.repeats and applied[each.key] != each.checksum)
+        if each.is_opaque
+        or each.key not in applied
+        or (each.repeats and applied[each.key] != each.checksum)
     ]
 
 
@@ -49,5 +71,6 @@ def edited(migrations: Sequence[Migration], applied: Mapping[str, str]) -> list[
     return [
         each
         for each in migrations
-        if not each.repeats and applied.get(each.key, each.checksum) != each.checksum
+        if not (each.repeats or each.may_change)
+        and applied.get(each.key, each.checksum) != each.checksum
     ]

@@ -1,0 +1,61 @@
+"""What the migrations of one release have created, and the harm that they have done so far."""
+
+from collections import defaultdict
+from dataclasses import dataclass
+
+from roles.app.migrations.migration import RISKS, Risk
+
+LONGEST_REASON = 100
+
+
+@dataclass
+class NewColumn:
+    """A new column of an old table. The running release's rows don't name it."""
+
+    is_required: bool
+    has_default: bool
+    # The number of the migration that decided this.
+    changed_by: int
+
+
+class Batch:
+    """`new` has the tables, views and so on that the running release can't know.
+
+    Those that are `perhaps_new` were created with IF NOT EXISTS.
+    """
+
+    def __init__(self) -> None:
+        self.current = 0
+        self.new: set[str] = set()
+        self.perhaps_new: set[str] = set()
+        self.columns: dict[tuple[str, str], NewColumn] = {}
+        self._found: dict[int, list[tuple[Risk, str]]] = defaultdict(list)
+
+    def report(self, risk: Risk, reason: str, about: str = "") -> None:
+        """Note a risk, unless it is `about` something new."""
+        if about not in self.new and not (risk == "unknown" and about in self.perhaps_new):
+            self._found[self.current].append((risk, reason))
+
+    def rename(self, old: str, new: str) -> None:
+        self.report("breaking", f"renames {old}", old)
+        if old in self.new:
+            self.new.remove(old)
+            self.new.add(new)
+
+    def verdicts(self, count: int) -> list[tuple[Risk, str]]:
+        """Return each migration's greatest risk, with the first reason for it."""
+        # Only the end counts: a default may be added or dropped by a later statement.
+        for (table, name), column in self.columns.items():
+            if column.is_required and not column.has_default:
+                self.current = column.changed_by
+                self.report("breaking", f"adds {table}.{name} as NOT NULL without a default")
+        return [_worst(self._found[number]) for number in range(count)]
+
+
+def _worst(found: list[tuple[Risk, str]]) -> tuple[Risk, str]:
+    if not found:
+        return "compatible", ""
+    risk, reason = max(found, key=lambda each: RISKS.index(each[0]))
+    others = len({each for each in found if each[0] == risk}) - 1
+    reason = "".join(filter(str.isprintable, reason[:LONGEST_REASON]))
+    return risk, f"{reason}, and {others} more" if others else reason

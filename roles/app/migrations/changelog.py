@@ -1,0 +1,116 @@
+"""Read a changelog of Liquibase into the same tree, whatever its format is."""
+
+import json
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import Any
+from xml.etree import ElementTree
+
+import yaml
+
+from roles.app.jar_properties import SpringYaml
+from roles.app.migrations.class_path import ClassPath, UnreadableError
+
+FORMATS = (".xml", ".yaml", ".yml", ".json", ".sql")
+ROOT = "databaseChangeLog"
+FORMATTED = re.compile(r"\s*--\s*liquibase formatted(.*)", re.IGNORECASE)
+CHANGE_SET = re.compile(
+    r'^[ \t]*--[ \t]*changeset[ \t]+("[^"]+"|[^:\n]+):[ \t]*("[^"]+"|\S+)(.*)', re.I | re.M
+)
+OPTION = re.compile(r'(\w+):[ \t]*("[^"]*"|\S+)')
+VALID_CHECKSUM = re.compile(r"^[ \t]*--[ \t]*validCheckSum", re.I | re.M)
+# YAML's aliases can make a small file stand for a huge one.
+MOST_NODES = 500_000
+
+
+@dataclass
+class Node:
+    """An element. The names of its `values` are in lower case; its own text is that of "body"."""
+
+    tag: str
+    values: dict[str, str] = field(default_factory=dict)
+    children: list["Node"] = field(default_factory=list)
+
+    def __getitem__(self, name: str) -> str:
+        return self.values.get(name.lower(), "")
+
+    def is_true(self, name: str) -> bool:
+        return self[name].lower() == "true"
+
+    def all(self, tag: str) -> list["Node"]:
+        return [child for child in self.children if child.tag == tag]
+
+
+def read_changelog(files: ClassPath, path: str) -> Node:
+    """Return a changelog's root, or raise UnreadableError."""
+    if not path.lower().endswith(FORMATS):
+        raise UnreadableError
+    try:
+        match path.lower().rpartition(".")[2]:
+            case "xml":
+                root = _from_xml(ElementTree.fromstring(files.read(path)))
+            case "sql":
+                root = _from_sql(files.text(path))
+            case "json":
+                root = _from_document(json.loads(files.text(path)))
+            case _:
+                root = _from_document(yaml.load(files.text(path), SpringYaml))
+    except (ElementTree.ParseError, yaml.YAMLError, ValueError, LookupError, RecursionError):
+        raise UnreadableError from None
+    if root.tag != ROOT:
+        raise UnreadableError
+    return root
+
+
+def _from_xml(element: ElementTree.Element) -> Node:
+    values = {name.lower(): value for name, value in element.attrib.items()}
+    if body := "".join([element.text or "", *(child.tail or "" for child in element)]).strip():
+        values["body"] = body
+    return Node(element.tag.rpartition("}")[2], values, [_from_xml(child) for child in element])
+
+
+def _from_document(document: Any) -> Node:
+    if document is None:
+        return Node(ROOT)
+    if not isinstance(document, dict):
+        raise UnreadableError
+    return _from_data(ROOT, document[ROOT], iter(range(MOST_NODES)))
+
+
+def _from_data(tag: str, data: Any, allowance: Iterator[int]) -> Node:
+    node = Node(tag)
+    for item in data if isinstance(data, list) else [data]:
+        if next(allowance, None) is None:
+            raise UnreadableError
+        for name, value in item.items() if isinstance(item, dict) else ():
+            if name in ("changes", "columns"):
+                node.children += _from_data(name, value, allowance).children
+            elif isinstance(value, dict | list):
+                node.children.append(_from_data(str(name), value, allowance))
+            elif tag == "changes":
+                # Such as `- sql: drop table loan`.
+                node.children.append(Node(str(name), {"body": str(value or "")}))
+            elif value is not None:
+                node.values[str(name).lower()] = str(value)
+    return node
+
+
+def _from_sql(text: str) -> Node:
+    header = FORMATTED.match(text)
+    if header is None:
+        whole = Node("sql", {"body": text})
+        return Node(ROOT, {}, [Node("changeSet", {"id": "raw", "author": "includeAll"}, [whole])])
+    root, parts = Node(ROOT, _options(header[1])), CHANGE_SET.split(text)
+    for start in range(1, len(parts), 4):
+        author, name, options, body = parts[start : start + 4]
+        values = {**_options(options), "id": name.strip('"'), "author": author.strip('" ')}
+        if VALID_CHECKSUM.search(body):
+            values["validchecksum"] = "any"
+        sql = Node("sql", {"body": body, "enddelimiter": values.get("enddelimiter", "")})
+        root.children.append(Node("changeSet", values, [sql]))
+    return root
+
+
+def _options(line: str) -> dict[str, str]:
+    return {name.lower(): value.strip('"') for name, value in OPTION.findall(line)}

@@ -1,0 +1,80 @@
+"""Read from a JAR and its configuration how the app changes its database at start-up."""
+
+import re
+from dataclasses import replace
+from zipfile import ZipFile
+
+from roles.app.artifact import UNREADABLE, Artifact
+from roles.app.configuration import Configuration
+from roles.app.migrations.class_path import ClassPath
+from roles.app.migrations.flyway import flyway_migrations
+from roles.app.migrations.migration import Migration, opaque
+
+DRIVERS = {"postgresql-": "postgresql", "mysql-connector": "mysql", "mariadb-java": "mariadb"}
+# From version 4, Spring Boot runs a tool only if it has the module for it.
+MODULAR_BOOT = re.compile(r"spring-boot-([4-9]|\d\d)\.")
+CONTROL = re.compile(r"[\x00-\x1f\x7f\x85\u2028\u2029\ud800-\udfff]")
+
+
+def read_migrations(artifact: Artifact, configuration: Configuration) -> tuple[Migration, ...]:
+    """Return the migrations in the order in which they run; what can't be read is opaque."""
+    tools = [tool for tool in ("flyway", "liquibase") if _runs(tool, artifact, configuration)]
+    if not tools:
+        return ()
+    found: list[Migration] = []
+    vendor = _vendor(artifact, configuration)
+    try:
+        with ZipFile(artifact.path) as archive:
+            files = ClassPath(archive)
+            if "flyway" in tools:
+                found += flyway_migrations(files, configuration, vendor)
+            if "liquibase" in tools:
+                # Only these apps wait for the import of the XML parser.
+                from roles.app.migrations.liquibase import Changelogs
+
+                found += Changelogs(files, configuration, vendor).migrations()
+    except (OSError, *UNREADABLE):
+        found.append(opaque(artifact.path.name))
+    unique: dict[str, Migration] = {}
+    for each in found:
+        key, name, file = (CONTROL.sub(" ", text) for text in (each.key, each.name, each.file))
+        unique.setdefault(key, replace(each, key=key, name=name, file=file, vendor=vendor))
+    return tuple(unique.values())
+
+
+def schema_mode(configuration: Configuration) -> str:
+    """Return what Hibernate does to the schema, such as "create-drop"; "" if that is not set."""
+    generates = configuration.value("spring.jpa.generate-ddl").lower() == "true"
+    mode = (
+        configuration.value("spring.jpa.properties.hibernate.hbm2ddl.auto")
+        or configuration.value("spring.jpa.properties[hibernate.hbm2ddl.auto]")
+        or configuration.value("spring.jpa.hibernate.ddl-auto")
+    )
+    mode = mode.strip().lower()
+    # Spring Boot passes "none" on by leaving the property out, so generate-ddl then applies.
+    return "update" if generates and mode in ("", "none") else mode
+
+
+def _runs(tool: str, artifact: Artifact, configuration: Configuration) -> bool:
+    def has(prefix: str) -> bool:
+        return any(library.startswith(prefix) for library in artifact.libraries)
+
+    return (
+        has(f"{tool}-core")
+        and configuration.value(f"spring.{tool}.enabled").strip().lower() != "false"
+        and (has(f"spring-boot-{tool}-") or not any(map(MODULAR_BOOT.match, artifact.libraries)))
+    )
+
+
+def _vendor(artifact: Artifact, configuration: Configuration) -> str:
+    """Return the database's name from its URL, or else from the only driver; "" if in doubt."""
+    for name in ("flyway.url", "liquibase.url", "datasource.url", "datasource.hikari.jdbc-url"):
+        url = configuration.value(f"spring.{name}")
+        if found := re.search(r"^jdbc:(?:[\w-]+:)?(postgresql|mysql|mariadb|h2):", url):
+            return found[1]
+    vendors = {
+        vendor
+        for prefix, vendor in DRIVERS.items()
+        if any(library.startswith(prefix) for library in artifact.libraries)
+    }
+    return vendors.pop() if len(vendors) == 1 else ""

@@ -1,0 +1,83 @@
+"""Split a script into statements.
+
+sqlglot's tokenizer knows no DELIMITER, and takes seconds for each megabyte of data.
+"""
+
+import re
+from collections.abc import Iterator
+from functools import cache
+
+MYSQL = ("mysql", "mariadb")
+PLAIN_STRING = r"'[^']*+(?:''[^']*+)*+'"
+ESCAPED_STRING = r"'[^'\\]*+(?:(?:\\.|'')[^'\\]*+)*+'"
+# What is left of a statement in which a quote is never closed.
+UNCLOSED = "?"
+
+
+def is_mysql(script: str, vendor: str) -> bool:
+    return vendor in MYSQL if vendor else re.search(r"(?m)^(?:(?!--)[^'\n])*?`", script) is not None
+
+
+@cache
+def _tokens(mysql: bool, delimiter: str) -> re.Pattern[str]:
+    if mysql:
+        # MySQL runs what is in /*!50001 ... */.
+        comment = r"--[^\n]*|\#[^\n]*|/\*M?!\d*|/\*.*?\*/|\*/"
+        string = ESCAPED_STRING
+        name = r'`[^`]*`|"(?:[^"\\]|\\.)*+"'
+    else:
+        comment = r"--[^\n]*|/\*.*?\*/"
+        string = rf"(?<!\w)E{ESCAPED_STRING}|{PLAIN_STRING}|(?<!\w)(?P<tag>\$\w*\$).*?(?P=tag)"
+        name = r'`[^`]*`|"[^"]*"'
+    rows = r"(?<=stdin);\n.*?^\\\.$"
+    end = rf"^[ \t]*{delimiter}[ \t]*$" if delimiter in ("/", "GO") else re.escape(delimiter)
+    return re.compile(
+        rf"^[ \t]*DELIMITER[ \t]+(?P<delimiter>\S+)|(?P<comment>{comment})|(?P<end>{rows}|{end})"
+        rf"|(?P<string>{string})|{name}|(?P<unclosed>['\"`]|/\*)",
+        re.DOTALL | re.MULTILINE | re.IGNORECASE,
+    )
+
+
+def statements(script: str, mysql: bool) -> Iterator[str]:
+    """Yield each statement on one line, without comments, and with all strings emptied."""
+    tokens, position = _tokens(mysql, ";"), 0
+    parts: list[str] = []
+    while True:
+        found = tokens.search(script, position)
+        parts.append(script[position : found.start() if found else None])
+        if found is None or found.lastgroup in ("end", "delimiter"):
+            if statement := " ".join("".join(parts).split()).rstrip("; "):
+                yield statement
+            parts = []
+        if found is None:
+            return
+        position = found.end()
+        match found.lastgroup:
+            case "delimiter":
+                tokens = _tokens(mysql, found["delimiter"])
+            case "unclosed":
+                yield UNCLOSED
+                return
+            case "comment":
+                parts.append(" ")
+            case "string":
+                parts.append("''")
+            case None:
+                parts.append(found[0])
+
+
+def without_layout(script: str, mysql: bool) -> str:
+    """Return a script without its comments and white space."""
+    code = _tokens(mysql, ";").sub(lambda found: "" if found["comment"] else found[0], script)
+    return "".join(code.split())
+
+
+def split_list(text: str) -> list[str]:
+    """Split at the commas that are outside of parentheses and quotes."""
+    parts, depth, start = [], 0, 0
+    for found in re.finditer(r'"[^"]*"|`[^`]*`|[][(),]', text):
+        depth += (found[0] in ("(", "[")) - (found[0] in (")", "]"))
+        if found[0] == "," and not depth:
+            parts.append(text[start : found.start()].strip())
+            start = found.end()
+    return [*parts, text[start:].strip()]
