@@ -42,6 +42,15 @@ class Batch:
             self.new.remove(old)
             self.new.add(new)
 
+    def create(self, name: str, is_table: bool) -> None:
+        """Note something new. A view or a routine that has just been dropped may be as before."""
+        dropped = ("breaking", f"drops {name}")
+        for found in () if is_table else self._found.values():
+            found[:] = [
+                ("unknown", f"replaces {name}") if each == dropped else each for each in found
+            ]
+        self.new.add(name)
+
     def verdicts(self, count: int) -> list[tuple[Risk, str]]:
         """Return each migration's greatest risk, with the first reason for it."""
         # Only the end counts: a default may be added or dropped by a later statement.

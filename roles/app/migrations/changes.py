@@ -63,6 +63,9 @@ def as_sql(change: Node) -> str:
         case "createView":
             verb = "CREATE OR REPLACE" if change.is_true("replaceIfExists") else "CREATE"
             return _filled(verb + " VIEW {viewName}", change)
+        case "modifySql" if change.children == change.all("append"):
+            # Such as ENGINE InnoDB.
+            return ""
         case "update":
             where = change["where"] or "".join(each["body"] for each in change.all("where"))
             assignments = ", ".join(f"{name} = 0" for name in names)

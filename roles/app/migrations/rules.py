@@ -100,7 +100,8 @@ def _apply(batch: Batch, statement: str, mysql: bool) -> None:
         for pair in filter(None, pairs):
             batch.rename(plain(pair["name"]), plain(pair["new"]))
     elif verb in ("UPDATE", "SELECT", "WITH"):
-        _query(batch, parse(statement, mysql))
+        # Without their values, the many updates of a data file are parsed once.
+        _query(batch, parse(re.sub(r"\b\d+\b", "0", statement), mysql))
     else:
         for pattern, risk, reason in RULES:
             if found := pattern.match(statement):
@@ -113,8 +114,13 @@ def _apply(batch: Batch, statement: str, mysql: bool) -> None:
 
 def _create(batch: Batch, found: re.Match[str], mysql: bool) -> None:
     name, kind = plain(found["name"]), found["kind"].upper()
-    if not found["replace"]:
-        (batch.perhaps_new if found["perhaps"] else batch.new).add(name)
+    if kind in ("SCHEMA", "DATABASE", "EXTENSION"):
+        # An old table may have the same name.
+        return
+    if found["perhaps"]:
+        batch.perhaps_new.add(name)
+    elif not found["replace"]:
+        batch.create(name, kind == "TABLE")
     elif kind == "TABLE":
         batch.report("breaking", f"replaces {name}", name)
     # PostgreSQL refuses a view that lacks a column of the one that it replaces.

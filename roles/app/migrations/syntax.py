@@ -2,6 +2,7 @@
 
 import logging
 import re
+from functools import lru_cache
 
 import sqlglot
 from sqlglot import exp
@@ -16,6 +17,7 @@ LONGEST_PARSED = 20_000
 logging.getLogger("sqlglot").setLevel(logging.CRITICAL)
 
 
+@lru_cache
 def parse(statement: str, mysql: bool) -> exp.Expr | None:
     """Return a statement's tree; None if neither dialect has such a statement."""
     if len(statement) > LONGEST_PARSED:

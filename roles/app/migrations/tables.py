@@ -60,7 +60,7 @@ def _act(batch: Batch, table: str, action: exp.Expr | None) -> None:
     match action:
         case exp.ColumnDef():
             _define(batch, table, action)
-        case exp.Drop() if action.kind == "COLUMN":
+        case exp.Drop() if action.kind == "COLUMN" and action.find(exp.Identifier):
             for column in action.args.get("tables") or [action.this]:
                 _remove(batch, table, column.name, "drops")
         case exp.RenameColumn():
