@@ -69,7 +69,8 @@ class ClassPath:
             if name.endswith(".jar") and not name.startswith(CLASSES):
                 content = self._archive.read(name)
                 end = content[content.rfind(END_RECORD) :]
-                lists[name] = content[int.from_bytes(end[POSITION], "little") :]
+                if end.startswith(END_RECORD):
+                    lists[name] = content[int.from_bytes(end[POSITION], "little") :]
         return lists
 
     def _open_libraries(self, prefix: str) -> None:

@@ -6,12 +6,11 @@ migrations use. It parses those whose details matter.
 
 import re
 
-from sqlglot import exp
-
 from roles.app.migrations.batch import Batch
 from roles.app.migrations.migration import Risk
+from roles.app.migrations.queries import ROWS, apply_query
 from roles.app.migrations.statements import is_mysql, split_list, statements
-from roles.app.migrations.syntax import NAME, parse, plain
+from roles.app.migrations.syntax import NAME, plain
 from roles.app.migrations.tables import alter_table
 
 KIND = (
@@ -36,37 +35,32 @@ ALTER_TABLE = _pattern(rf"ALTER (?:IGNORE |ONLINE )?TABLE {TARGET} ?(?P<actions>
 UNIQUE_INDEX = _pattern(rf"CREATE UNIQUE INDEX .*?\bON {TARGET} ?(?:USING \w+ ?)?(?P<columns>\(.*)")
 RENAME = _pattern(rf"(?:RENAME TABLES? )?(?P<name>{NAME}) TO (?P<new>{NAME})")
 TRUNCATE = _pattern(r"TRUNCATE (?:TABLE )?(?P<names>.+)")
-ROWS = "changes rows of {name}"
 # The first one that matches applies, unless its `name` is new.
-RULES: list[tuple[re.Pattern[str], Risk, str]] = [
-    (_pattern(pattern), risk, reason)
-    for pattern, risk, reason in (
-        (rf"INSERT (?:IGNORE )?(?:INTO )?{TARGET}.*\b(?:DO|KEY) UPDATE\b", "unknown", ROWS),
-        (rf"(?:REPLACE|MERGE) (?:INTO )?{TARGET}", "unknown", ROWS),
-        (rf"DELETE (?:\S+ )?FROM {TARGET}", "unknown", "deletes rows of {name}"),
-        (
-            r"(?:INSERT|COPY|COMMENT|GRANT|SET(?! GLOBAL)|RESET|USE|BEGIN$|START TRANSACTION"
-            r"|BEGIN (?:WORK|TRANSACTION)|COMMIT|END$|ANALY[SZ]E|VACUUM|OPTIMIZE|REINDEX|REFRESH|LOCK"
-            r"|UNLOCK|FLUSH|SHOW|DEALLOCATE|ALTER DEFAULT PRIVILEGES GRANT"
-            r"|(?:CREATE (?:FULLTEXT |SPATIAL )?|DROP |ALTER )(?:INDEX|STATISTICS)"
-            r"|CREATE (?:ROLE|USER|COLLATION|TEXT SEARCH)"
-            rf"|ALTER {KIND} .* OWNER TO|ALTER SEQUENCE {NAME} OWNED BY"
-            rf"|ALTER TYPE {NAME} ADD VALUE)\b",
-            "compatible",
-            "",
-        ),
-        (rf"ALTER {KIND} {TARGET}.* (?:RENAME|SET SCHEMA)\b", "breaking", "renames {name}"),
-        (rf"ALTER {OPTIONS}{KIND} {TARGET}", "unknown", "changes {name}"),
-        (
-            rf"(?:CREATE (?:OR REPLACE )?{OPTIONS}(?:CONSTRAINT )?|DROP )(?:TRIGGER|POLICY) .*?"
-            rf"\bON {TARGET}",
-            "unknown",
-            "changes a trigger or policy of {name}",
-        ),
-        (r"(?:DO|CALL|EXECUTE|PREPARE)\b", "unknown", "runs code"),
-        (r"customChange|executeCommand", "unknown", "runs code"),
-    )
-]
+RULES: tuple[tuple[str, Risk, str], ...] = (
+    (rf"INSERT (?:IGNORE )?(?:INTO )?{TARGET}.*\b(?:DO|KEY) UPDATE\b", "unknown", ROWS),
+    (rf"(?:REPLACE|MERGE) (?:INTO )?{TARGET}", "unknown", ROWS),
+    (rf"DELETE (?:\S+ )?FROM {TARGET}", "unknown", "deletes rows of {name}"),
+    (
+        r"(?:INSERT|COPY|COMMENT|GRANT|SET(?! GLOBAL)|RESET|USE|BEGIN$|START TRANSACTION"
+        r"|BEGIN (?:WORK|TRANSACTION)|COMMIT|END$|ANALY[SZ]E|VACUUM|OPTIMIZE|REINDEX|REFRESH"
+        r"|LOCK|UNLOCK|FLUSH|SHOW|DEALLOCATE|ALTER DEFAULT PRIVILEGES GRANT"
+        r"|(?:CREATE (?:FULLTEXT |SPATIAL )?|DROP |ALTER )(?:INDEX|STATISTICS)"
+        r"|CREATE (?:ROLE|USER|COLLATION|TEXT SEARCH)"
+        rf"|ALTER {KIND} .* OWNER TO|ALTER SEQUENCE {NAME} OWNED BY"
+        rf"|ALTER TYPE {NAME} ADD VALUE)\b",
+        "compatible",
+        "",
+    ),
+    (rf"ALTER {KIND} {TARGET}.* (?:RENAME|SET SCHEMA)\b", "breaking", "renames {name}"),
+    (rf"ALTER {OPTIONS}{KIND} {TARGET}", "unknown", "changes {name}"),
+    (
+        rf"(?:CREATE (?:OR REPLACE )?{OPTIONS}(?:CONSTRAINT )?|DROP )(?:TRIGGER|POLICY) .*?"
+        rf"\bON {TARGET}",
+        "unknown",
+        "changes a trigger or policy of {name}",
+    ),
+    (r"(?:DO|CALL|EXECUTE|PREPARE|customChange|executeCommand)\b", "unknown", "runs code"),
+)
 PLACEHOLDER = re.compile(r"\$\{([\w.:-]*)\}")
 
 
@@ -100,11 +94,10 @@ def _apply(batch: Batch, statement: str, mysql: bool) -> None:
         for pair in filter(None, pairs):
             batch.rename(plain(pair["name"]), plain(pair["new"]))
     elif verb in ("UPDATE", "SELECT", "WITH"):
-        # Without their values, the many updates of a data file are parsed once.
-        _query(batch, parse(re.sub(r"\b\d+\b", "0", statement), mysql))
+        apply_query(batch, statement, mysql)
     else:
         for pattern, risk, reason in RULES:
-            if found := pattern.match(statement):
+            if found := re.match(pattern, statement, re.IGNORECASE):
                 name = plain(found.groupdict().get("name") or "")
                 if risk != "compatible":
                     batch.report(risk, reason.format(name=name), name)
@@ -126,38 +119,3 @@ def _create(batch: Batch, found: re.Match[str], mysql: bool) -> None:
     # PostgreSQL refuses a view that lacks a column of the one that it replaces.
     elif mysql or kind != "VIEW":
         batch.report("unknown", f"may replace {name}", name)
-
-
-def _query(batch: Batch, tree: exp.Expr | None) -> None:
-    if tree is None:
-        batch.report("unknown", "has a query that the kit can't parse")
-        return
-    if isinstance(tree, exp.Select) and any(
-        call.name.lower() not in ("setval", "nextval", "set_config", "pg_get_serial_sequence")
-        for call in tree.find_all(exp.Anonymous)
-    ):
-        batch.report("unknown", "calls a function")
-    for change in tree.find_all(exp.Update, exp.Delete, exp.Merge):
-        tables = {each.alias_or_name.lower(): each for each in change.this.find_all(exp.Table)}
-        where = change.args.get("where")
-        for assignment in change.expressions or [change]:
-            column = assignment.this if isinstance(assignment.this, exp.Column) else exp.column("?")
-            target = tables.get(column.table.lower(), change.this)
-            table, name = (
-                plain(f"{target.text('db')}.{target.name}".lstrip(".")),
-                plain(column.name),
-            )
-            if (table, name) not in batch.columns and not _is_empty(name, where):
-                batch.report("unknown", ROWS.format(name=table), table)
-
-
-def _is_empty(column: str, where: exp.Expr | None) -> bool:
-    """Return whether a condition only chooses rows in which a column is NULL."""
-    condition = where.this.unnest() if where else None
-    return any(
-        isinstance(part, exp.Is)
-        and isinstance(part.expression, exp.Null)
-        and not part.args.get("negate")
-        and plain(part.this.name) == column
-        for part in (condition.flatten() if isinstance(condition, exp.And) else [condition])
-    )

@@ -9,7 +9,8 @@ from roles.app.migrations.statements import split_list
 from roles.app.migrations.syntax import NAME, PART, parse, plain
 
 HARMLESS = re.compile(
-    r"(?:ADD (?:INDEX|KEY|FULLTEXT|SPATIAL)|DROP (?:INDEX|KEY|CONSTRAINT|FOREIGN KEY|PRIMARY KEY|CHECK)"
+    r"(?:ADD (?:INDEX|KEY|FULLTEXT|SPATIAL)|DROP (?:INDEX|KEY|CONSTRAINT"
+    r"|FOREIGN KEY|PRIMARY KEY|CHECK)"
     r"|RENAME (?:INDEX|KEY|CONSTRAINT)|VALIDATE|OWNER TO|ALGORITHM|LOCK|COMMENT|ENGINE|ROW_FORMAT"
     r"|AUTO_INCREMENT|(?:DEFAULT )?(?:CHARACTER SET|CHARSET|COLLATE)|(?:EN|DIS)ABLE KEYS|CLUSTER"
     rf"|REPLICA|(?:RE)?SET(?= ?\()|ALTER (?:COLUMN )?{PART} (?:SET (?:STATISTICS|STORAGE)"
@@ -23,6 +24,7 @@ SPELLINGS = (
     (rf"^RENAME (?=(?!COLUMN ){PART} TO )", "RENAME COLUMN "),
     (r"^(MODIFY|CHANGE|RENAME) (?:COLUMN )?IF EXISTS ", r"\1 COLUMN "),
     (r"^ADD CONSTRAINT (?:IF NOT EXISTS )?(?=FOREIGN KEY|UNIQUE\b|PRIMARY KEY|CHECK\b)", "ADD "),
+    (r"^ADD CHECK\b", "ADD CONSTRAINT unnamed CHECK"),
     (
         rf"^ADD (?:CONSTRAINT {PART} )?FOREIGN KEY ?(?:IF NOT EXISTS )?{PART}? ?(\(.*?\)).*",
         r"ADD FOREIGN KEY \1 REFERENCES other",
@@ -137,7 +139,7 @@ def _constrain(batch: Batch, table: str, action: exp.AddConstraint) -> None:
     if isinstance(rule, exp.UniqueColumnConstraint):
         is_harmless = any(column and not column.has_default for column in columns)
     elif isinstance(rule, exp.CheckColumnConstraint):
-        is_harmless = all(columns) and not rule.find(exp.Not)
+        is_harmless = all(columns) and not rule.find(exp.Is)
     else:
         is_harmless = rule is not None and all(columns)
     if not is_harmless:

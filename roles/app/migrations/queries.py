@@ -1,0 +1,48 @@
+"""The risk of UPDATE, SELECT and WITH."""
+
+import re
+
+from sqlglot import exp
+
+from roles.app.migrations.batch import Batch
+from roles.app.migrations.syntax import parse, plain
+
+ROWS = "changes rows of {name}"
+HARMLESS_FUNCTIONS = ("setval", "nextval", "set_config", "pg_get_serial_sequence")
+
+
+def apply_query(batch: Batch, statement: str, mysql: bool) -> None:
+    """Tell the batch what a query does. Filling new columns or empty fields does no harm."""
+    # Without their values, the many updates of a data file are parsed once.
+    tree = parse(re.sub(r"\b\d+\b", "0", statement), mysql)
+    if tree is None:
+        batch.report("unknown", "has a query that the kit can't parse")
+        return
+    if isinstance(tree, exp.Select) and any(
+        call.name.lower() not in HARMLESS_FUNCTIONS for call in tree.find_all(exp.Anonymous)
+    ):
+        batch.report("unknown", "calls a function")
+    for change in tree.find_all(exp.Update, exp.Delete, exp.Merge):
+        tables = {each.alias_or_name.lower(): each for each in change.this.find_all(exp.Table)}
+        where = change.args.get("where")
+        for assignment in change.expressions or [change]:
+            column = assignment.this if isinstance(assignment.this, exp.Column) else exp.column("?")
+            target = tables.get(column.table.lower(), change.this)
+            table, name = (
+                plain(f"{target.text('db')}.{target.name}".lstrip(".")),
+                plain(column.name),
+            )
+            if (table, name) not in batch.columns and not _is_empty(name, where):
+                batch.report("unknown", ROWS.format(name=table), table)
+
+
+def _is_empty(column: str, where: exp.Expr | None) -> bool:
+    """Return whether a condition only chooses rows in which a column is NULL."""
+    condition = where.this.unnest() if where else None
+    return any(
+        isinstance(part, exp.Is)
+        and isinstance(part.expression, exp.Null)
+        and not part.args.get("negate")
+        and plain(part.this.name) == column
+        for part in (condition.flatten() if isinstance(condition, exp.And) else [condition])
+    )
