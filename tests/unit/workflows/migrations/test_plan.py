@@ -1,6 +1,7 @@
 """The plan compares the JAR's migrations with those that the servers have listed."""
 
 import subprocess
+from zipfile import ZipFile
 
 import pytest
 
@@ -23,7 +24,10 @@ def run_with(hosts, tmp_path_factory):
     def jar(migrations, properties=""):
         files = {f"db/migration/{name}": text for name, text in migrations.items()}
         path = tmp_path_factory.mktemp("app") / "app.jar"
-        return str(write_app(path, "flyway-core-11.7.2", **files, **{"application.yml": properties}))
+        with ZipFile(write_app(path, "flyway-core-11.7.2", application=properties), "a") as archive:
+            for name, text in files.items():
+                archive.writestr(f"BOOT-INF/classes/{name}", text)
+        return str(path)
 
     def run(running, desired, properties="", has_list=True, work="deploy", **data):
         listed = render_list(desired_migrations(hosts.run(app_jar=jar(running))))
