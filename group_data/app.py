@@ -33,6 +33,10 @@ spring_properties: dict[str, object] = {}
 app_environment: dict[str, str] = {}
 app_secrets: list[str] = []
 
+# Further folders that the app may write to, such as ["/srv/uploads"]. Missing ones are created for
+# the app's user; existing ones keep their owner. Each server has its own. See docs/apps.md.
+app_folders: list[str] = []
+
 # A suffix for the release's identifier, which starts with the JAR's SHA-256: "v2-3", for example.
 release_label = ""
 
@@ -65,8 +69,9 @@ linger: str | None = None
 
 # In "clustered", a release is rehearsed with copies of this many live sessions before it gets
 # visitors; 0 is no rehearsal. It continues if at most rehearsal_tolerance of them can't be read: a
-# number, or a share such as "1%". Each copy requests rehearsal_path, which must not change
-# anything; "" is the journey's last page. See docs/sessions.md.
+# number, or a share such as "1%". With a rehearsal_path, the app runs that page for each copy, as
+# for the real visitor, so it must not change anything. With "", it only loads the session: the copy
+# sends OPTIONS to the journey's last page. See docs/sessions.md.
 rehearsal_sessions = 200
 rehearsal_tolerance: int | str = 0
 rehearsal_path = ""

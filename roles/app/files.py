@@ -110,6 +110,7 @@ def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str
         shutdown_seconds=shutdown_seconds(*settings.given_properties),
         stop_seconds=stop_seconds(*settings.given_properties),
         sandbox=SANDBOX,
+        app_folders=settings.app_folders,
     )
 
 

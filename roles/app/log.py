@@ -14,12 +14,20 @@ CAUSE = re.compile(
     r'|(?:\\nCaused by: |"stack_trace": ?")([\w.$]+(?:Exception|Error)\b(?:[^"\\]|\\[^n])*)',
     re.MULTILINE,
 )
+# A missing path counts too: File.mkdirs() fails silently, and the error comes with the first file.
+CLOSED_PATH = re.compile(
+    r"Read-only file system|file\.(AccessDenied|NoSuchFile)Exception: /"
+    r"|/.*(Permission denied|No such file or directory)"
+)
+OPEN_IT = " (if the app writes there, add the folder to app_folders: docs/apps.md)"
+# Test visitors request this on purpose, so its exception is no cause.
+MISSING_PAGE = "session-cluster-no-such-page"
 
 
 def root_cause(log: str) -> str:
     """Return the root cause of the last exception; "" if there is none."""
-    found = CAUSE.findall(log)
-    return "".join(found[-1]) if found else ""
+    causes = ("".join(found) for found in reversed(CAUSE.findall(log)))
+    return next((cause for cause in causes if MISSING_PAGE not in cause), "")
 
 
 def masked(text: str, secrets: Iterable[str]) -> str:
@@ -32,6 +40,8 @@ def log_summary(lines: Iterable[str], secrets: Iterable[str]) -> list[str]:
     """Return the end of a log, and the cause of its last error."""
     log = masked("\n".join(lines), secrets)
     cause = root_cause(log)[:LINE_LENGTH]
+    # On the same line, because the watch shows only that.
+    cause += OPEN_IT if CLOSED_PATH.search(cause) else ""
     return [
         "the last lines of its log:",
         *(line[:LINE_LENGTH] for line in log.splitlines()[-LOG_LINES:] if line),

@@ -4,9 +4,10 @@ from os.path import expanduser
 from pathlib import Path
 from typing import Annotated, Any
 
-from pydantic import StringConstraints
+from pydantic import StringConstraints, ValidationInfo, field_validator
 
 from roles.app.actuator import Actuator, ReadinessPath, find_actuator
+from roles.app.folders import checked_folder
 from roles.app.paths import AppPaths
 from roles.app.spring import application_json
 from roles.engine.setting_types import (
@@ -40,10 +41,18 @@ class AppSettings(SiteSettings):
     spring_properties: dict[Any, Any]
     app_environment: dict[EnvironmentName, TextLine]
     app_secrets: list[EnvironmentName]
+    app_folders: list[str]
     readiness_path: ReadinessPath
     readiness_port: UnprivilegedPort | None
     release_label: Label
     start_timeout: Seconds
+
+    @field_validator("app_folders")
+    @classmethod
+    def _check_folders(cls, folders: list[str], info: ValidationInfo) -> list[str]:
+        # An invalid app_name is missing here, and has its own error.
+        paths = AppPaths(info.data.get("app_name", ""))
+        return [checked_folder(folder, paths) for folder in folders]
 
     @property
     def paths(self) -> AppPaths:

@@ -42,6 +42,8 @@ from roles.engine.steps.run import RoleRun
 SENDS_AGAIN = 4
 SYSCTL_NAME = "net.ipv4.tcp_retries2"
 SHELL = "/usr/sbin/nologin"
+# A network mount may hang.
+FOLDER_SECONDS = 60
 AppRun = RoleRun[AppSettings, AppFacts]
 
 
@@ -194,9 +196,18 @@ def prepare(run: AppRun, member: Member) -> None:
     )
 
 
+@step("Create the folders that the app may write to")
+def create_app_folders(run: AppRun, member: Member) -> Commands:
+    folders = {"folders": " ".join(run.settings.app_folders)}
+    if not run.ask(member, "app_folders", {**folders, "creates": ""}, FOLDER_SECONDS).succeeded:
+        yield script_step(run, "app_folders", {**folders, "creates": "yes"}, FOLDER_SECONDS)
+
+
 def apply(run: AppRun, member: Member, artifact: Artifact, uses_redis: bool) -> None:
     """Prepare an app server for a deploy, without changing what it runs."""
     prepare(run, member)
+    if run.settings.app_folders:
+        create_app_folders(run, member)
     if uses_redis:
         shorten_tcp_timeout(run, member)
     name = f"Install release {artifact.release(run.settings.release_label)}"

@@ -129,3 +129,15 @@ def test_deploy_reports_missing_secret_before_any_change(
     assert refused.exit_code == 1 and "Traceback" not in refused.output
     assert "journey needs SHOP_PASSWORD in the environment of this machine" in refused.output
     assert deployed.files() == before
+
+
+@pytest.mark.sweep
+def test_app_can_write_to_its_further_folder_only(shop: Stranger) -> None:
+    shop.rig.run("app1", "install -d -m 0777 /srv/closed")
+    shop.deploy_well('app_folders=["/srv/shop/uploads"]')
+    as_app = 'nsenter -m -t "$(pgrep -n -u shop java)" setpriv --reuid=shop touch'
+    shop.rig.run("app1", f"{as_app} /srv/shop/uploads/a && test -e /srv/shop/uploads/a")
+    assert "Read-only" in shop.rig.run("app1", f"{as_app} /srv/closed/a 2>&1 || true")
+    shop.rig.run("app1", "rmdir /srv/closed")
+    for server in ("app1", "app2"):
+        shop.rig.run(server, "rm -rf /srv/shop")

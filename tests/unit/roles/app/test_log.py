@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from roles.app.log import log_summary, root_cause
+from roles.app.log import MISSING_PAGE, log_summary, root_cause
 
 TRACE = "a.OuterException: failed\n\tat a.B\nCaused by: a.InnerException: sesame\n\t... 3 more"
 
@@ -17,6 +17,7 @@ TRACE = "a.OuterException: failed\n\tat a.B\nCaused by: a.InnerException: sesame
         (f"{TRACE}\nDescription:\n\nPort 80 is in use.\n\nAction:", "Port 80 is in use."),
         ('Exception in thread "main" a.LinkageError: old', "a.LinkageError: old"),
         ("Unrecognized VM option 'No'\nError: no JVM", "Unrecognized VM option 'No'"),
+        (f"{TRACE}\na.NoResourceFoundException: /{MISSING_PAGE}", "a.InnerException: sesame"),
         ("INFO BasicErrorController started", ""),
     ],
 )
@@ -28,3 +29,18 @@ def test_cause_is_shown_after_many_other_lines_and_without_secrets():
     log = [f"log: {line}" for line in [*TRACE.splitlines(), *["closing"] * 50]]
     lines = log_summary([line.removeprefix("log: ") for line in log], ["sesame"])
     assert len(lines) == 14 and lines[-1] == "root cause: a.InnerException: ***"
+
+
+@pytest.mark.parametrize(
+    ("cause", "is_a_path"),
+    [
+        ("java.nio.file.FileSystemException: /srv/uploads: Read-only file system", True),
+        ("java.nio.file.AccessDeniedException: /home/ubuntu", True),
+        ("java.io.FileNotFoundException: /srv/a.png (Permission denied)", True),
+        ("java.io.FileNotFoundException: /srv/uploads/a.png (No such file or directory)", True),
+        ("org.springframework.security.access.AccessDeniedException: /admin", False),
+        ("java.net.BindException: Permission denied", False),
+    ],
+)
+def test_closed_path_names_the_setting(cause, is_a_path):
+    assert ("app_folders" in log_summary([cause], [])[-1]) == is_a_path

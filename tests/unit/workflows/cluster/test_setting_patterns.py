@@ -70,7 +70,7 @@ PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
     "before_roll": (COMMAND, ["", "./migrate.sh", 'a "b" &&\nc'], ["a\0b"]),
     "after_deploy": (COMMAND, ["", 'curl "$CHAT_URL"'], ["\0"]),
     "rehearsal_path": (
-        'a path that starts with /, or "" for the journey\'s last one',
+        'a path that starts with /, or "" to run no page',
         ["", "/cart?a=1"],
         ["cart", "/a\n"],
     ),
@@ -157,5 +157,5 @@ def test_every_pattern_is_tested_and_has_an_error_message() -> None:
     }
     nested = {"app_environment", "app_secrets", "redis_key_prefixes"}
     nested |= {"server_names", "asset_paths", "error_pages", "rolling_batch", "rolling_keep"}
-    nested |= {"firewall_open", "rehearsal_tolerance"}
+    nested |= {"firewall_open", "rehearsal_tolerance", "app_folders"}
     assert patterned == set(PATTERNS) == set(ACCEPTED) - nested

@@ -1,0 +1,30 @@
+# shellcheck shell=sh
+# Fails unless the app's user can write to all folders. With `creates`, it first makes the missing ones.
+. engine/scripts/parts/common.sh
+
+create() { # create FOLDER
+    # The app may have placed the link, to get a folder somewhere else.
+    if [ "$(realpath -m "$1")" != "$1" ]; then
+        say "app_folders has $1, which is missing and behind a link: create it for the user $app_name."
+        exit 1
+    fi
+    mkdir -p "$(dirname "$1")"
+    mkdir -m 0750 "$1"
+    chown -h "$app_name:$app_name" "$1"
+}
+
+# An existing folder may be another program's, so it keeps its owner.
+require() { # require FOLDER
+    ! setpriv --reuid="$app_name" --regid="$app_name" --init-groups \
+        sh -c "[ -d $1/. ] && [ -w $1 ]" || return 0
+    say "app_folders has $1 ($(stat -L -c '%A %U:%G' "$1")), but the user $app_name can't write there." \
+        "If it is only for this app, run \`sudo chown -R $app_name: $1\` on this host." \
+        "The user must also be able to enter the folders above it."
+    exit 1
+}
+
+[ -z "$creates" ] || wait_for_other_runs "$state" "$busy_timeout"
+for folder in $folders; do
+    [ -z "$creates" ] || [ -e "$folder" ] || create "$folder"
+    require "$folder"
+done
