@@ -77,6 +77,15 @@ class RedisSettings(SiteSettings):
         return self.session_profile == "clustered" or bool(self.redis_key_prefixes)
 
     @property
+    def cache_prefixes(self) -> list[str]:
+        """The prefixes that keep-room.sh takes for caches, except those like "cache-locks:"."""
+        return [
+            prefix
+            for prefix in self.redis_key_prefixes
+            if prefix.endswith("::") or ("cache" in prefix.lower() and "lock" not in prefix.lower())
+        ]
+
+    @property
     def own_redis_tls(self) -> bool:
         """Return whether the kit's own Redis uses TLS; an external one has its own certificate."""
         return self.redis_tls and not self.redis_address

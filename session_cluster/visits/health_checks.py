@@ -17,7 +17,7 @@ from session_cluster.cluster.secrets import journey_secrets
 from session_cluster.reports.record import record_of
 from session_cluster.run.run import Run
 from session_cluster.visits.clients import server_client
-from session_cluster.visits.in_redis import Forgotten, forget, refused_sessions
+from session_cluster.visits.in_redis import Forgotten, clear_caches, forget, refused_sessions
 from session_cluster.visits.retrying import Tried, keep_trying, within
 from session_cluster.visits.sessions import expects_session, session_cookies, session_keys
 from session_cluster.visits.visitor import Visitor
@@ -135,10 +135,16 @@ class Visits:
         # The new release may use another port.
         probe.move_to(self._visitor(self.port, seconds))
         began = monotonic()
-        tried = keep_trying(f"{SESSIONS}: {OLD_SESSION}", seconds, self._look_again)
+        check = f"{SESSIONS}: {OLD_SESSION}"
+        tried = keep_trying(check, seconds, self._look_again, before_retry=self._clear_caches)
         record_of(self.run).note_check(self.member.name, SESSIONS, began, not tried.failed)
         self.said += tried.said
         return tried.failed
+
+    def _clear_caches(self) -> None:
+        """On the way back to a release, delete what the later one has cached meanwhile."""
+        if self.run.work == "rollback" or self.run.failure:
+            self.said += [line for line in clear_caches(self.run) if line not in self.said]
 
     def _look_again(self) -> None:
         """Repeat the probe's last request; a start page shows only by its cookie what it lost."""
@@ -153,7 +159,8 @@ class Visits:
         visitor, tried = self.new_session(self.port)
         self.said += tried.said
         self.has_timed_out = tried.has_timed_out
-        if not tried.failed:
+        if visitor:
+            self.said += filter(None, [visitor.walk.doubt])
             return visitor, None
         refused = refused_sessions(self.run, monotonic() - self._since)
         return None, f"{tried.failed}; {refused}" if refused else tried.failed
@@ -164,13 +171,13 @@ class Visits:
 
         def arrive() -> None:
             visitor = self._visitor(port, seconds)
-            visitor.arrive()
+            visitor.arrive_for_sure()
             passed.append(visitor)
 
         # Unlike Actuator, a page answers before the app's start-up tasks have ended.
         page = self.settings.readiness_path
         is_starting = bool(page) and not re.search("/health|/readyz", page)
-        tried = keep_trying(SMOKE, seconds, arrive, is_starting)
+        tried = keep_trying(SMOKE, seconds, arrive, is_starting, self._clear_caches)
         return passed[0] if passed else None, tried
 
     def failed_journey(self) -> str | None:
@@ -184,7 +191,7 @@ class Visits:
         """Return why the journey fails right now; None if it doesn't."""
         seconds = self.settings.smoke_timeout
         try:
-            within(seconds, self._visitor(self.port, seconds).arrive)
+            within(seconds, self._visitor(self.port, seconds).arrive_for_sure)
         except StepFailedError as error:
             return str(error)
         finally:

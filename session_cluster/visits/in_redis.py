@@ -1,16 +1,18 @@
-"""Deletes the test visitors' sessions in Redis, and finds out why Redis denied access to some."""
+"""Deletes test visitors' sessions and cache entries, and finds out why Redis denied access."""
 
 import json
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import change
 from roles.redis.access import redis_access
 from session_cluster.run.run import Run
 from session_cluster.visits.sessions import INDEX_SECONDS
 
 FORGET_TIMEOUT = 10
+CLEAR_TIMEOUT = 60
 ASK_TIMEOUT = 10
 # Redis's ACL log has 128 entries; those of the test visitors are among the newest.
 MOST = 32
@@ -25,28 +27,53 @@ class Forgotten:
     trouble: str | None = None
 
 
+def _as_app(run: Run, script: str, own: Mapping[str, str], seconds: int) -> ScriptResult:
+    """Run a script with the app's login for the primary Redis; a failure has one line."""
+    access = redis_access(run.redis.group)
+    login = {
+        "busy_timeout": str(seconds),
+        "redis_password": run.decision.redis_password() or "",
+        "client": " ".join(access.client),
+        "leading": access.leading,
+    }
+    result = change(run, run.host(access.member), script, {**login, **own}, timeout=2 * seconds)
+    if result.succeeded:
+        return result
+    error = " / ".join(result.lines[-1:]) or "no output"
+    return ScriptResult(False, [f"can't query Redis from {access.member.name} ({error})"])
+
+
 def forget(run: Run, keys: Collection[str]) -> Forgotten:
     if not keys or run.decision.profile != "clustered":
         return Forgotten()
-    access = redis_access(run.redis.group)
-    result = change(
-        run,
-        run.host(access.member),
-        "redis_forget",
-        {
-            "busy_timeout": str(FORGET_TIMEOUT),
-            "redis_password": run.decision.redis_password() or "",
-            "client": " ".join(access.client),
-            "leading": access.leading,
-            "keys": " ".join(sorted(keys)),
-            "index_seconds": str(INDEX_SECONDS),
-        },
-        timeout=2 * FORGET_TIMEOUT,
-    )
+    variables = {"keys": " ".join(sorted(keys)), "index_seconds": str(INDEX_SECONDS)}
+    result = _as_app(run, "redis_forget", variables, FORGET_TIMEOUT)
     if not result.succeeded:
-        error = " / ".join(result.lines[-1:]) or "no output"
-        return Forgotten(trouble=f"can't query Redis from {access.member.name} ({error})")
+        return Forgotten(trouble=result.lines[0])
     return Forgotten(frozenset(result.lines).intersection(keys))
+
+
+def clear_caches(run: Run) -> list[str]:
+    """Delete the app's cache entries, which may have another release's classes; return lines."""
+    settings = run.settings
+    if not (caches := settings.cache_prefixes):
+        return []
+    # "cache:locks:" is inside of "cache:".
+    others = [
+        prefix
+        for prefix in (settings.session_keys, *settings.redis_key_prefixes)
+        if prefix not in caches and prefix.startswith(tuple(caches))
+    ]
+    variables = {"caches": " ".join(caches), "others": " ".join(others)}
+    result = _as_app(run, "redis_caches", variables, CLEAR_TIMEOUT)
+    which = f"the caches in Redis ({', '.join(caches)})"
+    if not result.succeeded:
+        return [
+            f"Could not empty {which}: {result.lines[0]}. If the app can't read what another "
+            "release has cached, delete those keys."
+        ]
+    deleted = sum(int(line) for line in result.lines if line.isdigit())
+    return [f"Emptied {which}, as another release may have filled them."] if deleted else []
 
 
 def refused_sessions(run: Run, seconds: float) -> str | None:

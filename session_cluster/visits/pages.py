@@ -1,7 +1,8 @@
-"""Reads HTML pages: their title, text and forms."""
+"""Reads HTML pages: their title, text and forms, and whether they report an error."""
 
 from __future__ import annotations
 
+import re
 from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import urljoin, urlsplit
 
@@ -11,6 +12,12 @@ if TYPE_CHECKING:
     from bs4 import BeautifulSoup, Tag
 
 LONGEST_TITLE = 80
+HEADINGS = ("title", "h1", "h2", "h3")
+ERROR_WORDS = re.compile(
+    r"\b(error|exception|went wrong|oops|sorry|a problem|failed|not found|fehler|erreur|erro)\b"
+    r"|ошибка|오류|에러|문제가|죄송|エラー|错误|錯誤|异常",
+    re.IGNORECASE,
+)
 
 
 def _read(response: httpx.Response) -> BeautifulSoup | None:
@@ -40,6 +47,31 @@ def contains_text(response: httpx.Response, text: str) -> bool:
 
 def _one_line(text: str) -> str:
     return " ".join(text.split())
+
+
+def is_error_page(response: httpx.Response, missing: httpx.Response) -> bool:
+    """Return whether a response is the error page that a `missing` page has got.
+
+    Only elements and headings must be the same, because the rest may name the exception. That
+    alone isn't enough: some apps answer every path with their start page.
+    """
+    page, other = _read(response), _read(missing)
+    # A static file, such as that of a single-page app, may have a hidden error message.
+    if page is None or other is None or "accept-ranges" in response.headers:
+        return False
+    common = _texts(page) & _texts(other)
+    return _outline(page) == _outline(other) and any(map(ERROR_WORDS.search, common))
+
+
+def _outline(page: BeautifulSoup) -> list[str]:
+    return [tag.get_text() if tag.name in HEADINGS else tag.name for tag in page.find_all(True)]
+
+
+def _texts(page: BeautifulSoup) -> set[str]:
+    """Return the texts of a page, after removing links and what a browser doesn't show."""
+    for tag in page.select('a, noscript, [hidden], [style*="none"]'):
+        tag.extract()
+    return set(page.stripped_strings)
 
 
 def hidden_fields(response: httpx.Response, path: str) -> dict[str, str]:

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from time import monotonic
 
-from gevent import Timeout
+from gevent import Timeout, sleep
 from tenacity import (
     RetryCallState,
     Retrying,
@@ -33,7 +33,11 @@ class Tried:
 
 
 def keep_trying(
-    check: str, seconds: int, attempt: Callable[[], None], is_starting: bool = False
+    check: str,
+    seconds: int,
+    attempt: Callable[[], None],
+    is_starting: bool = False,
+    before_retry: Callable[[], None] = lambda: None,
 ) -> Tried:
     """Repeat a check until it passes or the time is up, as long as its error may be temporary.
 
@@ -46,6 +50,10 @@ def keep_trying(
         assert state.outcome is not None
         errors.append(str(state.outcome.exception()))
 
+    def pause(duration: float) -> None:
+        sleep(duration)
+        before_retry()
+
     trying = Retrying(
         stop=stop_after_delay(seconds) & stop_after_attempt(LEAST_ATTEMPTS),
         wait=wait_fixed(STARTING_RETRY_SECONDS if is_starting else RETRY_SECONDS),
@@ -53,6 +61,7 @@ def keep_trying(
             lambda error: isinstance(error, StepFailedError) and (error.is_passing or is_starting)
         ),
         before_sleep=keep_error,
+        sleep=pause,
         reraise=True,
     )
     began = monotonic()

@@ -47,6 +47,14 @@ class Visitor:
         """Send all requests; raises StepFailedError."""
         self._go(self.walk.arrive())
 
+    def arrive_for_sure(self) -> None:
+        """Like arrive, but also fail on error pages with status 200.
+
+        Not for requests through nginx, whose log would count the request for a missing page.
+        """
+        self.arrive()
+        self._go(self.walk.rule_out_error_page())
+
     def look(self) -> None:
         """Repeat the last request; raises StepFailedError."""
         self._go(self.walk.look())

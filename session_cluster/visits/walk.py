@@ -10,8 +10,16 @@ from typing import Any, Never
 import httpx
 from PIL import Image
 
+from roles.app.log import MISSING_PAGE
 from session_cluster.cluster.journey import UNIQUE, StartPage, Step, substitute
-from session_cluster.visits.pages import LoginForm, contains_text, hidden_fields, login_form, title
+from session_cluster.visits.pages import (
+    LoginForm,
+    contains_text,
+    hidden_fields,
+    is_error_page,
+    login_form,
+    title,
+)
 
 SIDE = 16
 # Yields each request, and receives its response, with the body read.
@@ -72,6 +80,10 @@ class Walk:
     journey: Sequence[Step]
     secrets: Mapping[str, str]
     unique: Unique = field(default_factory=Unique)
+    # Set by rule_out_error_page, if the journey proves little.
+    doubt: str | None = None
+    # The responses with status 200 that have shown a step's text, by its number.
+    _shown: dict[int, httpx.Response] = field(default_factory=dict)
     _taken: dict[str, str] = field(default_factory=dict)
     _page: httpx.Response | None = None
     _redirected: bool = False
@@ -85,10 +97,41 @@ class Walk:
         """Repeat the last request, which proves that the session still exists."""
         yield from self._take(len(self.journey))
 
+    def rule_out_error_page(self) -> Steps:
+        """After the journey, request a missing page, and fail if a step has got the same one.
+
+        An app's error page may have status 200, and the step's text in its layout.
+        """
+        last = self.journey[-1]
+        if not self._shown or UNIQUE in f"{last.shows}{last.gives}":
+            return
+        # Next to a page of the app, so that it is inside of the context path.
+        url = self._shown[max(self._shown)].url.join(MISSING_PAGE)
+        try:
+            missing = yield self.client.build_request("GET", url)
+        except httpx.HTTPError:
+            return
+        for number, page in self._shown.items():
+            if is_error_page(page, missing):
+                step, found = self.journey[number - 1], "the app's error page, with status 200"
+                expected = f"a page that shows {step.shows}"
+                raise StepFailedError(number, step, expected, found, is_passing=True)
+        text = substitute(last.shows, self._values)
+        if text and missing.is_success and contains_text(missing, text):
+            self.doubt = (
+                f"the journey proves little: a page that doesn't exist shows {last.shows} too, "
+                f"with status {missing.status_code}. Let its last step look for a text that only "
+                "the working page has (docs/journey.md)."
+            )
+
     @property
     def last_path(self) -> str:
-        """The path and query of the last request, which may contain a secret."""
-        return self._request(self.journey[-1]).url.raw_path.decode()
+        """The path and query of the last page, which may contain a secret.
+
+        A download isn't a page: an app may load the session there only in its controller.
+        """
+        pages = [step for step in self.journey if step.method == "GET" and step.gives is None]
+        return self._request((pages or self.journey)[-1]).url.raw_path.decode()
 
     @property
     def proof(self) -> bytes:
@@ -119,6 +162,8 @@ class Walk:
                 self._fail(number, answer, f"text that matches {pattern!r}", "none")
             self._taken[name] = match[1]
         self._page = answer
+        if step.shows is not None and answer.status_code == httpx.codes.OK:
+            self._shown[number] = answer
 
     def _request(self, step: Step) -> httpx.Request:
         values = self._values

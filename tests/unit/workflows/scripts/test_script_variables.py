@@ -83,6 +83,12 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
     lb.load(run, lb1, routing)
     in_redis.forget(run, ["spring:session:sessions:1"])
     in_redis.refused_sessions(run, 1)
+    with_more = hosts.run(redis_key_prefixes=["prices::"], app_folders=["/srv/uploads"])
+    in_redis.clear_caches(with_more)
+    hosts.failing = {"app_folders"}
+    (create,) = app.create_app_folders._inner(with_more, server)
+    hosts.failing = set()
+    create.function(host.state, host, *create.args)
     package_lists.refresh(host.state, host, run)
     changes.run_step(host.state, host, run, "command", {"command": "true"})
     monkeypatch.setattr(changes, "reconnect", lambda host: None)

@@ -230,3 +230,37 @@ def test_wrong_answer_is_retried_only_if_a_page_stands_in_for_actuator(
     site.play("r1", "refuses")
     failure = site.visits(readiness_path=path, smoke_timeout=3).failed_check(keeps_in_redis=False)
     assert "found status 403" in failure and ("; tried" in failure) == is_retried
+
+
+def test_every_check_fails_on_an_error_page_with_status_200(site, monkeypatch):
+    monkeypatch.setattr(ReleaseHandler, "do_GET", answer_with(b"<nav>reader</nav><h1>Error</h1>"))
+    visitors = site.visits(journey=[{"get": "/loans", "shows": "reader"}])
+    failures = visitors.failed_check(False), visitors.failed_journey(), visitors.failed_attempt()
+    assert all("found the app's error page" in failure for failure in failures)
+
+
+def test_journey_that_proves_little_is_reported(site, monkeypatch):
+    monkeypatch.setattr(ReleaseHandler, "do_GET", answer_with(b"<nav>reader</nav>"))
+    visitors = site.visits(journey=[{"get": "/loans", "shows": "reader"}])
+    assert visitors.failed_check(keeps_in_redis=False) is None
+    assert visitors.said[0].startswith("the journey proves little")
+
+
+def answer_with(html):
+    def answer(handler):
+        handler.send_response(200)
+        handler.send_header("Content-Type", "text/html")
+        handler.end_headers()
+        handler.wfile.write(html)
+
+    return answer
+
+
+@pytest.mark.parametrize("work", ["deploy", "rollback"])
+def test_only_a_rollback_empties_the_caches_until_its_target_passes(site, monkeypatch, work):
+    monkeypatch.setattr(visits, "clear_caches", lambda run: site.play("r1") or ["Emptied"])
+    site.play("r1", "answers 500")
+    visitors = site.visits()
+    visitors.run.work = work
+    passes = visitors.failed_check(keeps_in_redis=False) is None
+    assert passes == ("Emptied" in visitors.said) == (work == "rollback")

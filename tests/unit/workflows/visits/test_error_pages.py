@@ -1,0 +1,82 @@
+"""An error page with status 200 fails a journey; a page for every path doesn't."""
+
+import httpx
+import pytest
+
+from roles.app.log import MISSING_PAGE
+from session_cluster.visits.walk import StepFailedError
+from tests.unit.doubles.fake_site import page, visitor
+
+LOANS = {"get": "/app/loans", "shows": "reader"}
+LAYOUT = "<title>Library</title><nav>reader <a>Report an error</a></nav>"
+WORKING = f"{LAYOUT}<h1>Loans</h1><p>None</p><p>today</p>"
+ERROR = LAYOUT + "<h1>Library</h1><p>{}</p><p>{}</p>"
+
+
+def error_page(request, text="Something went wrong"):
+    return page(ERROR.format(text, f"No {request.url.path}"))
+
+
+def arrive(steps, answer):
+    guest, requests = visitor(steps, answer)
+    guest.arrive_for_sure()
+    return guest.walk.doubt, [request.url.path for request in requests]
+
+
+@pytest.mark.parametrize("text", ["Something went wrong", "오류가 발생했습니다"])
+@pytest.mark.parametrize("status", [200, 404])
+def test_error_page_with_the_text_fails_its_step(text, status):
+    def answer(request):
+        if request.url.path == "/app/":
+            return page(WORKING)
+        is_missing = MISSING_PAGE in request.url.path
+        return httpx.Response(status if is_missing else 200, html=error_page(request, text).text)
+
+    with pytest.raises(StepFailedError, match=r"step 1 .* found the app's error page"):
+        arrive([LOANS, {"get": "/app/", "shows": "reader"}], answer)
+
+
+def test_text_that_the_error_page_has_too_is_doubted():
+    doubt, paths = arrive(
+        [LOANS], lambda each: page(WORKING) if "loans" in each.url.path else error_page(each)
+    )
+    assert doubt.startswith("the journey proves little")
+    assert paths == ["/app/loans", f"/app/{MISSING_PAGE}"]
+
+
+@pytest.mark.parametrize(
+    "response",
+    [
+        page(WORKING),
+        page(f"{WORKING}<noscript>Sorry</noscript><p hidden>Error</p><script>'error'</script>"),
+        page(f"{WORKING}<p>An error has occurred</p>", **{"Accept-Ranges": "bytes"}),
+        httpx.Response(200, json={"user": "reader", "error": None}),
+    ],
+)
+def test_app_that_answers_every_path_alike_passes(response):
+    doubt, _ = arrive([LOANS], lambda _: response)
+    assert doubt.startswith("the journey proves little")
+
+
+@pytest.mark.parametrize(
+    "missing",
+    [
+        httpx.Response(302, headers={"Location": "/app/loans"}),
+        httpx.Response(404, html=ERROR.format("Error", "")),
+        None,
+    ],
+)
+def test_site_that_tells_missing_pages_apart_passes_without_doubt(missing):
+    def answer(request):
+        if MISSING_PAGE not in request.url.path:
+            return page(f"{WORKING}<p>Error</p>")
+        if missing is None:
+            raise httpx.ReadError("closed")
+        return missing
+
+    assert arrive([LOANS], answer)[0] is None
+
+
+@pytest.mark.parametrize("step", [{"get": "/{unique}", "shows": "{unique}"}, {"get": "/"}])
+def test_journey_without_a_fixed_text_needs_no_further_request(step):
+    assert len(arrive([step], error_page)[1]) == 1
