@@ -30,6 +30,8 @@ class Copy(NamedTuple):
 
     trial: str
     control: str
+    # They lack the attributes that hold a refresh token.
+    is_partial: bool
 
 
 def printed(lines: Iterable[str], word: str) -> list[list[str]]:
@@ -62,7 +64,8 @@ def make_copies(run: Run, own_session: str) -> tuple[list[Copy], int]:
     }
     lines = _run(run, "copy_sessions", variables)
     live = sum(int(count) for (count,) in printed(lines, "live"))
-    return [Copy(*pair) for pair in printed(lines, "copied")], live
+    made = printed(lines, "copied")
+    return [Copy(trial, control, extent == "partly") for trial, control, extent in made], live
 
 
 def count_classes(run: Run, copies: Collection[str], classes: Collection[str]) -> Counter[str]:

@@ -76,7 +76,10 @@ class Pages:
             "User-Agent": USER_AGENT,
             "Cookie": "; ".join(f"{name}={self._value(session)}" for name in self.cookies),
         }
+        # Spring loads the session for OPTIONS too, but answers it without calling the controller.
+        method = "GET" if self.run.settings.rehearsal_path else "OPTIONS"
         options = [
+            ("request", method),
             ("url", f"http://{instance.member.url_address}:{instance.port}{self.path}"),
             *(("header", f"{name}: {value}") for name, value in headers.items()),
             ("noproxy", "*"),

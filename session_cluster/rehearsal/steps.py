@@ -88,6 +88,8 @@ def rehearse_with_copies(comparison: Comparison, own_session: str) -> Verdict:
     if used == 0 and not forward.unreadable:
         reason = "the page doesn't use the session. Set rehearsal_path, or session_cookie"
         return Verdict((f"No rehearsal: {reason}.",))
+    if partial := sum(copy.is_partial for copy in copies):
+        notes.append(f"Not rehearsed: attributes with a refresh token, in {partial} of the copies.")
     if back.unreadable:
         notes.append(f"{WAY_BACK} that the new release has saved: {back.sentence}.")
     return verdict(forward, run.settings.tolerated_sessions(forward.tested), tuple(notes))

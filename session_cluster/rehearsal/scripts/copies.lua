@@ -9,6 +9,8 @@ local expires = sessions .. 'expires:'
 local MARK, ACCESSED = 'rehearsal', 'lastAccessedTime'
 -- Spring Security logs such a session out at its next request.
 local ENDED = 'sessionAttr:org.springframework.session.security.SpringSessionBackedSessionInformation.EXPIRED'
+-- As in refreshToken and OAuth2RefreshToken. Plain texts are much faster to find than patterns.
+local REFRESH_TOKEN = { 'efreshToken', 'efresh_token', 'efresh-token', 'EFRESH_TOKEN' }
 local actions = {}
 
 -- Returns the next cursor, followed by what `visit` returns for each key.
@@ -41,15 +43,29 @@ function actions.list(cursor, least_seconds, except)
   end)
 end
 
+local function names_refresh_token(text)
+  for _, name in ipairs(REFRESH_TOKEN) do
+    if text:find(name, 1, true) then return true end
+  end
+end
+
+-- Leaves out attributes with a refresh token: if the app used it, the visitor would keep a spent one.
 function actions.copy(seconds, id, trial, control)
   local accessed = redis.call('HGET', sessions .. id, ACCESSED)
   if not accessed then return 'ended' end
-  for _, copy in ipairs({ sessions .. trial, sessions .. control }) do
-    redis.call('COPY', sessions .. id, copy)
-    redis.call('HSET', copy, MARK, accessed)
-    redis.call('EXPIRE', copy, seconds)
+  local copy, extent = sessions .. trial, 'whole'
+  local content = redis.call('HGETALL', sessions .. id)
+  redis.call('COPY', sessions .. id, copy)
+  redis.call('HSET', copy, MARK, accessed)
+  redis.call('EXPIRE', copy, seconds)
+  for n = 1, #content, 2 do
+    if names_refresh_token(content[n]) or names_refresh_token(content[n + 1]) then
+      redis.call('HDEL', copy, content[n])
+      extent = 'partly'
+    end
   end
-  return 'copied ' .. trial .. ' ' .. control
+  redis.call('COPY', copy, sessions .. control)
+  return table.concat({ 'copied', trial, control, extent }, ' ')
 end
 
 -- Returns the first of the classes that a session contains.

@@ -14,5 +14,6 @@ grep -qv ' 2..$' statuses || [ -s issued ] || exit 0
 timeout 5 journalctl --sync 2>/dev/null || true
 errors='InvalidClassException: |ClassNotFoundException: |ClassCastException: class |does not exist in class '
 errors="$errors"'|resolve type id .|construct instance of .|Unrecognized [a-z]+ "[^"]*" \(class |reference chain: '
+errors="$errors|Cannot locate class ."
 journalctl -q -u "$slot_units" --since "@$began" -o cat |
     sed -nE "s/.*($errors)"'([[:alnum:]_]+(\.[[:alnum:]_$]+)+).*/class \2/p' | sort -u | head -n 20

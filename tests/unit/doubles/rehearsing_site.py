@@ -26,6 +26,7 @@ class RehearsingSite:
     def __init__(self, hosts, redis, folder, patch, stack):
         self.hosts, self.redis, self.folder, self.stack = hosts, redis, folder, stack
         self.printed, self.later, self.user = "", "", "default"
+        self.methods = set()
         self.log = folder / "journal"
         self.log.touch()
         for name, text in {
@@ -76,10 +77,11 @@ class RehearsingSite:
 
     def release(self, page, loads=True):
         """Serve `page`, which gets a session's key and cart, and returns a status and cookies."""
-        redis = self.redis
+        redis, methods = self.redis, self.methods
 
         class Handler(BaseHTTPRequestHandler):
             def do_GET(self):
+                methods.add(self.command)
                 key = SESSIONS + self.headers["Cookie"].removeprefix("SESSION=")
                 if loads and redis.ask("exists", key) == "1":
                     redis.ask("hincrby", key, "lastAccessedTime", "1")
@@ -90,6 +92,9 @@ class RehearsingSite:
                     self.send_header("Set-Cookie", cookie)
                 self.end_headers()
                 self.wfile.write(cart.encode())
+
+            def do_OPTIONS(self):
+                self.do_GET()
 
         server = self.stack.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Handler))
         Thread(target=server.serve_forever, args=[0.01], daemon=True).start()

@@ -22,6 +22,7 @@ def fails_with(text, *response):
         "Caused by: java.io.InvalidClassException: shop.Cart; local class incompatible",
         "java.lang.ClassNotFoundException: shop.Cart",
         "InvalidTypeIdException: Could not resolve type id 'shop.Cart' as a subtype of Alice",
+        "Failed to parse type 'shop.Cart' (remaining: ''): Cannot locate class 'shop.Cart'",
         'Unrecognized field "Alice" (class shop.Cart), not marked as ignorable',
     ],
 )
@@ -107,3 +108,36 @@ def test_rehearsal_that_proves_nothing_says_so(site):
     assert site.rehearse(static, static).lines == ("No rehearsal: Redis has no live sessions.",)
     site.add(2)
     assert "doesn't use the session" in site.rehearse(static, static).lines[0]
+
+
+@pytest.mark.parametrize(("path", "method"), [("", "OPTIONS"), ("/cart", "GET")])
+def test_page_is_run_only_if_the_operator_names_it(site, path, method):
+    site.add(1)
+    site.rehearse(site.release(fine), site.release(fine), rehearsal_path=path)
+    assert site.methods == {method}
+
+
+@pytest.mark.parametrize(
+    ("field", "value"),
+    [
+        ("sessionAttr:AUTHORIZED_CLIENTS", "org.springframework.OAuth2RefreshToken sesame"),
+        ("sessionAttr:AUTHORIZED_CLIENTS", '{"refreshToken":{"tokenValue":"sesame"}}'),
+        ("sessionAttr:tokens", '{"refresh_token":"sesame"}'),
+        ("sessionAttr:REFRESH_TOKEN", "sesame"),
+    ],
+)
+def test_no_release_gets_a_refresh_token_but_the_rest_is_tested(site, field, value):
+    def page(key, cart):
+        seen.append(site.redis.ask("hvals", key))
+        return [500 if "Cart" in cart and len(seen) <= 3 else 200]
+
+    seen = []
+    site.add(1)
+    (session,) = site.add(1, PRIVATE)
+    site.redis.ask("hset", SESSIONS + session, field, value)
+    before = site.content()
+    verdict = site.rehearse(site.release(page), site.release(page))
+    assert verdict.error.startswith("1 of 2 sessions can be read")
+    assert verdict.lines == ("Not rehearsed: attributes with a refresh token, in 1 of the copies.",)
+    assert len(seen) > 3 and "sesame" not in "".join(seen)
+    assert site.content() == before

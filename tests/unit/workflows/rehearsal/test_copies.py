@@ -22,7 +22,7 @@ def test_sample_has_recent_large_small_and_rare_sessions_but_no_ended_ones(site)
     values = "\n".join(site.redis.ask("hvals", SESSIONS + each.trial) for each in made).split("\n")
     assert (len(made), live) == (12, 606)
     assert values.count("a recent one") == 3 and {"large" * 100, "s", "uncommon!"} < set(values)
-    assert all(int(site.redis.ask("ttl", SESSIONS + each)) > 0 for each in made[0])
+    assert all(int(site.redis.ask("ttl", SESSIONS + each)) > 0 for each in made[0][:2])
 
 
 def test_copies_evict_no_session(site):
