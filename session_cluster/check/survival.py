@@ -2,9 +2,8 @@
 
 from dataclasses import replace
 
-from roles.app.migrations.reading import read_migrations, schema_mode
-
 from roles.app.artifact import read_artifact
+from roles.app.migrations.reading import read_migrations, schema_mode
 from session_cluster.check.databases import configuration_of
 from session_cluster.check.report import Finding, Previous
 from session_cluster.cluster.settings import Settings

@@ -91,7 +91,9 @@ def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Cha
         changes = replace(changes, unseen=())
         setting = setting if changes.new else "auto"
     elif schema_mode(_configuration(run, artifact)) == "update":
-        update = "With ddl-auto=update, Hibernate changes the schema in ways that the kit can't see."
+        update = (
+            "With ddl-auto=update, Hibernate changes the schema in ways that the kit can't see."
+        )
         changes = replace(changes, unseen=[*changes.unseen, update])
     return replace(changes, method=changes.judged_method if setting == "auto" else setting)
 

@@ -32,7 +32,7 @@ def render_list(migrations: Sequence[Migration]) -> str:
 
 
 def read_list(run: Run, server: Member, revision: str, likely: Sequence[Migration] = ()) -> Stored:
-    """Return a revision's migrations, or else those of `likely` that it has; raises RefusedError."""
+    """Return the migrations of a revision; without a list, those of `likely` that it has."""
     has_list = revision in run.facts(server).with_migrations
     if not has_list and not likely:
         return Stored(())

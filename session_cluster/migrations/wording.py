@@ -23,7 +23,9 @@ METHODS = {
 
 def names(migrations: Sequence[Migration]) -> str:
     more = len(migrations) - MOST_NAMES
-    return ", ".join(each.name for each in migrations[:MOST_NAMES]) + f" and {more} more" * (more > 0)
+    return ", ".join(each.name for each in migrations[:MOST_NAMES]) + f" and {more} more" * (
+        more > 0
+    )
 
 
 def _new(judgements: Sequence[Judgement]) -> Iterator[str]:

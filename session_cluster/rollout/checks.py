@@ -14,6 +14,7 @@ from session_cluster.rollout.site import Slot
 from session_cluster.rollout.slot_actions import Problem, act
 from session_cluster.run.run import Run
 from session_cluster.visits.health_checks import SESSIONS, Visits
+from session_cluster.visits.in_redis import clear_caches
 from session_cluster.watch.watching import Watch
 from session_cluster.watch.witness import Watched
 
@@ -74,7 +75,11 @@ class Checks:
 
     def failed_journey(self, slot: Slot) -> str | None:
         """Return why a slot with visitors fails twice; more attempts would prolong their errors."""
-        return self._visits(slot).failed_attempt() and self._visits(slot).failed_attempt()
+        if not self._visits(slot).failed_attempt():
+            return None
+        # It may have met what the new release has cached.
+        clear_caches(self.run)
+        return self._visits(slot).failed_attempt()
 
     def rehearse(self, new: Slot, old: Slot | None, failures: dict[Slot, str]) -> dict[Slot, str]:
         """Return the failures after a rehearsal: real sessions count more than a test visitor's."""

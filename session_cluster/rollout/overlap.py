@@ -33,4 +33,6 @@ def announced_jobs(run: Run, artifact: Artifact, plan: Plan) -> list[str]:
         return []
     more = len(jobs) - MOST_NAMES
     names = ", ".join(job.name for job in jobs[:MOST_NAMES]) + f" and {more} more" * (more > 0)
-    return [f"Jobs without a lock ({names}) run in both releases, from the first start until {end}."]
+    return [
+        f"Jobs without a lock ({names}) run in both releases, from the first start until {end}."
+    ]

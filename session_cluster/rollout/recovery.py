@@ -1,6 +1,7 @@
 """After a failed rollout: returns to a state that serves visitors, and says what is true now."""
 
 from collections.abc import Iterator
+from contextlib import nullcontext
 from dataclasses import replace
 
 from roles.engine.steps.changes import lost_lock
@@ -12,6 +13,7 @@ from session_cluster.reports.record import record_of
 from session_cluster.rollout.observing import recovery_goal
 from session_cluster.rollout.runner import Runner, StepError, read_again
 from session_cluster.run.run import Run
+from session_cluster.visits.in_redis import fresh_caches
 
 WEAK_JOURNEY = "the journey proves too little to tell whether the previous one fits the database"
 
@@ -93,7 +95,8 @@ def recover(run: Run, error: StepError) -> Iterator[str]:
     if has_cut_over and changes.method == "breaking" and not proves_sessions(run.settings.journey):
         stays = stays or WEAK_JOURNEY
     try:
-        yield _restore(run, goes_back, stays)
+        with fresh_caches(run) if record_of(run).started else nullcontext():
+            yield _restore(run, goes_back, stays)
         if _has_migrated(run):
             yield from _migrations(run)
             yield from _try_releases(run)

@@ -1,6 +1,7 @@
 """The rollout as pyinfra operations; every host calls them."""
 
 from collections.abc import Sequence
+from contextlib import nullcontext
 from functools import cache, partial
 
 from pyinfra import logger
@@ -27,6 +28,7 @@ from session_cluster.rollout.observing import goal_of
 from session_cluster.rollout.recovery import recover
 from session_cluster.rollout.runner import Runner, StepError
 from session_cluster.run.run import Run
+from session_cluster.visits.in_redis import fresh_caches
 
 ROLLOUT_STEP = "Update the slots and nginx"
 
@@ -94,7 +96,8 @@ def _roll_out(run: Run, runner: Runner) -> None:
         logger.warning("The hosts have changed since the plan was made. The rollout's new plan:")
         _print_plan(run, runner)
     try:
-        runner.carry_out()
+        with fresh_caches(run) if run.work == "rollback" else nullcontext():
+            runner.carry_out()
     except StepError as error:
         first, is_lb = error.problems[0], error.step.action == "route"
         names = " and ".join(dict.fromkeys(each.host for each in error.problems))

@@ -1,9 +1,12 @@
 """Deletes test visitors' sessions and cache entries, and finds out why Redis denied access."""
 
 import json
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
+
+from pyinfra import logger
 
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import change
@@ -74,6 +77,15 @@ def clear_caches(run: Run) -> list[str]:
         ]
     deleted = sum(int(line) for line in result.lines if line.isdigit())
     return [f"Emptied {which}, as another release may have filled them."] if deleted else []
+
+
+@contextmanager
+def fresh_caches(run: Run) -> Iterator[None]:
+    """Empty the caches before visitors leave a release, and again when it no longer fills them."""
+    lines = clear_caches(run)
+    yield
+    for line in dict.fromkeys(lines + clear_caches(run)):
+        logger.info(line)
 
 
 def refused_sessions(run: Run, seconds: float) -> str | None:

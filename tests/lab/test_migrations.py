@@ -7,8 +7,8 @@ import pytest
 
 from lab.commands import LAB_INVENTORY, lab_environment
 from session_cluster.verify.target import open_target
-from tests.lab.browsers import browsing
 from tests.apps.library_releases import library
+from tests.lab.browsers import browsing
 from tests.lab.databases import empty_database, install_databases
 from tests.lab.regulars import regulars
 from tests.lab.rig import WORKER, Rig, wait_until

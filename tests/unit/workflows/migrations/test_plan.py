@@ -52,7 +52,12 @@ def run_with(hosts, tmp_path_factory):
         ({"V1__create.sql": "select 1;"}, {}, "", "Edited after it was applied: V1__create.sql"),
         ({}, {}, "", "doesn't know: V1__create.sql"),
         (CREATE, {"properties": "spring.jpa.hibernate.ddl-auto: update"}, "compatible", "update"),
-        (CREATE, {"properties": "spring.flyway.locations: filesystem:/x"}, "compatible", "can't see"),
+        (
+            CREATE,
+            {"properties": "spring.flyway.locations: filesystem:/x"},
+            "compatible",
+            "can't see",
+        ),
         (CREATE, {"has_list": False}, "compatible", "An earlier kit"),
         (CREATE | RENAME, {"has_list": False}, "breaking", "V2__rename.sql"),
         (CREATE, {"work": "rollback"}, "", "doesn't know: V1__create.sql"),
