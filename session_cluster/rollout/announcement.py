@@ -121,7 +121,10 @@ def _visitors(run: Run, plan: Plan) -> Iterator[str]:
     moving = [slot for slot in plan.slots("start") if slot.state == "draining"]
     if moving:
         yield f"Restarts {_listed(moving)} with the active release, for the visitors there."
-    if plan.held:
+    starts = sum(step.action == "start" for step in plan.steps)
+    if plan.slots("suspend") and starts > 1:
+        yield f"Requests for {_listed(plan.held)} wait once, for up to {starts} starts in a row."
+    elif plan.held:
         yield f"Requests for {_listed(plan.held)} wait for one restart, or two if it fails."
     draining = [slot for slot in plan.slots("drain") if str(slot) not in map(str, moving)]
     if saved := [slot for slot in draining if slot.unsaveable == 0]:
