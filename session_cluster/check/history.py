@@ -4,6 +4,7 @@ import subprocess
 from collections.abc import Sequence
 
 from roles.app.log import masked, root_cause
+from roles.app.migrations.class_path import on_class_path
 from roles.app.migrations.migration import Migration
 from roles.engine.errors import RefusedError
 from session_cluster.check.databases import configuration_of
@@ -26,11 +27,18 @@ def applied(
     """Return those that the database has; `arguments` start the app. Raises RefusedError."""
     if not migrations:
         return []
-    keys = _read_keys(settings, arguments)
-    return [each for each in migrations if each.key in keys]
+    rows = _read_history(settings, arguments)
+    return [each for each in migrations if any(_is_of(each, row) for row in rows)]
 
 
-def _read_keys(settings: Settings, arguments: Sequence[str]) -> set[str]:
+def _is_of(migration: Migration, row: str) -> bool:
+    if "::" in row:
+        return on_class_path(row) == migration.key
+    return f"/{row}".endswith((f"/{migration.name}", f".{migration.name}"))
+
+
+def _read_history(settings: Settings, arguments: Sequence[str]) -> set[str]:
+    """Return the paths or classes of Flyway's migrations, and Liquibase's file::id::author."""
     configuration, url = configuration_of(settings), settings.scratch_database_url
     tables = [configuration.value(name) or default for name, default in TABLES.items()]
     password = scratch_password(settings)

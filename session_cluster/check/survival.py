@@ -2,15 +2,19 @@
 
 from dataclasses import replace
 
-from roles.app.migrations.reading import read_migrations, schema_mode
-
 from roles.app.artifact import read_artifact
+from roles.app.migrations.reading import read_migrations, schema_mode
 from session_cluster.check.databases import configuration_of
 from session_cluster.check.report import Finding, Previous
 from session_cluster.cluster.settings import Settings
 from session_cluster.migrations.comparison import HIBERNATE_UPDATES, Changes, compare
 from session_cluster.migrations.stored import Stored
 from session_cluster.migrations.wording import planned
+
+OVERRIDE = (
+    " If nothing outside the journey uses what changes either, deploy with --data "
+    "migrations=compatible."
+)
 
 
 def changes_between(previous: Settings, settings: Settings) -> Changes:
@@ -35,7 +39,7 @@ def answer(jar: str, survives: bool | None, changes: Changes) -> Previous:
     if changes.method:
         plan[-1] = f"A deploy: {plan[-1]}"
     if changes.method == "breaking":
-        plan.append('Visitors wait once. The setting migrations = "compatible" overrides this.')
+        plan.append("Visitors wait once." + OVERRIDE * bool(survives))
     return Previous(jar, survives, migrations, changes.method, plan)
 
 

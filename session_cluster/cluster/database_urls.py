@@ -19,6 +19,7 @@ SERVER = re.compile(
     r"(host|hostname|server|servername|uris?|contactpoints)$"
 )
 PASSWORD = re.compile(r"(?:password|pwd)=([^&;]+)|//[^/:@]*:([^/]+)@|thin:[^/@]*/(.+)@", re.I)
+LOGIN = re.compile(r"(//[^/=]*|thin:.*)@(//)?")
 NAME_OPTION = re.compile(r"[?&;](?:databaseName|database|dbname|pgdbname)=([^&;]*)", re.I)
 PORTS = {"postgresql": 5432, "mysql": 3306, "mariadb": 3306, "sqlserver": 1433}
 
@@ -39,10 +40,12 @@ def password_in(url: str) -> str:
 
 def _place(url: str) -> tuple[str, str]:
     """Return a URL's server and path, without its login and options."""
-    plain = re.split("[?;]", PASSWORD.sub("//", url))[0]
-    if "//" not in plain and "@" not in plain:
+    plain = re.split("[?;]", LOGIN.sub("//", url))[0]
+    if "//" not in plain:
         return "", plain.rpartition(":")[2]
-    server, _, path = plain.split("//", 1)[-1].rpartition("@")[2].lstrip("/").partition("/")
+    # Oracle may have a colon before the name.
+    place = re.sub(r"(:\d+):(\w+)$", r"\1/\2", plain.partition("//")[2])
+    server, _, path = place.partition("/")
     return server, path
 
 

@@ -19,6 +19,9 @@ from session_cluster.migrations.stored import Stored, read_list
 from session_cluster.run.run import Run
 
 Method = Literal["", "compatible", "breaking"]
+HIBERNATE_UPDATES = (
+    "With ddl-auto=update, Hibernate changes the schema in ways that the kit can't see."
+)
 
 
 @dataclass(frozen=True)
@@ -91,8 +94,7 @@ def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Cha
         changes = replace(changes, unseen=())
         setting = setting if changes.new else "auto"
     elif schema_mode(_configuration(run, artifact)) == "update":
-        update = "With ddl-auto=update, Hibernate changes the schema in ways that the kit can't see."
-        changes = replace(changes, unseen=[*changes.unseen, update])
+        changes = replace(changes, unseen=[*changes.unseen, HIBERNATE_UPDATES])
     return replace(changes, method=changes.judged_method if setting == "auto" else setting)
 
 

@@ -10,8 +10,9 @@ from click.testing import CliRunner, Result
 
 from roles.app.artifact import read_artifact
 from roles.app.environment import COOKIE
+from roles.app.jobs import Job
 from session_cluster.command import cli
-from session_cluster.init import answers, writing
+from session_cluster.init import answers, database, writing
 from session_cluster.init.app import suggested_name
 from session_cluster.verify.target import open_target
 from tests.unit.doubles.jars import write_app
@@ -198,3 +199,42 @@ def test_existing_files_are_never_overwritten(folder: Path, file: str) -> None:
 )
 def test_name_is_suggested_from_the_file(file: str, name: str) -> None:
     assert suggested_name(replace(ARTIFACT, path=Path(file))) == name
+
+
+LIVE, SCRATCH = "jdbc:postgresql://192.0.2.30/shop", "jdbc:postgresql://localhost/scratch"
+
+
+def test_app_with_a_driver_is_asked_for_both_databases(folder, monkeypatch):
+    monkeypatch.setattr(answers, "can_ask", lambda: True)
+    build(folder, *LIBRARIES, "postgresql-42.7")
+    site = ["192.0.2.30", f"{LIVE}?password=a", LIVE, "shop", "DB_PASSWORD"]
+    given = {**APP, **HOSTS, "name": "shop", "domain": "", "ssh_key": "", "login": ""}
+    result = init(given, "\n".join([*site, "jdbc:postgresql:shop", SCRATCH, "me", "", ""]))
+    for text in ("no JDBC URL", "contains a password", "another one than", "variable DB_PASSWORD"):
+        assert text in result.output
+    with open_target(str(folder / "production.py")) as target:
+        settings = target.cluster.settings
+    assert settings.app_secrets == ["DB_PASSWORD"]
+    assert list(settings.app_environment.values()) == [LIVE, "shop", "${DB_PASSWORD}"]
+    assert (settings.scratch_database_url, settings.scratch_database_user) == (SCRATCH, "me")
+
+
+@pytest.mark.parametrize(
+    ("packaged", "warning"),
+    [
+        ("", "no database is configured"),
+        (f"spring.datasource.url={LIVE}\nspring.jpa.hibernate.ddl-auto=create", "drops the app's"),
+    ],
+)
+def test_script_without_database_options_only_gets_warnings(folder, packaged, warning):
+    build(folder, *LIBRARIES, "postgresql-42.7", application=packaged)
+    result = init({**APP, **HOSTS})
+    assert result.exit_code == 0 and warning in result.output
+    assert "database" not in (folder / "group_data/production.py").read_text()
+
+
+def test_jobs_are_named(folder, monkeypatch):
+    monkeypatch.setattr(database, "unlocked_jobs", lambda *_: [Job("a.B.send", "every 1 h")])
+    result = init({**APP, **HOSTS})
+    assert result.exit_code == 0 and "ShedLock" in result.output
+    assert "a.B.send (every 1 h) has no lock: it runs on each of the 2 servers" in result.output

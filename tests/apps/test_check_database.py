@@ -1,0 +1,81 @@
+"""`session-cluster check` with a scratch database, and with the previous release."""
+
+import json
+import subprocess
+from zipfile import ZipFile
+
+import pytest
+
+from lab.commands import BIN
+from session_cluster.check.processes import LOOPBACK, serving, unused_port
+from tests.apps.library_releases import JAR, JOURNEY, library
+
+pytestmark = pytest.mark.thorough
+
+LIQUIBASE = {"spring.flyway.enabled": False, "spring.liquibase.enabled": True}
+
+
+def write_site(folder, port):
+    settings = {
+        "journey": JOURNEY,
+        "app_environment": {"SPRING_DATASOURCE_URL": f"jdbc:h2:tcp://{LOOPBACK}:{port}/./live"},
+        "app_secrets": ["SPRING_DATASOURCE_PASSWORD"],
+        "scratch_database_url": f"jdbc:h2:tcp://{LOOPBACK}:{port}/./scratch",
+        "scratch_database_user": "tester",
+    }
+    (folder / "group_data").mkdir()
+    (folder / "production.py").write_text('app = ["192.0.2.1", "192.0.2.2"]\nlb = redis = app[:1]')
+    lines = (f"{name} = {value!r}\n" for name, value in settings.items())
+    (folder / "group_data/production.py").write_text("".join(lines))
+    library(folder / "old.jar")
+
+
+@pytest.fixture
+def site(tmp_path):
+    """Return a site's folder, in which an H2 server creates each database that is used."""
+    with ZipFile(JAR) as jar:
+        h2 = jar.extract(next(name for name in jar.namelist() if "/h2-" in name), tmp_path)
+    port = unused_port()
+    server = ["org.h2.tools.Server", "-tcp", "-tcpPort", str(port), "-ifNotExists"]
+    with serving("java", [f"-Dh2.bindAddress={LOOPBACK}", "-cp", h2, *server], tmp_path, port):
+        write_site(tmp_path, port)
+        yield tmp_path
+    assert not list(tmp_path.glob("live.*"))
+
+
+def check(folder, *arguments):
+    command = [BIN / "session-cluster", "check", *arguments]
+    ended = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
+    print(ended.stdout, ended.stderr)
+    return ended
+
+
+def test_added_column_is_survived_and_cannot_be_tested_twice(site):
+    arguments = (library(site / "new.jar", "add"), "--previous=old.jar")
+    report = json.loads(check(site, *arguments, "--json").stdout)
+    assert report["passed"] and set(report["stages"].values()) == {"passed"}
+    previous, (job,) = report["previous"], report["findings"]
+    assert (previous["survives"], previous["deploy"]) == (True, "compatible")
+    assert previous["migrations"] == [{"name": "V2__add.sql", "risk": "compatible", "reason": ""}]
+    assert job["kind"] == "job" and "Loans.remind (every 1 h)" in job["problem"]
+    assert "each of the 2 servers" in job["problem"]
+    again = check(site, *arguments)
+    assert again.returncode == 2 and "already has V2__add.sql" in again.stderr
+
+
+def test_renamed_column_is_an_error_if_a_deploy_would_keep_the_previous_release(site):
+    data = ("--data=migrations=compatible", f"--data=spring_properties={json.dumps(LIQUIBASE)}")
+    arguments = (library(site / "new.jar", "rename"), "--previous=old.jar", *data)
+    ended = check(site, *arguments)
+    assert ended.returncode == 1 and "No, it fails the journey." in ended.stdout
+    assert "error [migration] After the new release has started, old.jar fails" in ended.stdout
+    assert "already has db.changelog-master.yaml::rename" in check(site, *arguments).stderr
+
+
+def test_database_that_does_not_answer_is_named(tmp_path):
+    port = unused_port()
+    write_site(tmp_path, port)
+    url = f"jdbc:postgresql://{LOOPBACK}:{port}/scratch?password=sesame"
+    ended = check(tmp_path, "old.jar", f"--data=scratch_database_url={url}")
+    assert f"Connection refused (the database at {LOOPBACK}:{port})" in ended.stdout
+    assert ended.returncode == 1 and "sesame" not in ended.stdout + ended.stderr
