@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
-from dataclasses import replace
 
 import click
 
@@ -109,7 +108,7 @@ class Trial:
         uses_redis = is_clustered and not session_starters(read_artifact(settings.jar))
         port = self.stages.redis.port
         cluster = local_cluster(settings, "clustered" if uses_redis else "sticky", port)
-        return replace(cluster, app=cluster.app[:1])
+        return Cluster(cluster.settings, cluster.lb, cluster.app[:1], cluster.redis)
 
     def _start(self, cluster: Cluster, arguments: Sequence[str]) -> Instance:
         port = cluster.settings.app_port
