@@ -44,7 +44,8 @@ def check(
             from session_cluster.check.checking import check_app
             from session_cluster.check.settings import checked_site, own_inventory
 
-            if inventory is None and (inventory := own_inventory()):
+            inventory = own_inventory() if inventory is None else inventory
+            if inventory:
                 click.echo(f"Using the settings of {inventory}.", err=True)
             if not jar and not inventory:
                 raise click.UsageError("Name the app: session-cluster check shop.jar")

@@ -53,8 +53,9 @@ def _read_history(settings: Settings, arguments: Sequence[str]) -> set[str]:
             check=True,
         )
     except subprocess.SubprocessError as error:
-        has_failed = isinstance(error, subprocess.CalledProcessError)
-        cause = root_cause(error.stderr) if has_failed else f"no answer in {READ_SECONDS} s"
+        cause = f"no answer in {READ_SECONDS} s"
+        if isinstance(error, subprocess.CalledProcessError):
+            cause = root_cause(error.stderr)
         raise RefusedError(
             f"The scratch database at {address(url)} can't be read: "
             f"{masked(cause, [password, password_in(url)])}. Start or create it, or correct "

@@ -25,8 +25,8 @@ def changes_between(previous: Settings, settings: Settings) -> Changes:
     changes = compare(new, [Stored(old)])
     if schema_mode(configuration_of(settings)) == "update":
         changes = replace(changes, unseen=[*changes.unseen, HIBERNATE_UPDATES])
-    is_judged = settings.migrations == "auto"
-    return replace(changes, method=changes.judged_method if is_judged else settings.migrations)
+    setting = settings.migrations
+    return replace(changes, method=changes.judged_method if setting == "auto" else setting)
 
 
 def answer(jar: str, survives: bool | None, changes: Changes) -> Previous:

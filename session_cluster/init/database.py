@@ -64,9 +64,12 @@ def _ask_login(answers: Answers, name: str, url: str, variable: str) -> tuple[st
         return "", ""
     user = answers.ask(f"{name}_user", "Its user", "")
     question = "The environment variable with its password" + " (empty: none)" * (not variable)
-    return user, answers.ask(
-        f"{name}_password_from", question, variable, lambda text: text and valid_variable(text)
-    )
+    return user, answers.ask(f"{name}_password_from", question, variable, _valid_variable_or_none)
+
+
+def _valid_variable_or_none(name: str) -> None:
+    if name:
+        valid_variable(name)
 
 
 def _site_settings(url: str, user: str, variable: str) -> dict[str, object]:
