@@ -11,6 +11,11 @@ from session_cluster.migrations.comparison import HIBERNATE_UPDATES, Changes, co
 from session_cluster.migrations.stored import Stored
 from session_cluster.migrations.wording import planned
 
+OVERRIDE = (
+    " If nothing outside the journey uses what changes either, deploy with --data "
+    "migrations=compatible."
+)
+
 
 def changes_between(previous: Settings, settings: Settings) -> Changes:
     old, new = (
@@ -20,8 +25,8 @@ def changes_between(previous: Settings, settings: Settings) -> Changes:
     changes = compare(new, [Stored(old)])
     if schema_mode(configuration_of(settings)) == "update":
         changes = replace(changes, unseen=[*changes.unseen, HIBERNATE_UPDATES])
-    is_judged = settings.migrations == "auto"
-    return replace(changes, method=changes.judged_method if is_judged else settings.migrations)
+    setting = settings.migrations
+    return replace(changes, method=changes.judged_method if setting == "auto" else setting)
 
 
 def answer(jar: str, survives: bool | None, changes: Changes) -> Previous:
@@ -34,7 +39,7 @@ def answer(jar: str, survives: bool | None, changes: Changes) -> Previous:
     if changes.method:
         plan[-1] = f"A deploy: {plan[-1]}"
     if changes.method == "breaking":
-        plan.append('Visitors wait once. The setting migrations = "compatible" overrides this.')
+        plan.append("Visitors wait once." + OVERRIDE * bool(survives))
     return Previous(jar, survives, migrations, changes.method, plan)
 
 
