@@ -86,6 +86,7 @@ class SiteState:
     actuators: Collection[str]
     certificate_sum: str = ""
     ticket_sum: str = ""
+    holds_long: bool = False
 
 
 def render_site(
@@ -95,6 +96,7 @@ def render_site(
     paths = settings.paths
     certificate, key = settings.certificate_files(paths.certificate_file)
     others = [peer.url_address for peer in peers]
+    old_workers_seconds = OLD_WORKERS_DRAINS * settings.drain_timeout
 
     def site_listens(port: int, tls: bool) -> list[str]:
         return listens(settings, nginx, port, is_default=not settings.server_names, tls=tls)
@@ -106,7 +108,8 @@ def render_site(
         nginx=nginx,
         site=state,
         variable=variable_name(settings),
-        old_workers_seconds=OLD_WORKERS_DRAINS * settings.drain_timeout,
+        old_workers_seconds=old_workers_seconds,
+        hold_seconds=max(settings.readiness_timeout, old_workers_seconds * state.holds_long),
         tls=settings.uses_tls,
         acme=settings.tls == "acme",
         acme_others=others if settings.tls == "acme" else [],

@@ -35,7 +35,7 @@ class Routing:
     """The backends that the load balancers `lbs` should have.
 
     With `drains`, a reload waits until open requests have ended. `is_final` means that all servers
-    have their desired revision.
+    have their desired revision. With `holds_long`, requests wait for several starts in a row.
     """
 
     lbs: Sequence[Member]
@@ -43,6 +43,7 @@ class Routing:
     app: ProxiedApp
     drains: bool = False
     is_final: bool = False
+    holds_long: bool = False
 
 
 def _in_maintenance(run: LbRun, routing: Routing) -> bool:
@@ -83,6 +84,7 @@ def _texts(run: LbRun, member: Member, routing: Routing) -> dict[str, str | None
         routing.app.actuators,
         certificate_sum(run, member),
         ticket_sum(run, routing.lbs),
+        routing.holds_long,
     )
     upstream = render_upstream(run.settings, routing.backends, routing.app)
     defaults = ports_without_default(run.settings, run.facts(member))

@@ -17,8 +17,8 @@ def _overlap(settings: Settings, plan: Plan) -> str:
     if (previous - restarted) & set(map(str, plan.slots("drain"))):
         linger = settings.linger or settings.session_timeout
         return (
-            f"up to {linger} after the cutover. Then they run twice in the new release, until the "
-            "last session of the draining slot ends"
+            f"at most {linger} after the cutover. Then they run twice in the new release, until "
+            "the last session of the draining slot ends"
         )
     if previous - restarted and plan.slots("watch"):
         return f"{settings.watch_seconds} s after the cutover"

@@ -176,7 +176,8 @@ class Runner:
         backends = [self._timed(each) for each in step.backends]
         is_final = step.is_final and not self.is_recovery
         app = proxied_app(self.run, is_final)
-        return lb.Routing(self.run.cluster.lb, backends, app, step.drains, is_final)
+        holds_long = self.goal.migrates == "breaking" and any(each.held_by for each in backends)
+        return lb.Routing(self.run.cluster.lb, backends, app, step.drains, is_final, holds_long)
 
     def _outdated(self, step: Step) -> list[Member]:
         routing = self.routing(step)

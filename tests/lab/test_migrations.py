@@ -13,6 +13,9 @@ from tests.lab.databases import empty_database, install_databases
 from tests.lab.regulars import regulars
 from tests.lab.rig import WORKER, Rig, wait_until
 
+# Next to other labs, the two restarts of a failed release take longer than the default.
+PATIENCE = "readiness_timeout=240"
+
 
 @pytest.fixture(scope="module")
 def rig():
@@ -42,7 +45,7 @@ class Library:
 @pytest.fixture
 def site(rig, tmp_path):
     def deploy_first_release(server, tool, *data):
-        site = Library(rig, tmp_path, (*empty_database(rig, server, tool), *data))
+        site = Library(rig, tmp_path, (*empty_database(rig, server, tool), PATIENCE, *data))
         site.deploy()
         rig.stop_draining(*site.data)
         return site

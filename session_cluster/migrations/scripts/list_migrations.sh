@@ -5,5 +5,6 @@ if [ -e "$state/revisions/$revision/migrations" ]; then
     sed 's/^/listed /' "$state/revisions/$revision/migrations"
 else
     cd "$releases/${revision%.*}" || exit
-    printf '%s\n' "$files" | LC_ALL=C grep -saohF -f - ./*.[jw]ar lib/*.jar | sort -u | sed 's/^/contains /'
+    set -- ./*.[jw]ar lib/*.jar
+    printf '%s\n' "$files" | LC_ALL=C grep -saohF -f - "$@" | sort -u | sed 's/^/contains /'
 fi

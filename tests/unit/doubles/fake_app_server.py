@@ -81,7 +81,7 @@ class FakeAppServer:
         readiness = f"127.0.0.1{readiness}" if readiness else f":{port}{READINESS}"
         variables = {
             **self.variables,
-            **dict.fromkeys(("redis_password", "redis_place", "can_drain"), ""),
+            **dict.fromkeys(("redis_password", "redis_place", "can_drain", "migrations"), ""),
             "name": "blue",
             "desired_state": "active",
             "store": "clustered",

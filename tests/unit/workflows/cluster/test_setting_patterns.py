@@ -115,6 +115,13 @@ PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
         ["", "ops+tls@shop.example"],
         ["ops", "a b@c", "a@b@c", "a@b\n", "a;b@c"],
     ),
+    "scratch_database_url": ("a JDBC URL on one line", ["", "jdbc:postgresql:a"], ["a\nb"]),
+    "scratch_database_user": ("the name of a database user", ["", "shop"], ["a\nb"]),
+    "scratch_database_password_from": (
+        "the name of an environment variable",
+        ["", "SCRATCH_PASSWORD"],
+        ["a b", "secret", "A\n"],
+    ),
     "session_cookie": (
         "the name of a cookie",
         ["", "SESSION", "__Host-id.1"],

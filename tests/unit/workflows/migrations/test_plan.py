@@ -1,16 +1,22 @@
 """The plan compares the JAR's migrations with those that the servers have listed."""
 
+import re
 import subprocess
 from zipfile import ZipFile
 
 import pytest
 
+from roles.app.jobs import Job
 from roles.engine.errors import RefusedError
 from roles.engine.scripts import script_text
+from roles.lb.steps import installed_files
 from session_cluster.migrations.comparison import changes_of, desired_migrations
 from session_cluster.migrations.stored import render_list
 from session_cluster.migrations.wording import planned
-from tests.unit.doubles.examples import KEPT_REVISIONS
+from session_cluster.rollout import overlap
+from session_cluster.rollout.observing import goal_of
+from session_cluster.rollout.runner import Runner
+from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
 
@@ -91,3 +97,32 @@ def test_release_of_an_earlier_kit_is_searched_for_the_files(tmp_path):
     text = script_text("list_migrations", variables)
     printed = subprocess.run(["sh"], input=text, capture_output=True, text=True, check=True)
     assert printed.stdout == "contains db/V1__create.sql\n"
+
+
+def test_requests_wait_longer_only_while_a_breaking_migration_holds_them(run_with, hosts):
+    run = run_with(CREATE, CREATE | RENAME, session_profile="sticky")
+    hosts.all_facts["app1"] += RUNNING
+    runner, lb = Runner(run, goal_of(run)), run.cluster.lb[0]
+    first, *_, last = (
+        installed_files(run, lb, runner.routing(step))[1].text
+        for step in runner.plan.steps
+        if step.action == "route"
+    )
+    limit = r"Host hold;\s+proxy_read_timeout (\d+)s"
+    assert [re.search(limit, text)[1] for text in (first, last)] == ["300", "120"]
+
+
+@pytest.mark.parametrize(
+    ("data", "said"),
+    [
+        ({"session_profile": "sticky"}, "until at most 30m after the cutover"),
+        ({"session_profile": "sticky", "restarts": "in_place"}, None),
+        ({"session_profile": "sticky", "migrations": "breaking"}, None),
+    ],
+)
+def test_plan_says_for_how_long_two_releases_run_the_jobs(run_with, hosts, monkeypatch, data, said):
+    monkeypatch.setattr(overlap, "unlocked_jobs", lambda *_: [Job("Loans.remind", "every 1 h")])
+    run = run_with(CREATE, CREATE, **data)
+    hosts.all_facts["app1"] = ["available_mb 9000", *hosts.all_facts["app1"], *RUNNING]
+    lines = overlap.announced_jobs(run, run.decision.artifact, Runner(run, goal_of(run)).plan)
+    assert [said in line for line in lines] == [True] * bool(said)

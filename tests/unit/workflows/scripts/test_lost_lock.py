@@ -26,6 +26,7 @@ READ_ONLY = {
     "give_certificates",
     "give_sessions",
     "has_rebooted",
+    "list_migrations",
     "lock_holder",
     "packet_filter",
     "redis_ca",

@@ -9,6 +9,7 @@ import pytest
 from pyinfra.context import ctx_host
 
 from roles.app import steps as app
+from roles.app.migrations.migration import Migration
 from roles.baseline import steps as baseline
 from roles.engine.folders import PACKAGES
 from roles.engine.scripts import PART, script_text
@@ -25,6 +26,7 @@ from roles.system import steps as package_lists
 from session_cluster.cluster.connections import opening_advice
 from session_cluster.cluster.paths import Paths
 from session_cluster.cluster.peers import services
+from session_cluster.migrations.stored import read_list
 from session_cluster.provision import differences
 from session_cluster.retire import steps as retiring
 from session_cluster.retire.settings import Retirement
@@ -108,6 +110,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
     look_at(run, Watched(server, "blue", 8080))
     AccessLog(run, lb1, "0 0").read()
     opening_advice(lambda *asked: run.ask(*asked).lines, lb1, [80], None)
+    read_list(run, server, "0ld.1", [Migration("1", "V1__a.sql", "db/V1__a.sql", "sum")])
     bring(hosts)
     rehearse(hosts)
     patch_and_monitor(hosts, monkeypatch)
