@@ -37,7 +37,7 @@ class _Handler(BaseHTTPRequestHandler):
 def answering(*statuses: int, leads_to: str = "") -> Iterator[AnsweringApp]:
     """Run an app that responds with these status codes."""
     with AnsweringApp(*statuses, leads_to=leads_to) as app:
-        thread = Thread(target=app.serve_forever, kwargs={"poll_interval": 0.01})
+        thread = Thread(target=app.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True)
         thread.start()
         try:
             yield app

@@ -23,7 +23,9 @@ class FakeApp(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), ReleaseHandler)
         self.folder, self.sessions = folder, sessions
         self.asked: Counter[str] = Counter()
-        self._thread = Thread(target=self.serve_forever, kwargs={"poll_interval": 0.01})
+        self._thread = Thread(
+            target=self.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True
+        )
         self._thread.start()
 
     def close(self) -> None:

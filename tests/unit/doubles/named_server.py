@@ -64,7 +64,7 @@ class _Visit(StreamRequestHandler):
 @contextmanager
 def named_server(certificate: trustme.LeafCert, first_line: bool = False) -> Iterator[NamedServer]:
     with NamedServer(certificate, first_line) as server:
-        threading.Thread(target=server.serve_forever, args=[0.01]).start()
+        threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
         try:
             yield server
         finally:
