@@ -46,7 +46,8 @@ class Library:
 def site(rig, tmp_path):
     def deploy_first_release(server, tool, *data):
         site = Library(rig, tmp_path, (*empty_database(rig, server, tool), PATIENCE, *data))
-        site.deploy()
+        # The empty database lacks what a test visitor of the previous test's release has entered.
+        site.deploy(data=['journey=[{"get": "/"}]'])
         rig.stop_draining(*site.data)
         return site
 
@@ -96,6 +97,7 @@ def test_visitors_leave_a_release_that_a_compatible_migration_has_broken(site):
     with regulars(library.rig, *library.data) as visitors:
         output = library.deploy("rename", data=["migrations=compatible"])
         assert_says(output, "fails after the migration", "All visitors move to the new one")
+        # They got errors until then, and must get none afterwards.
         assert visitors.failed
         visitors.failed.clear()
         looks = len(visitors.waits)
