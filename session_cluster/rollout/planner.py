@@ -248,6 +248,10 @@ class Planner:
         self.plan.held += [slot for slot in waiting if str(slot) not in self.paused]
         for old, new in zip(slots, next_states, strict=True):
             self._count(f"on {old}", old.loss(new.store))
+        is_routed = any(slot in self.in_use(slot.server) for slot in slots)
+        if self.goal.migrates == "compatible" and self.plan.slots("accept") and not is_routed:
+            # The server that has migrated gets no visitors before the others do, and the watch.
+            return
         # Nobody who is held should also wait for other visitors' downloads.
         self._route(slots, drains=not (waiting or self.paused) and any(slot.runs for slot in slots))
 

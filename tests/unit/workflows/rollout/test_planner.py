@@ -117,6 +117,7 @@ def test_compatible_migration_runs_on_one_server_and_the_previous_release_is_che
     first = [("start", 1), ("check", 1), ("accept", 1), ("recheck", 1), ("start", 2)]
     assert actions(planned)[:5] == first and not planned.held
     assert planned.slots("recheck")[0].revision != "new"
+    assert [step.is_final for step in planned.steps if step.action == "route"] == [True]
 
 
 def test_breaking_migration_holds_everybody_once_and_needs_no_spare_server():
