@@ -1,4 +1,4 @@
-"""What a deploy would do about the new migrations, and what the previous release's fate means."""
+"""Reports whether the previous release survives the migrations, and the plan of a deploy."""
 
 from dataclasses import replace
 

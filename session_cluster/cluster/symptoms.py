@@ -1,4 +1,4 @@
-"""What makes a host unhealthy; the parts health.sh of lb, app and redis find it."""
+"""Symptoms of an unhealthy host, as each role's health.sh reports them."""
 
 from dataclasses import dataclass
 

@@ -1,1 +1,1 @@
-"""What a release does to the database: its new migrations, and those that have run."""
+"""Finds a release's new migrations, and those that have run."""

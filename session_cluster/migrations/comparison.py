@@ -26,7 +26,7 @@ HIBERNATE_UPDATES = (
 
 @dataclass(frozen=True)
 class Changes:
-    """What a run does to the database, and the `method` of its rollout.
+    """A run's changes to the database, and the `method` of its rollout.
 
     `left` are migrations that have run, but that the desired revision lacks. `unseen` says why the
     schema may change in further ways.

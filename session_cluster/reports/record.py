@@ -1,4 +1,4 @@
-"""What the workflows of a run note for its report."""
+"""The events of a run, for its report."""
 
 from dataclasses import dataclass, field
 from functools import cache

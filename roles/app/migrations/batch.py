@@ -1,4 +1,4 @@
-"""What the migrations of one release have created, and the harm that they have done so far."""
+"""Tracks the objects that a release's migrations create, and their risks."""
 
 from collections import defaultdict
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""What the log of a start says about its migrations."""
+"""The app's log shows the outcome of each migration."""
 
 import json
 import re

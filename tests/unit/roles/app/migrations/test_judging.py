@@ -1,4 +1,4 @@
-"""What each kind of SQL does to the running release."""
+"""The risk of each kind of SQL for the running release."""
 
 import subprocess
 import sys
