@@ -10,10 +10,10 @@ After each step, and so wherever a run may die:
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from hashlib import sha256
 
-from roles.lb.backends import ID_LENGTH, Backend
-from session_cluster.rollout.site import AFTER_LINGER, Action, Goal, Plan, Server, Site, Slot, Step
+from roles.lb.backends import Backend
+from session_cluster.rollout.site import AFTER_LINGER, Action, Goal, Plan, Site, Slot, Step
+from session_cluster.rollout.slot_states import SlotStates, running
 
 
 def plan_rollout(site: Site, goal: Goal) -> Plan:
@@ -30,17 +30,12 @@ def plan_rollout(site: Site, goal: Goal) -> Plan:
     return planner.plan
 
 
-class Planner:
-    """Collects steps, and keeps the state that the slots will have after them."""
+class Planner(SlotStates):
+    """Collects steps, and applies each to the slots."""
 
     def __init__(self, site: Site, goal: Goal) -> None:
-        self.site, self.goal, self.plan = site, goal, Plan()
-        self.slots = {str(slot): slot for server in site.servers for slot in server.slots}
-        for slot in self.having("active"):
-            if slot.server in goal.failing:
-                self.slots[str(slot)] = replace(slot, answers=False)
-        # The slots that are stopped for a migration, with their sessions saved and requests held.
-        self.paused = set[str]()
+        super().__init__(site, goal)
+        self.plan = Plan()
         self.loaded = set(site.loaded)
         present = {server.host for server in site.servers if server.slots}
         absent = {each.store for lb in site.loaded for each in lb if each.host not in present}
@@ -54,33 +49,20 @@ class Planner:
             if action in ("accept", "stop"):
                 self.paused -= set(map(str, supplied))
 
-    def having(self, state: str, server: str = "") -> list[Slot]:
-        return [s for s in self.slots.values() if s.state == state and server in ("", s.server)]
-
-    def in_use(self, server: str) -> list[Slot]:
-        """Return a server's active slot, and a draining one if only that has some sessions."""
-        active = self.having("active", server) if server else []
-        return active + [
-            slot
-            for each in active
-            for slot in self.having("draining", server)
-            if (slot.store == "sticky" and slot.runs) or slot.store == "clustered" != each.store
-        ]
-
     def revert_unfinished(self) -> None:
         unfinished = [slot for slot in self.slots.values() if slot.is_suspended]
-        self.add("revert", [_running(slot) for slot in unfinished])
+        self.add("revert", [running(slot) for slot in unfinished])
 
     def update_servers(self) -> None:
         if len(self.goal.ports) == 1 and self.goal.revisions:
             self._stop(self.having("draining"))
         if self.goal.migrates == "breaking":
             self._pause_previous()
-        targets = [slot for server in self.site.servers if (slot := self._target(server))]
+        targets = [slot for server in self.site.servers if (slot := self.target(server))]
         for number, batch in enumerate(self._batches(targets)):
-            starting = [slot for slot in batch if not self._runs_as(slot)]
+            starting = [slot for slot in batch if not self.runs_as(slot)]
             for slot in batch:
-                self.plan.methods.setdefault(self._method(slot), []).append(slot)
+                self.plan.methods.setdefault(self.method(slot), []).append(slot)
                 before = self.having("active", slot.server)
                 self.plan.replaced += [
                     replace(old, runs=old.runs and str(old) not in self.paused)
@@ -127,7 +109,7 @@ class Planner:
             if is_lost or self.goal.draining == "stop" or slot not in self.in_use(slot.server):
                 stopping.append(slot)
             elif moves:
-                moving.append(_running(replace(slot, revision=revision, until=0)))
+                moving.append(running(replace(slot, revision=revision, until=0)))
         watches = self.goal.watches and bool(self.plan.replaced)
         replaced = {str(slot) for slot in self.plan.replaced if slot.runs}
         standby = [slot for slot in stopping if watches and slot.runs and str(slot) in replaced]
@@ -148,77 +130,17 @@ class Planner:
         if self.had_redis and all(slot.store != "clustered" for slot in self.slots.values()):
             self._count("in Redis", self.site.sessions_in_redis)
 
-    def _target(self, server: Server) -> Slot | None:
-        """Return the slot that becomes a server's active one; None if nothing needs to change."""
-        if server.name not in self.goal.revisions:
-            return None
-        slots = [self.slots[str(slot)] for slot in server.slots]
-        active, other = sorted(slots, key=lambda slot: slot.state != "active")
-        in_place, blue_green = self._updated(active, other), self._updated(other, active)
-        if self._runs_as(in_place):
-            return None
-        if self._runs_as(blue_green) and other.answers:
-            return blue_green
-        if server.obstacle or len(self.goal.ports) == 1 or active.state == "empty":
-            return in_place
-        if str(active) in self.paused and active.store == in_place.store:
-            return in_place
-        costs = self._cost(active, in_place), self._cost(other, blue_green)
-        prefers_one_jvm = bool(server.drawback) or not active.runs
-        return in_place if costs[0] < costs[1] or (prefers_one_jvm and not costs[0]) else blue_green
-
-    def _updated(self, slot: Slot, other: Slot) -> Slot:
-        revision, store = self.goal.revisions[slot.server]
-        free = [port for port in self.goal.ports if port != other.port] or [0]
-        port = slot.port if slot.port in free else free[0]
-        new = _running(
-            replace(slot, state="active", revision=revision, store=store, port=port, until=0)
-        )
-        if self._runs_as(new) or (store == slot.store and len(slot.id) == ID_LENGTH):
-            return new
-        # With a new ID, cookies of the slot's earlier sessions lead nowhere.
-        seed = f"{self.goal.run} {self.site.now} {slot} {slot.id}"
-        return replace(
-            new, id=sha256(seed.encode()).hexdigest()[:ID_LENGTH], sessions=0, unsaveable=0
-        )
-
-    def _runs_as(self, new: Slot) -> bool:
-        old = self.slots[str(new)]
-        return old.runs and (old.revision, old.store, old.port) == (
-            new.revision,
-            new.store,
-            new.port,
-        )
-
-    def _cost(self, old: Slot, new: Slot) -> float:
-        """Return the sessions that a restart ends; more may begin until then."""
-        is_saved = old.store == new.store and old.unsaveable is not None
-        if old not in self.in_use(old.server) or (is_saved and not old.loss(new.store)):
-            return 0
-        loss = self.site.sessions_in_redis if old.store == "clustered" else old.loss(new.store)
-        return float("inf") if loss is None else loss + 1
-
-    def _method(self, new: Slot) -> str:
-        if not self.having("active", new.server):
-            return "first"
-        if self._runs_as(new):
-            return "running"
-        return "in place" if self.slots[str(new)].state == "active" else "blue-green"
-
-    def _serving(self) -> list[Slot]:
-        return [s for s in self.having("active") if s.answers and str(s) not in self.paused]
-
     def _batches(self, targets: list[Slot]) -> Iterator[list[Slot]]:
         """Yield the slots that aren't in rotation, all at once, and then the others."""
         if targets and (self.goal.migrates or not self.having("active")):
             # Servers must not migrate or fill the database at the same time.
-            targets.sort(key=lambda slot: self.slots[str(slot)] in self._serving())
+            targets.sort(key=lambda slot: self.slots[str(slot)] in self.serving())
             yield [targets.pop(0)]
-        waiting = [slot for slot in targets if self.slots[str(slot)] in self._serving()]
+        waiting = [slot for slot in targets if self.slots[str(slot)] in self.serving()]
         if spare := [slot for slot in targets if slot not in waiting]:
             yield spare
         while waiting:
-            size = max(1, min(self.goal.batch, len(self._serving()) - self.goal.keep))
+            size = max(1, min(self.goal.batch, len(self.serving()) - self.goal.keep))
             yield waiting[:size]
             del waiting[:size]
 
@@ -229,8 +151,8 @@ class Planner:
 
     def hold(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
         """Keep all requests away from slots that are about to restart."""
-        others = [slot for slot in self._serving() if slot not in slots]
-        if leaving := [slot.server for slot in self._serving() if slot in slots]:
+        others = [slot for slot in self.serving() if slot not in slots]
+        if leaving := [slot.server for slot in self.serving() if slot in slots]:
             self.add("probe", others)
             if 0 < len(others) < self.goal.keep:
                 self.plan.refusal = (
@@ -281,23 +203,11 @@ class Planner:
     def _route(
         self, held: Sequence[Slot] = (), drains: bool = False, is_final: bool = False
     ) -> None:
-        backends = [each for server in self.site.servers for each in self._backends(server, held)]
+        backends = [each for server in self.site.servers for each in self.backends(server, held)]
         routed = (*backends, *self._removed(is_final))
         if self.having("active") and (is_final or self.loaded != {routed}):
             self.plan.steps.append(Step("route", (), routed, drains, is_final))
             self.loaded = {routed}
-
-    def _backends(self, server: Server, held: Sequence[Slot]) -> Iterator[Backend]:
-        for slot in self.in_use(server.name):
-            is_out = slot.state == "active" and not slot.answers and self._serving()
-            is_held = slot in held or str(slot) in self.paused
-            state, held_by = "out" if is_out else slot.state, self.goal.run * is_held
-            address = f"{server.host}:{slot.port}"
-            yield Backend(slot.id, address, slot.store, state, slot.until, held_by)
-        if not self.in_use(server.name):
-            # Without it, ip_hash would move the other servers' visitors.
-            identity = sha256(server.host.encode()).hexdigest()[:ID_LENGTH]
-            yield Backend(identity, f"{server.host}:{self.goal.ports[0]}", "none", "out")
 
     def _removed(self, is_final: bool) -> Iterator[Backend]:
         """Yield the slots of servers that have left the inventory, while they keep visitors."""
@@ -313,8 +223,3 @@ class Planner:
                 self._count(f"on {each.host}", None)
             elif not 0 <= each.until < self.site.now:
                 yield each
-
-
-def _running(slot: Slot) -> Slot:
-    runs = slot.state != "empty"
-    return replace(slot, is_suspended=False, runs=runs, answers=runs)

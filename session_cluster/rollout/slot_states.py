@@ -1,0 +1,111 @@
+"""The slots as they will be after the steps that are planned so far, and what follows from that."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from hashlib import sha256
+
+from roles.lb.backends import ID_LENGTH, Backend
+from session_cluster.rollout.site import Goal, Server, Site, Slot
+
+
+class SlotStates:
+    """Answers the planner's questions: which slots serve, and where a revision should run."""
+
+    def __init__(self, site: Site, goal: Goal) -> None:
+        self.site, self.goal = site, goal
+        self.slots = {str(slot): slot for server in site.servers for slot in server.slots}
+        for slot in self.having("active"):
+            if slot.server in goal.failing:
+                self.slots[str(slot)] = replace(slot, answers=False)
+        # The slots that are stopped for a migration, with their sessions saved and requests held.
+        self.paused = set[str]()
+
+    def having(self, state: str, server: str = "") -> list[Slot]:
+        return [s for s in self.slots.values() if s.state == state and server in ("", s.server)]
+
+    def in_use(self, server: str) -> list[Slot]:
+        """Return a server's active slot, and a draining one if only that has some sessions."""
+        active = self.having("active", server) if server else []
+        return active + [
+            slot
+            for each in active
+            for slot in self.having("draining", server)
+            if (slot.store == "sticky" and slot.runs) or slot.store == "clustered" != each.store
+        ]
+
+    def serving(self) -> list[Slot]:
+        return [s for s in self.having("active") if s.answers and str(s) not in self.paused]
+
+    def target(self, server: Server) -> Slot | None:
+        """Return the slot that becomes a server's active one; None if nothing needs to change."""
+        if server.name not in self.goal.revisions:
+            return None
+        slots = [self.slots[str(slot)] for slot in server.slots]
+        active, other = sorted(slots, key=lambda slot: slot.state != "active")
+        in_place, blue_green = self._updated(active, other), self._updated(other, active)
+        if self.runs_as(in_place):
+            return None
+        if self.runs_as(blue_green) and other.answers:
+            return blue_green
+        if server.obstacle or len(self.goal.ports) == 1 or active.state == "empty":
+            return in_place
+        if str(active) in self.paused and active.store == in_place.store:
+            return in_place
+        costs = self._cost(active, in_place), self._cost(other, blue_green)
+        prefers_one_jvm = bool(server.drawback) or not active.runs
+        return in_place if costs[0] < costs[1] or (prefers_one_jvm and not costs[0]) else blue_green
+
+    def _updated(self, slot: Slot, other: Slot) -> Slot:
+        revision, store = self.goal.revisions[slot.server]
+        free = [port for port in self.goal.ports if port != other.port] or [0]
+        port = slot.port if slot.port in free else free[0]
+        new = running(
+            replace(slot, state="active", revision=revision, store=store, port=port, until=0)
+        )
+        if self.runs_as(new) or (store == slot.store and len(slot.id) == ID_LENGTH):
+            return new
+        # With a new ID, cookies of the slot's earlier sessions lead nowhere.
+        seed = f"{self.goal.run} {self.site.now} {slot} {slot.id}"
+        return replace(
+            new, id=sha256(seed.encode()).hexdigest()[:ID_LENGTH], sessions=0, unsaveable=0
+        )
+
+    def runs_as(self, new: Slot) -> bool:
+        old = self.slots[str(new)]
+        return old.runs and (old.revision, old.store, old.port) == (
+            new.revision,
+            new.store,
+            new.port,
+        )
+
+    def _cost(self, old: Slot, new: Slot) -> float:
+        """Return the sessions that a restart ends; more may begin until then."""
+        is_saved = old.store == new.store and old.unsaveable is not None
+        if old not in self.in_use(old.server) or (is_saved and not old.loss(new.store)):
+            return 0
+        loss = self.site.sessions_in_redis if old.store == "clustered" else old.loss(new.store)
+        return float("inf") if loss is None else loss + 1
+
+    def method(self, new: Slot) -> str:
+        if not self.having("active", new.server):
+            return "first"
+        if self.runs_as(new):
+            return "running"
+        return "in place" if self.slots[str(new)].state == "active" else "blue-green"
+
+    def backends(self, server: Server, held: Sequence[Slot]) -> Iterator[Backend]:
+        for slot in self.in_use(server.name):
+            is_out = slot.state == "active" and not slot.answers and self.serving()
+            is_held = slot in held or str(slot) in self.paused
+            state, held_by = "out" if is_out else slot.state, self.goal.run * is_held
+            address = f"{server.host}:{slot.port}"
+            yield Backend(slot.id, address, slot.store, state, slot.until, held_by)
+        if not self.in_use(server.name):
+            # Without it, ip_hash would move the other servers' visitors.
+            identity = sha256(server.host.encode()).hexdigest()[:ID_LENGTH]
+            yield Backend(identity, f"{server.host}:{self.goal.ports[0]}", "none", "out")
+
+
+def running(slot: Slot) -> Slot:
+    runs = slot.state != "empty"
+    return replace(slot, is_suspended=False, runs=runs, answers=runs)
