@@ -51,9 +51,10 @@ class SessionCost:
 
 @dataclass(frozen=True)
 class Previous:
-    """Whether the previous release `survives` the new `migrations`; None if that stays open.
+    """The result of `check --previous`.
 
-    `deploy` is the method of a rollout, and `plan` what a deploy would say about it.
+    `survives` is None if the check gave no answer. `deploy` is the method of a rollout, and
+    `plan` what a deploy would say about it.
     """
 
     jar: str

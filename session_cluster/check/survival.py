@@ -1,13 +1,11 @@
 """Reports whether the previous release survives the migrations, and the plan of a deploy."""
 
-from dataclasses import replace
-
 from roles.app.artifact import read_artifact
-from roles.app.migrations.reading import read_migrations, schema_mode
+from roles.app.migrations.reading import read_migrations
 from session_cluster.check.databases import configuration_of
 from session_cluster.check.report import Finding, Previous
 from session_cluster.cluster.settings import Settings
-from session_cluster.migrations.comparison import HIBERNATE_UPDATES, Changes, compare
+from session_cluster.migrations.comparison import Changes, compare, for_new_release
 from session_cluster.migrations.stored import Stored
 from session_cluster.migrations.wording import planned
 
@@ -23,10 +21,7 @@ def changes_between(previous: Settings, settings: Settings) -> Changes:
         for each in (previous, settings)
     )
     changes = compare(new, [Stored(old)])
-    if schema_mode(configuration_of(settings)) == "update":
-        changes = replace(changes, unseen=[*changes.unseen, HIBERNATE_UPDATES])
-    setting = settings.migrations
-    return replace(changes, method=changes.judged_method if setting == "auto" else setting)
+    return for_new_release(changes, configuration_of(settings), settings.migrations)
 
 
 def answer(jar: str, survives: bool | None, changes: Changes) -> Previous:
@@ -34,10 +29,7 @@ def answer(jar: str, survives: bool | None, changes: Changes) -> Previous:
         {"name": each.migration.name, "risk": each.risk, "reason": each.reason}
         for each in changes.new
     ]
-    # The plan's last sentence is what the rollout does.
-    plan = list(planned(changes))
-    if changes.method:
-        plan[-1] = f"A deploy: {plan[-1]}"
+    plan = list(planned(changes, introduction="A deploy: "))
     if changes.method == "breaking":
         plan.append("Visitors wait once." + OVERRIDE * bool(survives))
     return Previous(jar, survives, migrations, changes.method, plan)

@@ -19,6 +19,7 @@ from session_cluster.migrations.stored import Stored, read_list
 from session_cluster.run.run import Run
 
 Method = Literal["", "compatible", "breaking"]
+Setting = Literal["auto", "compatible", "breaking"]
 HIBERNATE_UPDATES = (
     "With ddl-auto=update, Hibernate changes the schema in ways that the kit can't see."
 )
@@ -47,12 +48,12 @@ class Changes:
 
 def compare(desired: Sequence[Migration], running: Sequence[Stored]) -> Changes:
     """Return what differs from any of the running revisions."""
-    seen = [each for each in desired if not each.is_opaque]
+    seen = [each for each in desired if not each.is_outside]
     new = {each.key for old in running for each in pending(seen, old.checksums)}
     changed = {each.key for old in running for each in edited(seen, old.checksums)}
     keys = {each.key for each in desired}
     left = {each.key: each for old in running for each in old.migrations if each.key not in keys}
-    unseen = [f"The kit can't see the migrations in {e.name}." for e in desired if e.is_opaque]
+    unseen = [f"The kit can't see the migrations in {e.name}." for e in desired if e.is_outside]
     if any(old.is_estimate for old in running):
         unseen.append(
             "An earlier kit has installed the running release, so changes within a migration's "
@@ -64,6 +65,17 @@ def compare(desired: Sequence[Migration], running: Sequence[Stored]) -> Changes:
         list(left.values()),
         unseen,
     )
+
+
+def for_new_release(changes: Changes, configuration: Configuration, setting: Setting) -> Changes:
+    """Add what Hibernate may change, and choose the method; `setting` is `migrations`."""
+    if schema_mode(configuration) == "update":
+        changes = replace(changes, unseen=[*changes.unseen, HIBERNATE_UPDATES])
+    return _with_method(changes, setting)
+
+
+def _with_method(changes: Changes, setting: Setting) -> Changes:
+    return replace(changes, method=changes.judged_method if setting == "auto" else setting)
 
 
 def _configuration(run: Run, artifact: Artifact) -> Configuration:
@@ -91,11 +103,8 @@ def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Cha
     changes = compare(desired, [read_list(run, s, name, desired) for name, s in replaced.items()])
     if all(run.facts(server).release == run.decision.release for server in replaced.values()):
         # Other settings bring other migrations only if they name another location.
-        changes = replace(changes, unseen=())
-        setting = setting if changes.new else "auto"
-    elif schema_mode(_configuration(run, artifact)) == "update":
-        changes = replace(changes, unseen=[*changes.unseen, HIBERNATE_UPDATES])
-    return replace(changes, method=changes.judged_method if setting == "auto" else setting)
+        return _with_method(replace(changes, unseen=()), setting if changes.new else "auto")
+    return for_new_release(changes, _configuration(run, artifact), setting)
 
 
 def _of_rollback(run: Run, replaced: dict[str, Member]) -> Changes:

@@ -2,10 +2,10 @@
 
 from collections.abc import Iterator, Sequence
 
+from roles.app.jobs import Job
 from roles.app.migrations.migration import Judgement, Migration
 from session_cluster.migrations.comparison import Changes
 
-MOST_NAMES = 10
 MARKS = {
     "breaking": "the running release may not survive it",
     "unknown": "the kit can't judge it",
@@ -21,11 +21,9 @@ METHODS = {
 }
 
 
-def names(migrations: Sequence[Migration]) -> str:
-    more = len(migrations) - MOST_NAMES
-    return ", ".join(each.name for each in migrations[:MOST_NAMES]) + f" and {more} more" * (
-        more > 0
-    )
+def names(items: Sequence[Migration | Job], most: int = 10) -> str:
+    first = ", ".join(each.name for each in items[:most])
+    return f"{first} and {len(items) - most} more" if items[most:] else first
 
 
 def _new(judgements: Sequence[Judgement]) -> Iterator[str]:
@@ -36,7 +34,8 @@ def _new(judgements: Sequence[Judgement]) -> Iterator[str]:
             yield f"New migration {each.migration.name}: {MARKS[each.risk]} ({each.reason})."
 
 
-def planned(changes: Changes) -> Iterator[str]:
+def planned(changes: Changes, introduction: str = "") -> Iterator[str]:
+    """Yield what differs, and then what the rollout does, after an `introduction`."""
     yield from _new(changes.new)
     if changes.edited:
         yield (
@@ -52,4 +51,4 @@ def planned(changes: Changes) -> Iterator[str]:
     if changes.method != changes.judged_method:
         yield f"The setting `migrations` makes this release count as {changes.method}."
     if changes.method:
-        yield f"{METHODS[changes.method]} A rollback won't undo a migration."
+        yield f"{introduction}{METHODS[changes.method]} A rollback won't undo a migration."

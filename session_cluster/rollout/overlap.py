@@ -4,6 +4,7 @@ from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.jobs import unlocked_jobs
 from session_cluster.cluster.settings import Settings
+from session_cluster.migrations.wording import names
 from session_cluster.rollout.site import Plan
 from session_cluster.run.run import Run
 
@@ -31,8 +32,5 @@ def announced_jobs(run: Run, artifact: Artifact, plan: Plan) -> list[str]:
     jobs = unlocked_jobs(artifact, Configuration(artifact, run.settings, run.decision.secrets))
     if not jobs:
         return []
-    more = len(jobs) - MOST_NAMES
-    names = ", ".join(job.name for job in jobs[:MOST_NAMES]) + f" and {more} more" * (more > 0)
-    return [
-        f"Jobs without a lock ({names}) run in both releases, from the first start until {end}."
-    ]
+    which = f"Jobs without a lock ({names(jobs, MOST_NAMES)})"
+    return [f"{which} run in both releases, from the first start until {end}."]

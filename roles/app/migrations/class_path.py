@@ -7,10 +7,13 @@ from zipfile import ZipFile
 
 from roles.app.artifact import UNREADABLE
 from roles.app.classes import CLASSES
+from roles.app.migrations.migration import Migration, checksum_of, opaque
 
 # The last record of a ZIP archive, and where it has the position of the list of files.
 END_RECORD, POSITION = b"PK\x05\x06", slice(16, 20)
 LARGEST_FILE = 256 * 2**20
+# What an unreadable changelog may include.
+INCLUDED = (".csv", ".groovy", ".json", ".sql", ".xml", ".yaml", ".yml")
 PREFIX = re.compile(r"^(optional:)?(classpath\*?:)?/*")
 
 
@@ -60,6 +63,16 @@ class ClassPath:
         """Return a file's text without a byte order mark, with Unix line endings."""
         text = self.read(path).decode("utf-8-sig", errors="replace")
         return text.replace("\r\n", "\n").replace("\r", "\n")
+
+    def opaque(self, place: str) -> Migration:
+        """Return what stands for an unreadable place: it changes with any file that it may use."""
+        folder = place.partition("{")[0]
+        checksums = [
+            (path, archive.getinfo(name).CRC)
+            for path, (archive, name) in sorted(self._files.items())
+            if path.startswith(folder) or path.lower().endswith(INCLUDED)
+        ]
+        return opaque(place, checksum_of(repr(checksums)))
 
     @cached_property
     def _unopened(self) -> dict[str, bytes]:

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from roles.app.configuration import Configuration
 from roles.app.migrations.class_path import ClassPath, UnreadableError, on_class_path
-from roles.app.migrations.migration import Migration, checksum_of, opaque
+from roles.app.migrations.migration import Migration, checksum_of
 from roles.app.spring import canonical
 
 VERSION = r"\d+(?:[._]\d+)*"
@@ -22,7 +22,7 @@ def flyway_migrations(
     for location in configuration.values("spring.flyway.locations") or ["db/migration"]:
         folder = on_class_path(location.replace("{vendor}", vendor or "{vendor}"))
         if ":" in folder or "{vendor}" in folder:
-            yield opaque(location)
+            yield files.opaque(folder)
         else:
             paths += _paths(files, folder)
     pattern, target = _file_name(configuration), configuration.value("spring.flyway.target")
@@ -41,7 +41,7 @@ def flyway_migrations(
             # Flyway has no checksum for code.
             text = "" if path.endswith(".class") else files.text(path)
         except UnreadableError:
-            yield opaque(path)
+            yield files.opaque(path)
             continue
         checksum = checksum_of(text.replace("\n", ""))
         file_name = path.rpartition("/")[2].removesuffix(".class")

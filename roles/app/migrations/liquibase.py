@@ -9,7 +9,7 @@ from roles.app.jar_properties import accepts
 from roles.app.migrations.changelog import FORMATS, Node, read_changelog
 from roles.app.migrations.changes import as_sql
 from roles.app.migrations.class_path import ClassPath, UnreadableError, on_class_path
-from roles.app.migrations.migration import Migration, checksum_of, opaque
+from roles.app.migrations.migration import Migration, checksum_of
 from roles.app.migrations.statements import is_mysql, without_layout
 
 DEFAULT = "db/changelog/db.changelog-master.yaml"
@@ -40,7 +40,7 @@ class Changelogs:
         try:
             root = read_changelog(self._files, path)
         except UnreadableError:
-            yield opaque(path)
+            yield self._files.opaque(path)
             return
         for node in filter(self._applies, root.children):
             is_optional = "false" in (
@@ -57,12 +57,12 @@ class Changelogs:
                 folder = _resolved(node, "path", path)
                 found = self._files.under(f"{folder}/")
                 if not found and (not is_optional or ":" in folder):
-                    yield opaque(folder)
+                    yield self._files.opaque(folder)
                 for file in found:
                     if file.lower().endswith(FORMATS) and file.endswith(node["endsWithFilter"]):
                         yield from self._read(file)
             elif node.tag == "modifyChangeSets":
-                yield opaque(path)
+                yield self._files.opaque(path)
 
     def _applies(self, node: Node) -> bool:
         """Return whether it is meant for this database and these contexts; if in doubt, it is."""
@@ -91,7 +91,7 @@ class Changelogs:
                 try:
                     change.values["body"] = self._files.text(file)
                 except UnreadableError:
-                    return opaque(file)
+                    return self._files.opaque(file)
         return Migration(
             key=f"{on_class_path(node['logicalFilePath'] or logical_path or path)}::{identity}",
             name=f"{posixpath.basename(path)}::{identity}",

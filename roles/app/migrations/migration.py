@@ -33,6 +33,11 @@ class Migration:
     # The database, by the name in its JDBC URL; "" if it isn't known.
     vendor: str = ""
 
+    @property
+    def is_outside(self) -> bool:
+        """Whether it is a place outside the JAR, which a release says nothing about."""
+        return self.is_opaque and ":" in self.file
+
 
 @dataclass(frozen=True)
 class Judgement:
@@ -43,9 +48,9 @@ class Judgement:
     reason: str = ""
 
 
-def opaque(place: str) -> Migration:
-    """Return what stands for the migrations in a place that can't be read."""
-    return Migration(f"unreadable:{place}", place, place, checksum_of(""), is_opaque=True)
+def opaque(place: str, checksum: str) -> Migration:
+    """Return what stands for a place that can't be read; it is new whenever `checksum` changes."""
+    return Migration(f"unreadable:{place}", place, place, checksum, repeats=True, is_opaque=True)
 
 
 def checksum_of(text: str) -> str:
@@ -53,16 +58,11 @@ def checksum_of(text: str) -> str:
 
 
 def pending(migrations: Sequence[Migration], applied: Mapping[str, str]) -> list[Migration]:
-    """Return those that will run; `applied` has the checksums of those that have run, by key.
-
-    An opaque place may have new ones in any release.
-    """
+    """Return those that will run; `applied` has the checksums of those that have run, by key."""
     return [
         each
         for each in migrations
-        if each.is_opaque
-        or each.key not in applied
-        or (each.repeats and applied[each.key] != each.checksum)
+        if each.key not in applied or (each.repeats and applied[each.key] != each.checksum)
     ]
 
 

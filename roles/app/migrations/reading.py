@@ -34,7 +34,7 @@ def read_migrations(artifact: Artifact, configuration: Configuration) -> tuple[M
 
                 found += Changelogs(files, configuration, vendor).migrations()
     except (OSError, *UNREADABLE):
-        found.append(opaque(artifact.path.name))
+        found.append(opaque(artifact.path.name, artifact.sha256))
     unique: dict[str, Migration] = {}
     for each in found:
         key, name, file = (CONTROL.sub(" ", text) for text in (each.key, each.name, each.file))

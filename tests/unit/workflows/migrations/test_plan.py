@@ -14,6 +14,7 @@ from session_cluster.migrations.comparison import changes_of, desired_migrations
 from session_cluster.migrations.stored import render_list
 from session_cluster.migrations.wording import planned
 from session_cluster.rollout import overlap
+from session_cluster.rollout.announcement import sentences
 from session_cluster.rollout.observing import goal_of
 from session_cluster.rollout.runner import Runner
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING
@@ -64,6 +65,12 @@ def run_with(hosts, tmp_path_factory):
             "compatible",
             "can't see",
         ),
+        (
+            CREATE,
+            {"properties": "spring.flyway.locations: db/{vendor}"},
+            "breaking",
+            "db/{vendor}: the kit can't judge it (can't be read from the JAR)",
+        ),
         (CREATE, {"has_list": False}, "compatible", "An earlier kit"),
         (CREATE | RENAME, {"has_list": False}, "breaking", "V2__rename.sql"),
         (CREATE, {"work": "rollback"}, "", "doesn't know: V1__create.sql"),
@@ -76,6 +83,12 @@ def test_plan_names_what_differs(run_with, desired, data, method, said):
 
 def test_release_without_new_migrations_is_an_ordinary_one(run_with):
     assert list(planned(changes_of(run_with(CREATE | RENAME, CREATE | RENAME)))) == []
+
+
+def test_plan_warns_of_a_release_that_drops_its_tables(run_with):
+    run = run_with(CREATE, CREATE, "spring.jpa.hibernate.ddl-auto: create-drop")
+    runner = Runner(run, goal_of(run))
+    assert "Hibernate drops the app's tables" in " ".join(sentences(run, runner.site, runner.plan))
 
 
 def test_app_without_migrations_costs_no_round_trip(hosts):

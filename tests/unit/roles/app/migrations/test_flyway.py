@@ -2,7 +2,7 @@
 
 import pytest
 
-from roles.app.migrations.migration import edited, pending
+from roles.app.migrations.migration import edited
 from tests.unit.doubles.migrations import migrations_of
 
 FLYWAY = "flyway-core-11.7.2"
@@ -77,11 +77,12 @@ def test_only_a_real_change_is_an_edit(tmp_path):
     assert edited(release("select 3;", "one", properties=lenient), ran) == []
 
 
-@pytest.mark.parametrize("location", ["filesystem:/srv/sql", "classpath:db/{vendor}"])
-def test_unreadable_location_is_always_pending(tmp_path, location):
-    found = migrations_of(tmp_path, {}, FLYWAY, properties={"spring.flyway.locations": location})
-    again = pending(found, applied(found))
-    assert [(each.name, each.is_opaque) for each in again] == [(location, True)]
+@pytest.mark.parametrize(
+    ("location", "is_outside"), [("filesystem:/srv/sql", True), ("classpath:db/{vendor}", False)]
+)
+def test_location_that_cannot_be_read_is_opaque(tmp_path, location, is_outside):
+    (found,) = migrations_of(tmp_path, {}, FLYWAY, properties={"spring.flyway.locations": location})
+    assert (found.is_opaque, found.is_outside) == (True, is_outside)
 
 
 def test_names_fit_in_a_field_of_a_line(tmp_path):

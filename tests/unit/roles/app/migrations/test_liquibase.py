@@ -81,6 +81,13 @@ def test_what_cannot_be_read_is_unknown(tmp_path, name, text):
     assert (found.migration.is_opaque, found.risk) == (True, "unknown")
 
 
+def test_unreadable_changelog_is_new_if_a_file_that_it_may_include_has_changed(tmp_path):
+    files = {"a.groovy": "databaseChangeLog {}", "sql/b.sql": "select 1"}
+    ran = {each.key: each.checksum for each in read(tmp_path, files)}
+    changes = [{"Shop.class": "new code"}, {"sql/b.sql": "select 2"}, {"a.groovy": "{}"}]
+    assert [len(pending(read(tmp_path, files | each), ran)) for each in changes] == [0, 1, 1]
+
+
 def test_other_databases_and_contexts_are_left_out(tmp_path):
     options = ['dbms="h2, postgresql"', 'dbms="mysql"', 'dbms="!postgresql"', 'context="test"']
     options += ['context="!test and prod"', 'contextFilter="test, prod"', 'ignore="true"']
