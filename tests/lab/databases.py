@@ -29,14 +29,18 @@ def install_databases(rig: Rig) -> None:
     rig.run(HOST, "cd / && runuser -u postgres -- createuser library")
 
 
-def empty_database(rig: Rig, server: str, tool: str) -> tuple[str, ...]:
-    """Create a database; return the settings of the library with it."""
+def empty_database_url(rig: Rig, server: str) -> str:
     name = f"library_{token_hex(4)}"
     rig.run(HOST, f"cd / && {CREATE[server].format(name=name)}")
+    return f"jdbc:{server}://{rig.address(HOST)}/{name}"
+
+
+def empty_database(rig: Rig, server: str, tool: str) -> tuple[str, ...]:
+    """Create a database; return the settings of the library with it."""
     # Without the redirect to the start page, which some releases break unnoticed.
     steps = [{**step, "status": 302} if "login" in step else step for step in JOURNEY]
     properties = {
-        "spring.datasource.url": f"jdbc:{server}://{rig.address(HOST)}/{name}",
+        "spring.datasource.url": empty_database_url(rig, server),
         "spring.datasource.username": "library",
         "spring.flyway.enabled": tool == "flyway",
         "spring.liquibase.enabled": tool == "liquibase",

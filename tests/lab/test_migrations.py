@@ -1,20 +1,26 @@
 """Releases with migrations, on PostgreSQL and MariaDB, with visitors who are logged in."""
 
+import json
+import re
+import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 
-from lab.commands import LAB_INVENTORY, lab_environment
+from lab.commands import BIN, LAB_INVENTORY, lab_environment
 from session_cluster.verify.target import open_target
-from tests.apps.library_releases import library
+from tests.apps.library_releases import JOURNEY, library
 from tests.lab.browsers import browsing
-from tests.lab.databases import empty_database, install_databases
+from tests.lab.databases import empty_database, empty_database_url, install_databases
+from tests.lab.interrupting import started_deploy
 from tests.lab.regulars import regulars
 from tests.lab.rig import WORKER, Rig, wait_until
 
 # Next to other labs, the two restarts of a failed release take longer than the default.
 PATIENCE = "readiness_timeout=240"
+# Spring evaluates this, so the page is broken on one server only.
+ON_APP2 = "\"#{T(java.net.InetAddress).localHost.hostName matches '.*app2' ? '/loans' : ''}\""
 
 
 @pytest.fixture(scope="module")
@@ -31,7 +37,7 @@ class Library:
     data: tuple[str, ...]
 
     def deploy(self, *migrations, broken="none", data=(), exit_code=0):
-        name = "-".join(["library", *migrations, broken.replace("/", "page-")])
+        name = "-".join(["library", *migrations, re.sub(r"\W", "_", broken)])
         jar = library(self.folder / f"{name}.jar", *migrations, broken_page=broken)
         return self.run(f"app_jar={jar}", *data, exit_code=exit_code)
 
@@ -92,6 +98,27 @@ def test_release_that_breaks_the_schema_and_fails_is_reported_and_a_hotfix_repai
     library.rig.verify_well(*library.data, f"app_jar={library.folder}/library-rename-none.jar")
 
 
+def test_release_that_migrates_and_fails_on_the_second_server_is_reported(site):
+    library = site("postgresql", "flyway", "session_profile=sticky")
+    with regulars(library.rig, *library.data):
+        output = library.deploy("add", broken=ON_APP2, exit_code=1)
+    assert_says(output, "on app1: ran.", "on app1 passes the journey", "on app2 passes the journey")
+
+
+@pytest.mark.sweep
+def test_next_run_completes_a_breaking_migration_whose_run_has_died(site, tmp_path):
+    site = site("postgresql", "flyway", "session_profile=sticky")
+    data = (*site.data, f"app_jar={library(tmp_path / 'renamed.jar', 'rename')}")
+    with regulars(site.rig, *site.data) as visitors:
+        with started_deploy(site.rig, *data, until="Run the health checks") as deploy:
+            deploy.process.kill()
+        site.run(*data)
+        site.rig.stop_draining(*data)
+        visitors.failed.clear()
+        looks = len(visitors.waits)
+        wait_until(lambda: len(visitors.waits) > looks + 20)
+
+
 def test_visitors_leave_a_release_that_a_compatible_migration_has_broken(site):
     library = site("postgresql", "flyway", "session_profile=sticky")
     with regulars(library.rig, *library.data) as visitors:
@@ -121,3 +148,21 @@ def test_watch_goes_back_across_a_migration_only_to_a_release_that_works(site, m
         output = library.deploy(migration, broken="/", data=["watch_seconds=120"], exit_code=1)
     assert_says(output, "GET /: ", said, "The database keeps these changes", "passes the journey")
     assert noted.sessions_lost == 0
+
+
+@pytest.mark.parametrize(
+    ("server", "migration", "survives"), [("postgresql", "add", True), ("mariadb", "rename", False)]
+)
+def test_check_says_whether_the_previous_release_survives(
+    rig, tmp_path, server, migration, survives
+):
+    jars = [library(tmp_path / "new.jar", migration), "--previous", library(tmp_path / "old.jar")]
+    data = [
+        f"--data=journey={json.dumps(JOURNEY)}",
+        f"--data=scratch_database_url={empty_database_url(rig, server)}",
+        "--data=scratch_database_user=library",
+    ]
+    command = [BIN / "session-cluster", "check", *jars, *data, "--json"]
+    ended = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+    assert json.loads(ended.stdout)["previous"]["survives"] is survives

@@ -10,7 +10,9 @@ import pytest
 
 from lab import commands
 from lab.topology import PROJECT, Topology
+from tests.apps.library_releases import library
 from tests.lab import releases
+from tests.lab.databases import empty_database, install_databases
 from tests.lab.regulars import regulars
 from tests.lab.rig import CLOUD, JAVA_OPTS, WORKER, Rig
 
@@ -104,3 +106,17 @@ def test_upgrade_keeps_sessions_and_releases(site, tmp_path, commit, profile):
         with pytest.raises(AssertionError, match=r"is in use by java|step: Is a directory"):
             site.run(older, "deploy.py", first, *data)
         assert rig.started() == started
+
+
+@pytest.mark.sweep
+def test_migrations_are_compared_with_a_release_of_an_earlier_kit(site, tmp_path):
+    rig, older = site.rig, export("ed41728", tmp_path / "older")
+    install_databases(rig)
+    data = (*empty_database(rig, "postgresql", "flyway"), JAVA_OPTS)
+    first = f"app_jar={library(tmp_path / '1.jar', 'add')}"
+    # That version's journey has no step for a login.
+    site.run(older, "deploy.py", first, *data, 'journey=[{"get": "/"}]')
+    renamed = f"app_jar={library(tmp_path / '2.jar', 'add', 'rename')}"
+    with regulars(rig, *data):
+        output = rig.deploy_well(renamed, *data, inventory=site.inventory).output
+    assert "New migration V3__rename.sql" in output and "V2__add.sql" not in output
