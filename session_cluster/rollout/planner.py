@@ -152,6 +152,7 @@ class Planner(SlotStates):
     def hold(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
         """Keep all requests away from slots that are about to restart."""
         others = [slot for slot in self.serving() if slot not in slots]
+        is_routed = any(slot in self.in_use(slot.server) for slot in slots)
         if leaving := [slot.server for slot in self.serving() if slot in slots]:
             self.add("probe", others)
             if 0 < len(others) < self.goal.keep:
@@ -170,7 +171,6 @@ class Planner(SlotStates):
         self.plan.held += [slot for slot in waiting if str(slot) not in self.paused]
         for old, new in zip(slots, next_states, strict=True):
             self._count(f"on {old}", old.loss(new.store))
-        is_routed = any(slot in self.in_use(slot.server) for slot in slots)
         if self.goal.migrates == "compatible" and self.plan.slots("accept") and not is_routed:
             # The server that has migrated gets no visitors before the others do, and the watch.
             return

@@ -120,6 +120,14 @@ def test_compatible_migration_runs_on_one_server_and_the_previous_release_is_che
     assert [step.is_final for step in planned.steps if step.action == "route"] == [True]
 
 
+def test_server_that_leaves_redis_in_place_gets_no_requests_after_a_compatible_migration():
+    site = Model([Host("app1"), Host("app2", obstacle="files")])
+    site.deploy("clustered")
+    steps = plan(site, "sticky", migrates="compatible").steps
+    before_start = steps[max(n for n, step in enumerate(steps) if step.action == "start") - 1]
+    assert [backend.state for backend in before_start.backends][-1:] == ["out"]
+
+
 def test_breaking_migration_holds_everybody_once_and_needs_no_spare_server():
     site = site_after("sticky", "sticky", servers=2)
     planned = plan(site, "sticky", migrates="breaking", keep=2)
