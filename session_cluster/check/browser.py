@@ -60,6 +60,14 @@ class Browser(Visitor):
         if isinstance(last, StartPage) and session != session_cookies(self.settings, self.cookies):
             raise StepFailedError(1, last, "the same session", "a new one", is_passing=False)
 
+    def visit_for_sure(self) -> None:
+        """Like visit, but also fail on error pages with status 200."""
+        self.visit()
+        # What the app does for a missing page is no finding.
+        self.is_watched = False
+        self.rule_out_error_page()
+        self.is_watched = True
+
     def milliseconds(self) -> float:
         """Return the median duration of the last step without the probe; raises StepFailedError."""
         self.is_watched, seconds = False, []

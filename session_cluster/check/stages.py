@@ -110,7 +110,7 @@ class Stages:
         add, (*first, last) = self.report.add, browsers
         with self._journey(profile, instances):
             for browser in first:
-                browser.visit()
+                browser.visit_for_sure()
             for state in states:
                 state.note_fields()
             last.visit()

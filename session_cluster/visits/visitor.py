@@ -48,11 +48,12 @@ class Visitor:
         self._go(self.walk.arrive())
 
     def arrive_for_sure(self) -> None:
-        """Like arrive, but also fail on error pages with status 200.
-
-        Not for requests through nginx, whose log would count the request for a missing page.
-        """
+        """Like arrive, but also fail on error pages with status 200."""
         self.arrive()
+        self.rule_out_error_page()
+
+    def rule_out_error_page(self) -> None:
+        """Compare the pages so far with a missing one; raises StepFailedError."""
         self._go(self.walk.rule_out_error_page())
 
     def look(self) -> None:

@@ -13,6 +13,13 @@ JOURNEY = [
     {"post": "/loans", "form": {"book": "{unique}"}},
     {"get": "/loans", "shows": "{unique}"},
 ]
+# Its text is on the error page too, which has status 200 with ERROR_PAGE.
+WEAK_JOURNEY = [
+    *JOURNEY[:2],
+    {"post": "/loans", "form": {"book": "reader"}},
+    {"get": "/loans", "shows": "reader"},
+]
+ERROR_PAGE = "app_java_opts=-XX:TieredStopAtLevel=1 -Dlibrary.error-page=true"
 # Each migration for Flyway and for Liquibase.
 MIGRATIONS = {
     "add": (

@@ -8,7 +8,7 @@ import pytest
 
 from lab.commands import BIN
 from session_cluster.check.processes import LOOPBACK, serving, unused_port
-from tests.apps.library_releases import JAR, JOURNEY, library
+from tests.apps.library_releases import ERROR_PAGE, JAR, JOURNEY, WEAK_JOURNEY, library
 
 pytestmark = pytest.mark.thorough
 
@@ -70,6 +70,12 @@ def test_renamed_column_is_an_error_if_a_deploy_would_keep_the_previous_release(
     assert ended.returncode == 1 and "No, it fails the journey." in ended.stdout
     assert "error [migration] After the new release has started, old.jar fails" in ended.stdout
     assert "already has db.changelog-master.yaml::rename" in check(site, *arguments).stderr
+
+
+def test_previous_release_that_shows_its_error_page_has_not_survived(site):
+    data = (f"--data={ERROR_PAGE}", f"--data=journey={json.dumps(WEAK_JOURNEY)}")
+    ended = check(site, library(site / "new.jar", "rename"), "--previous=old.jar", *data)
+    assert "No, it fails the journey." in ended.stdout and "the app's error page" in ended.stdout
 
 
 def test_database_that_does_not_answer_is_named(tmp_path):

@@ -8,9 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from lab import commands
 from lab.commands import BIN, LAB_INVENTORY, lab_environment
 from session_cluster.verify.target import open_target
-from tests.apps.library_releases import JOURNEY, library
+from tests.apps.library_releases import ERROR_PAGE, JOURNEY, WEAK_JOURNEY, library
 from tests.lab.browsers import browsing
 from tests.lab.databases import empty_database, empty_database_url, install_databases
 from tests.lab.interrupting import started_deploy
@@ -90,10 +91,14 @@ def test_visitors_keep_their_sessions_through_migrations(site, kind):
 
 
 def test_release_that_breaks_the_schema_and_fails_is_reported_and_a_hotfix_repairs_it(site):
-    library = site("postgresql", "liquibase")
+    # The broken releases answer with status 200.
+    library = site("postgresql", "liquibase", ERROR_PAGE, f"journey={json.dumps(WEAK_JOURNEY)}")
     output = library.deploy("rename", broken="/loans", exit_code=1)
     assert_says(output, "::rename::library on app1: ran.", "on app1 fails the journey now")
     assert_says(output, "Visitors get errors. Deploy a release that works with this database")
+    first = f"app_jar={library.folder}/library-none.jar"
+    verified = commands.verify(library.rig.topology, *library.data, first)
+    assert verified.exit_code == 1 and "the app's error page" in verified.output, verified.output
     library.deploy("rename")
     library.rig.verify_well(*library.data, f"app_jar={library.folder}/library-rename-none.jar")
 

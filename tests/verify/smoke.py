@@ -35,6 +35,10 @@ class SmokeVisitor:
         """Repeat the journey's last step."""
         self._go(self.visitor.look)
 
+    def rule_out_error_page(self) -> None:
+        """Compare the journey's pages with a missing one."""
+        self._go(self.visitor.rule_out_error_page)
+
     @property
     def name(self) -> str:
         """Return the prefix of the request IDs."""

@@ -88,9 +88,11 @@ def _check_servers(visitor: SmokeVisitor, evidence: Evidence) -> None:
         expected=sorted(server.name for server in visitor.target.cluster.app),
         found=sorted(served),
     )
+    requests = len(visitor.requests)
+    visitor.rule_out_error_page()
     evidence.saw(
         visitor.lb.name,
-        f"{len(visitor.requests)} requests of one visitor, served by "
+        f"{requests} requests of one visitor, served by "
         f"{' and '.join(sorted(served))}; the journey's last step always correct",
     )
 

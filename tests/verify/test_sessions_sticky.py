@@ -28,7 +28,10 @@ def _server_of(
             expected=1,
             found=len(served) if len(served) == 1 else f"{len(served)}: {sorted(served)}",
         )
-        return served.pop(), len(visitor.requests)
+        requests = len(visitor.requests)
+        if evidence:
+            visitor.rule_out_error_page()
+        return served.pop(), requests
 
 
 def test_one_server_serves_a_source_and_redis_gains_no_key(
