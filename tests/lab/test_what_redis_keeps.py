@@ -3,6 +3,7 @@
 import pytest
 
 from lab.lab import Lab
+from tests.lab import releases
 from tests.lab.removal import ADMIN
 from tests.lab.rig import Rig
 
@@ -51,6 +52,18 @@ def test_growing_cache_evicts_no_sessions(cluster: Rig) -> None:
         cluster.run("redis1", f"{ADMIN} config set maxmemory {maxmemory}")
         cluster.run("redis1", f"{ADMIN} flushall")
     assert cluster.deploy_well(CACHE).changed == {}
+
+
+def test_failed_release_leaves_nothing_in_the_cache(cluster, tmp_path):
+    cluster.deploy_well(CACHE)
+    cluster.run("redis1", f"{ADMIN} mset prices::1 old spring:session:sessions:kept s")
+    failed = cluster.deploy(CACHE, releases.light_that_answers_500(tmp_path / "broken.jar"))
+    assert failed.exit_code == 1 and "Emptied the caches in Redis (prices::)" in failed.output
+    deleted = [
+        cluster.run("redis1", f"{ADMIN} del {key}")
+        for key in ("prices::1", "spring:session:sessions:kept")
+    ]
+    assert deleted == ["0\n", "1\n"]
 
 
 def test_redis_starts_with_outdated_tls_settings(cluster: Rig) -> None:
