@@ -65,7 +65,7 @@ class ClassPath:
         return text.replace("\r\n", "\n").replace("\r", "\n")
 
     def opaque(self, place: str) -> Migration:
-        """Return what stands for an unreadable place: it changes with any file that it may use."""
+        """Return a placeholder whose checksum covers the files that the location may include."""
         folder = place.partition("{")[0]
         checksums = [
             (path, archive.getinfo(name).CRC)

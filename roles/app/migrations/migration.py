@@ -35,7 +35,7 @@ class Migration:
 
     @property
     def is_outside(self) -> bool:
-        """Whether it is a place outside the JAR, which a release says nothing about."""
+        """Whether this is a location outside the JAR, such as filesystem:/srv/sql."""
         return self.is_opaque and ":" in self.file
 
 
@@ -49,7 +49,7 @@ class Judgement:
 
 
 def opaque(place: str, checksum: str) -> Migration:
-    """Return what stands for a place that can't be read; it is new whenever `checksum` changes."""
+    """Return a placeholder for an unreadable location; it is new whenever `checksum` changes."""
     return Migration(f"unreadable:{place}", place, place, checksum, repeats=True, is_opaque=True)
 
 
