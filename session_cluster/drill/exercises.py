@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from roles.engine.errors import RefusedError
 from roles.engine.steps.changes import command, required
+from roles.redis.sentinel_files import failover_timeout_ms
 from roles.virtual_ip.plan import holders
 from session_cluster.backups.restoring import COPY_TIMEOUT, read_backup, upload_sessions
 from session_cluster.backups.stored import backup_files
@@ -14,6 +15,10 @@ from session_cluster.visits.visitor import Visitor
 
 # Longer than another load balancer needs to take over.
 STOPPED_SECONDS = 3
+# A Sentinel whose process has stalled starts no failover for this long.
+TILT_SECONDS = 30
+# Enough failover time-outs for three elections: after a tie, Sentinels wait for two.
+ELECTION_TIMEOUTS = 5
 
 
 @dataclass(frozen=True)
@@ -59,10 +64,14 @@ def _kill_server(run: Run, visitors: Sequence[Visitor]) -> str:
 
 def _kill_primary(run: Run, visitors: Sequence[Visitor]) -> str:
     old = run.redis.primary()
-    command(run, old, f"systemctl kill --signal=KILL {run.paths.redis_server}")
+    timeout_ms = failover_timeout_ms(run.cluster.redis_group)
+    seconds = TILT_SECONDS + ELECTION_TIMEOUTS * timeout_ms // 1000
+    required(run, old, "kill_primary", {"election_seconds": str(seconds)})
     _recover(run)
     if (new := run.redis.primary()) == old:
-        raise RefusedError(f"No replica took over from {old.name}: see Sentinel's log there.")
+        raise RefusedError(
+            f"No replica took over from {old.name} within {seconds} s: see Sentinel's log there."
+        )
     return f"{old.name} was killed, and {new.name} is the primary"
 
 

@@ -24,6 +24,16 @@ def rig() -> Iterator[Rig]:
     yield from redundant_site()
 
 
+def delay_the_election(rig: Rig, primary: str) -> None:
+    """Stop the other Sentinels when the primary dies, until systemd would have restarted it."""
+    stall = (
+        f"while (: </dev/tcp/{rig.address(primary)}/6379); do sleep 0.2; done; "
+        "systemctl stop redis-sentinel; sleep 7; systemctl start redis-sentinel"
+    )
+    for host in {*rig.members("redis")} - {primary}:
+        rig.run(host, f"systemd-run --quiet bash -c '{stall}'")
+
+
 def test_drill_survives_failures_and_restores_a_tested_backup(rig: Rig, tmp_path: Path) -> None:
     data = (*settings(rig), f"backup_folder={tmp_path}", f"report_folder={tmp_path}")
     assert check_status(rig) == (1, "WARNING: redis1: no backup yet")
@@ -37,6 +47,7 @@ def test_drill_survives_failures_and_restores_a_tested_backup(rig: Rig, tmp_path
         redis.ask(redis.leading(), "flushall")
         refused = rig.deploy(*data, script="drill.py")
         assert refused.exit_code == 1 and f"drill_confirm={APP}" in refused.output
+        delay_the_election(rig, redis.leading())
         rig.deploy_well(*data, "staging=true", script="drill.py")
         assert visitor.get(rig.page).text == "a note"
     (report,) = tmp_path.glob("*-drill.json")

@@ -16,6 +16,7 @@ from session_cluster.backups import backing_up, restoring
 from session_cluster.backups.archive import Manifest, Snapshot
 from session_cluster.backups.restoring import Backup
 from session_cluster.backups.stored import Stored
+from session_cluster.drill.exercises import exercises
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.role import FRESH_HOST
@@ -40,6 +41,14 @@ def keep_on_several(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch, jar:
     with ctx_host.use(single.host(redis_host)):
         (leave,) = sentinel_steps.leave_sentinel._inner(single.redis, redis_host)
         leave.execute(single.host(redis_host).state, single.host(redis_host), {})
+
+
+def fail_over(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Kill a primary that no replica replaces."""
+    monkeypatch.setattr("session_cluster.drill.exercises.lasting_problems", lambda *_: [])
+    run = hosts.run("drill")
+    with pytest.raises(RefusedError, match="No replica took over from redis1 within 60 s"):
+        exercises(run)[1].act(run, [])
 
 
 def back_up_and_restore(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -35,7 +35,7 @@ from session_cluster.watch.witness import Watched, look_at
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.lb import backends
-from tests.unit.doubles.steps_of_redis import back_up_and_restore, keep_on_several, renew
+from tests.unit.doubles.steps_of_redis import back_up_and_restore, fail_over, keep_on_several, renew
 from tests.unit.doubles.steps_of_servers import (
     bring,
     get_certificates,
@@ -124,6 +124,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         list(retiring.retire._inner(retirement=Retirement(app_name="site")))
     share_an_address(hosts, monkeypatch)
     keep_on_several(hosts, monkeypatch, str(tmp_path / "site.jar"))
+    fail_over(hosts, monkeypatch)
     back_up_and_restore(hosts, monkeypatch)
     encrypted = hosts.run(app_jar=str(tmp_path / "site.jar"), redis_tls=True)
     renew(hosts, str(tmp_path / "site.jar"))
