@@ -118,13 +118,13 @@ update_sentinel() {
     replicates || return 0
     ! sentinel_is_current || return 0
     is_running="$(systemctl is-active --quiet "$sentinel_service" && sentinel_is_seeded && echo yes)" || true
-    options_before=$(cat "$sentinel_unit_options_file" 2>/dev/null || true)
+    has_options=$(printf '%s' "$sentinel_unit_options" | cmp -s - "$sentinel_unit_options_file" && echo yes) || true
     place_sentinels_files
     if [ -z "$is_running" ]; then
         seed_sentinel
     else
         tell_sentinel | ask_sentinel >/dev/null
-        [ "$options_before" = "$sentinel_unit_options" ] || systemctl restart "$sentinel_service"
+        [ -n "$has_options" ] || systemctl restart "$sentinel_service"
     fi
     systemctl is-enabled --quiet "$sentinel_service" || systemctl enable --quiet "$sentinel_service"
     await "$start_timeout" sees_the_leading || {

@@ -136,3 +136,13 @@ def test_new_replica_gets_ca_and_reads_files_when_it_starts(redis: RedisHost) ->
     assert files["authority.pem"] == "key\ncertificate\n"
     assert (redis.tls / "authority.pem").stat().st_mode & 0o777 == 0o600
     assert (files["redis.conf"], files["only-tls.conf"]) == (SETTINGS, "port 0\n")
+
+
+def test_only_another_certificate_restarts_sentinel(redis: RedisHost) -> None:
+    restarts = redis.folder / "restarts"
+    (redis.folder / "bin/systemctl").write_text(
+        f'#!/bin/sh\n[ "$1" != try-restart ] || echo "$2" >>{restarts}\n'
+    )
+    for certificate in ("key\nfirst\n", "key\nfirst\n", "key\nsecond\n"):
+        redis.run("both", certificate=certificate)
+    assert restarts.read_text().split() == ["redis-sentinel"] * 2
