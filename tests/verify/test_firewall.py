@@ -50,8 +50,17 @@ def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
     earlier = services(replace(cluster, settings=clustered), member)
     before_switch = render_rules(clustered, earlier, ports, asks)
     if rules == before_switch != expected:
+        records = f"grep -x slot_store=clustered {target.paths.slots}/*/checked/record"
+        check(
+            member.name,
+            "Redis is open to the app servers only while a slot there needs it",
+            expected=True,
+            found=any(target.host(each).run(records).stdout for each in cluster.app)
+            or "draining has ended: deploy again to close it",
+            command=f"cat {target.paths.firewall_rules}",
+        )
         expected = before_switch
-        evidence.saw(member.name, "Redis stays open to the app servers until a later deploy")
+        evidence.saw(member.name, "Redis stays open to the app servers for a draining slot")
     check(
         member.name,
         "its firewall accepts only configured sources",
