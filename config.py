@@ -3,6 +3,7 @@
 import atexit
 import gc
 import sys
+from functools import partial
 
 # pyinfra disables Python's bytecode cache: each run would compile the whole kit again.
 sys.dont_write_bytecode = bool(sys.flags.dont_write_bytecode)
@@ -11,21 +12,36 @@ sys.dont_write_bytecode = bool(sys.flags.dont_write_bytecode)
 gc.set_threshold(100_000)
 atexit.register(gc.freeze)
 
+from session_cluster.startup.own_modules import hide_own_modules, show_own_modules
+
+hide_own_modules()
+
 from pyinfra import config, logger, state
 
-from roles.engine.pyinfra_internals import cache_calculations
-from roles.engine.steps.failures import keep_unreached_hosts, report_interruption, stop_at_failures
+from roles.engine.pyinfra_internals import accept_any_text, before_connecting, cache_calculations
+from roles.engine.steps.failures import (
+    keep_unreached_hosts,
+    report_interruption,
+    skip_unreached_hosts,
+    stop_at_failures,
+)
 from session_cluster.output.quiet_run import is_for_people, replace_output
+from session_cluster.output.shell_run import report_failures
 from session_cluster.retire.steps import retirement_of
 from session_cluster.startup.inputs import replace_pyinfra_readers, validate_cluster
 from session_cluster.startup.invocation import (
     is_quiet,
     kit_command,
+    limit,
+    needs_all_hosts,
     only_reads,
     only_retires,
     refuse_unsafe_invocation,
     runs_kit_script,
+    runs_own_code,
+    runs_shell_command,
 )
+from session_cluster.startup.selection import select_hosts, warn_before_shell_command
 
 RUN_AGAIN = "Finished steps stay in effect: run the same deploy again to continue."
 # A host that fails ends the run before the next operation.
@@ -33,15 +49,25 @@ config.FAIL_PERCENT = 0
 
 refuse_unsafe_invocation()
 replace_pyinfra_readers()
+accept_any_text()
 cache_calculations()
-if only_reads():
+if runs_shell_command():
+    skip_unreached_hosts(state)
+    before_connecting(state, partial(warn_before_shell_command, state))
+    report_failures(state)
+elif only_reads():
     keep_unreached_hosts(state, validate=validate_cluster)
 elif only_retires():
     stop_at_failures(state, validate=retirement_of)
 else:
     stop_at_failures(state, validate=validate_cluster if runs_kit_script() else None)
+before_connecting(state, partial(select_hosts, state, limit(), needs_all_hosts()))
 report_interruption(state, RUN_AGAIN if runs_kit_script() else "")
 if is_quiet() and only_reads():
     logger.addFilter(is_for_people)
 elif is_quiet():
     replace_output(state, kit_command())
+# Inventories and group_data may import the operator's modules.
+show_own_modules()
+if not runs_own_code():
+    before_connecting(state, hide_own_modules)

@@ -1,9 +1,9 @@
 """`python -m session_cluster`, which cron and `status --check` run."""
 
-import sys
+from session_cluster.startup.own_modules import hide_own_modules
 
-# Python looks in the current folder first, which may have the user's own `roles`.
-sys.path.append(sys.path.pop(0))
+# Crontabs from earlier versions lack -P, so Python would prefer the files of the current folder.
+hide_own_modules()
 
 from session_cluster.command import main
 

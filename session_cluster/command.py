@@ -5,6 +5,7 @@ import re
 import sys
 from collections.abc import Callable, Sequence
 from functools import partial
+from io import TextIOWrapper
 
 import click
 
@@ -13,7 +14,6 @@ from session_cluster.check.command import check
 from session_cluster.cli.manual import docs, settings
 from session_cluster.cli.monitoring import prometheus, show_status
 from session_cluster.cli.pyinfra_runs import run_command, run_pyinfra, run_script, show_logs
-from session_cluster.cli.schedule import schedule
 from session_cluster.init.command import init
 from session_cluster.startup.refusals import showing_refusals
 
@@ -92,6 +92,9 @@ def cli() -> None:
 
     Start with `session-cluster init`.
     """
+    if isinstance(sys.stdout, TextIOWrapper):
+        # Paths and logs may have characters that the terminal's encoding lacks.
+        sys.stdout.reconfigure(errors="backslashreplace")
 
 
 def _script_command(name: str, summary: str) -> click.Command:
@@ -112,7 +115,25 @@ cli.add_command(init)
 cli.add_command(check)
 for _name, _summary in SCRIPTS.items():
     cli.add_command(_script_command(_name, _summary))
-cli.add_command(schedule)
+
+
+@cli.command(short_help="Make a backup every day.")
+@click.argument("inventory")
+@click.argument("time", metavar="HH:MM|off")
+def schedule(inventory: str, time: str) -> None:
+    """Make a backup every day at a local time, from this machine and this folder."""
+    clock = re.fullmatch(r"([01]?[0-9]|2[0-3]):([0-5][0-9])", time.strip())
+    if not clock and time.strip().lower() != "off":
+        raise click.ClickException(f"The time is {time!r}: expected one such as 02:17, or off.")
+    with showing_refusals():
+        from session_cluster.cli.schedule import start_backups, stop_backups
+
+        if clock:
+            click.echo("\n".join(start_backups(inventory, int(clock[1]), int(clock[2]))))
+        else:
+            click.echo("\n".join(stop_backups(inventory)))
+
+
 cli.add_command(prometheus)
 cli.add_command(
     PassedOn(
@@ -137,12 +158,13 @@ cli.add_command(
 @click.argument("inventory")
 @click.option("--data", multiple=True, metavar="KEY=VALUE", help="Override a setting.")
 @click.option("--follow", "-f", is_flag=True, help="Show new lines until you press Ctrl-C.")
-@click.option("--lines", "-n", default=100, show_default=True, help="Lines of each server.")
+@click.option("--lines", "-n", type=click.IntRange(0, 10**9), help="The last lines of each server.")
 @click.option("--since", help="Only newer lines, such as '10 minutes ago'.")
-def logs(inventory: str, data: Sequence[str], follow: bool, lines: int, since: str | None) -> None:
-    """Show the app's log on all app servers."""
-    options = [f"--lines={lines}", *(["--follow"] if follow else [])]
-    show_logs(inventory, data, [*options, *([f"--since={since}"] if since else [])])
+def logs(
+    inventory: str, data: Sequence[str], follow: bool, lines: int | None, since: str | None
+) -> None:
+    """Show the app's log on all app servers: the last 100 lines, or all since a time."""
+    show_logs(inventory, data, follow, lines, since)
 
 
 @cli.command(context_settings={"ignore_unknown_options": True})
@@ -155,7 +177,9 @@ def verify(arguments: Sequence[str], data: Sequence[str]) -> None:
     """
     import pytest
 
-    inventory = next((each for each in arguments if each.endswith(".py")), None)
+    # The values of pytest's options look like an inventory too.
+    words = [each for each in arguments if not each.startswith("-")]
+    inventory = next((each for each in words if each.endswith(".py")), next(iter(words), None))
     if inventory is None:
         raise click.ClickException("Name an inventory: session-cluster verify production.py.")
     options = [each for each in arguments if each != inventory]

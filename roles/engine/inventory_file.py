@@ -1,14 +1,56 @@
-"""Reads an inventory file outside a deploy, the way pyinfra does."""
+"""Finds an inventory file, and reads it outside a deploy in the same way as a deploy does."""
 
 import json
+import os
+import re
 import subprocess
 import sys
 from collections.abc import Mapping, Sequence
-from pathlib import Path
+from os.path import abspath, expanduser, isfile
 
 from roles.engine.errors import RefusedError
-from roles.engine.folders import BASE, KIT
+from roles.engine.folders import BASE
 from roles.engine.member import InventoryHost
+
+# With -P, Python doesn't prefer the files of the current folder to its own modules.
+KIT_COMMAND = (sys.executable, "-P", "-m", "session_cluster")
+# How pyinfra and click begin a message.
+ERROR = re.compile(r"^(?:--> (?:pyinfra error: )?|Error: )", re.MULTILINE)
+
+
+def find_inventory(typed: str) -> str:
+    """Return the path of an inventory; raises RefusedError if there is no such file.
+
+    A link is not followed, because its own name and folder choose the files in group_data/.
+    """
+    path = typed if "\0" in typed else expanduser(typed)
+    if isfile(path):
+        return path
+    advice = "name one such as production.py, or write one with `session-cluster init`."
+    if isfile(f"{path}.py"):
+        advice = f"did you mean {typed}.py?"
+    raise RefusedError(f"The inventory {typed} is not a file: {advice}")
+
+
+def run_kit(
+    arguments: Sequence[str], environment: Mapping[str, str] | None = None
+) -> subprocess.CompletedProcess[str]:
+    """Run `session-cluster` in another process, because pyinfra runs only once in each."""
+    return subprocess.run(
+        [*KIT_COMMAND, *arguments],
+        cwd=BASE,
+        env={**(os.environ if environment is None else environment), "PYTHONIOENCODING": "utf-8"},
+        capture_output=True,
+        encoding="utf-8",
+        errors="replace",
+        check=False,
+    )
+
+
+def last_error(ended: subprocess.CompletedProcess[str]) -> str:
+    """Return the message with which a run has ended."""
+    message = ERROR.split(ended.stderr)[-1].strip()
+    return message or f"session-cluster has ended with exit code {ended.returncode}, and no result."
 
 
 def read_inventory(
@@ -18,26 +60,11 @@ def read_inventory(
 
     `environment` replaces the environment of this process. Raises RefusedError with one sentence.
     """
-    path = Path(inventory).expanduser()
-    if not path.is_file():
-        raise RefusedError(
-            f"The inventory {inventory} is not a file: name one, such as production.py."
-        )
-    pyinfra = Path(sys.executable).with_name("pyinfra")
-    config = f"--config={KIT / 'config.py'}"
-    command = [str(pyinfra), config, str(path.resolve()), "debug-inventory", "--json"]
-    overrides = [part for item in data for part in ("--data", item)]
-    result = subprocess.run(
-        [*command, *overrides],
-        cwd=BASE,
-        env=environment,
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    if result.returncode:
-        raise RefusedError(result.stderr.strip().splitlines()[-1].removeprefix("--> "))
+    path, overrides = abspath(find_inventory(inventory)), (f"--data={item}" for item in data)
+    ended = run_kit(["pyinfra", path, "debug-inventory", "--json", *overrides], environment)
+    if ended.returncode or not ended.stdout:
+        raise RefusedError(last_error(ended))
     return [
         InventoryHost(entry["name"], tuple(entry["groups"]), entry["data"])
-        for entry in json.loads(result.stdout)
+        for entry in json.loads(ended.stdout)
     ]

@@ -4,17 +4,14 @@ Written for pyinfra 3.10. test_pyinfra_internals.py fails if pyinfra changes the
 """
 
 import importlib
-import logging
 import sys
 from collections.abc import Callable, Mapping, Sequence
-from functools import cache
+from functools import cache, partial
 from inspect import Traceback
 from types import FrameType
 from typing import Any, NoReturn
 
-from pyinfra import logger
 from pyinfra.api import Host
-from pyinfra.api.output import set_echo
 from pyinfra.api.state import BaseStateCallback, State, StateStage
 
 Stage = Callable[[StateStage], None]
@@ -42,6 +39,17 @@ def replace_stages(state: State, replace: Callable[[Stage], Stage]) -> None:
     replaced.set_stage = replace(state.set_stage)
 
 
+def before_connecting(state: State, act: Callable[[], None]) -> None:
+    """Call a function once the inventory is read; those that were added later come first."""
+
+    def begin(set_stage: Stage, stage: StateStage) -> None:
+        if stage == StateStage.Connect:
+            act()
+        set_stage(stage)
+
+    replace_stages(state, lambda set_stage: partial(begin, set_stage))
+
+
 def keep_failed_hosts(state: State) -> None:
     """Keep unreachable hosts in the run.
 
@@ -54,6 +62,37 @@ def keep_failed_hosts(state: State) -> None:
 
     replaced: Any = state
     replaced.fail_hosts = keep
+
+
+def replace_failing(state: State, fail: Callable[[Callable[[], None]], None]) -> None:
+    """Wrap the call that marks hosts as failed, and raises PyinfraError to end the run."""
+    replaced: Any = state
+    fail_hosts = state.fail_hosts
+    replaced.fail_hosts = lambda *hosts, **count: fail(partial(fail_hosts, *hosts, **count))
+
+
+def replace_execution(execute: Callable[[Callable[[], Any], Host], Any]) -> None:
+    """Wrap each command on a host; only here its exit code is known."""
+    ssh = _module("pyinfra.connectors.ssh")
+    with_retry = ssh.execute_command_with_sudo_retry
+    ssh.execute_command_with_sudo_retry = lambda host, *others: execute(
+        partial(with_retry, host, *others), host
+    )
+
+
+def accept_any_text() -> None:
+    """Replace what isn't UTF-8 in a host's output, and print any value of an inventory as JSON."""
+    _module("paramiko.file").u = lambda line: line.decode(errors="replace")
+    prints = _module("pyinfra_cli.prints")
+    encode = prints.json_encode
+
+    def encode_any(value: object) -> Any:
+        try:
+            return encode(value)
+        except (TypeError, ValueError):
+            return repr(value)
+
+    prints.json_encode = encode_any
 
 
 def set_default_ssh_configuration() -> None:
@@ -91,14 +130,6 @@ def replace_readers(
 
 def are_readers_replaced() -> bool:
     return bool(_replaced)
-
-
-def show_only_output() -> None:
-    """Print the output of commands to stdout, and of pyinfra only its warnings and errors."""
-    _module("pyinfra_cli.main").set_echo = lambda echo: set_echo(
-        lambda message=None, **options: echo(message)
-    )
-    logger.addFilter(lambda record: record.levelno >= logging.WARNING)
 
 
 def cache_calculations() -> None:

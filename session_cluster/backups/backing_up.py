@@ -9,7 +9,9 @@ from contextlib import contextmanager
 from datetime import UTC, datetime
 from functools import partial
 from hashlib import sha256
+from os.path import expanduser, isfile
 from pathlib import Path
+from shutil import which
 
 from paramiko import ChannelFile, SSHException
 from pyinfra import logger
@@ -26,14 +28,15 @@ from session_cluster.backups.archive import (
     read_snapshot,
     write_archive,
 )
-from session_cluster.backups.encryption import ENCRYPTED, written
+from session_cluster.backups.encryption import ENCRYPTED, NO_AGE, written
+from session_cluster.backups.retention import remove_old
 from session_cluster.backups.stored import (
     Stored,
     backed_up,
-    backup_files,
     certificate_paths,
     second_redis,
 )
+from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.facts import HostFacts
 
 SCRIPT_TIMEOUT = 30
@@ -92,21 +95,28 @@ def _head(output: ChannelFile) -> tuple[list[str], bool]:
     return lines, line == b"\n"
 
 
+def backup_error(cluster: Cluster) -> str | None:
+    """Report why no backup can be made, as far as this machine knows without the hosts."""
+    key = cluster.settings.backup_public_key
+    if not backed_up(cluster):
+        return (
+            "There is nothing to back up: the load balancers have no certificates, and the "
+            "sessions are in the app servers' memory or in an external Redis."
+        )
+    if key and not isfile(expanduser(key)):
+        return f"backup_public_key is {key!r}, but this machine has no such file."
+    return NO_AGE if key and not which("age") else None
+
+
 def plan(stored: Stored) -> str:
-    """Describe the backup in one sentence; raises RefusedError if there is nothing to back up."""
-    settings = stored.settings
+    """Describe the backup in one sentence; raises RefusedError if none can be made."""
+    if error := backup_error(stored.cluster):
+        raise RefusedError(error)
+    settings, key = stored.settings, stored.settings.backup_public_key
     parts = [f"the sessions from {stored.session_source().name}"] if stored.keeps_sessions else []
     if settings.uses_tls:
         names = " and ".join(lb.name for lb in stored.cluster.lb)
         parts.append(f"the certificates of {names}")
-    if not parts:
-        raise RefusedError(
-            "There is nothing to back up: the load balancers have no certificates, and the "
-            "sessions are in the app servers' memory or in an external Redis."
-        )
-    key = settings.backup_public_key
-    if key and not Path(key).expanduser().is_file():
-        raise RefusedError(f"backup_public_key is {key!r}, but this machine has no such file.")
     return (
         f"Copies {' and '.join(parts)} to {settings.backup_folder}, "
         f"{f'encrypted for {key}' if key else 'not encrypted (backup_public_key)'}."
@@ -128,19 +138,11 @@ def back_up(stored: Stored) -> str:
         said += f" Only its format was tested: {snapshot.host} lacks the memory for a restore."
     elif snapshot:
         said += f" An empty Redis has restored {snapshot.restored} sessions from it."
-    return said + _remove_old(stored, file)
-
-
-def _remove_old(stored: Stored, new: Path) -> str:
-    settings = stored.settings
-    known = backup_files(settings, map(stored.facts_or_error, stored.members))
-    old = [*(each for each in known if each != new), new][: -settings.keep_backups]
+    known = map(stored.facts_or_error, stored.members)
     try:
-        for each in old:
-            each.unlink()
-    except OSError as error:
-        return f" Can't remove {error.filename}: {error.strerror}."
-    return f" Old backups removed: {len(old)}." if old else ""
+        return " ".join([said, *remove_old(stored.settings, known, file)])
+    except RefusedError as error:
+        raise RefusedError(f"{said} {error}") from None
 
 
 def _note(stored: Stored, name: str = "", is_untested: bool = False, error: str = "") -> None:

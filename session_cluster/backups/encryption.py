@@ -18,6 +18,7 @@ from gevent.subprocess import PIPE, Popen
 from roles.engine.errors import RefusedError
 
 ENCRYPTED = ".age"
+NO_AGE = "Encrypted backups need the program age: install the package `age` on this machine."
 
 
 @contextmanager
@@ -88,9 +89,7 @@ def _age(*words: str, output: IO[bytes] | int = PIPE) -> Iterator["Popen[bytes]"
     try:
         age = Popen(["age", *words], stdin=PIPE, stdout=output, stderr=PIPE)
     except FileNotFoundError:
-        raise RefusedError(
-            "Encrypted backups need the program age: install the package `age` on this machine."
-        ) from None
+        raise RefusedError(NO_AGE) from None
     assert age.stdin is not None and age.stderr is not None
     broken_pipe = False
     try:

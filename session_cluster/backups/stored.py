@@ -1,9 +1,7 @@
 """Finds on the hosts what a backup contains, and when the last one was made."""
 
-from collections.abc import Iterable
 from datetime import datetime
 from functools import cache
-from pathlib import Path
 
 from pyinfra.api import Inventory
 
@@ -80,16 +78,6 @@ def backed_up(cluster: Cluster) -> list[Member]:
     """Return the hosts with data that belongs in a backup."""
     redis = cluster.redis if cluster.settings.session_profile == "clustered" else ()
     return list(dict.fromkeys([*redis, *(cluster.lb if cluster.settings.uses_tls else ())]))
-
-
-def backup_files(settings: Settings, all_facts: Iterable[object]) -> list[Path]:
-    """Return the backups that a site's hosts know of, the oldest first.
-
-    Another site of the same app, such as staging, may use the same folder and file names.
-    """
-    names = {name for each in all_facts if isinstance(each, HostFacts) for name in each.backups}
-    files = Path(settings.backup_folder).expanduser().glob(f"{settings.app_name}-*.tar*")
-    return sorted(file for file in files if file.name in names)
 
 
 def backup_problem(settings: Settings, facts: HostFacts, now: datetime) -> str | None:

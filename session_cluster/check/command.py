@@ -3,7 +3,7 @@
 import signal
 import sys
 from collections.abc import Sequence
-from os.path import isfile
+from os.path import expanduser, isfile
 
 import click
 
@@ -49,7 +49,7 @@ def check(
                 click.echo(f"Using the settings of {inventory}.", err=True)
             if not jar and not inventory:
                 raise click.UsageError("Name the app: session-cluster check shop.jar")
-            if previous is not None and not isfile(previous):
+            if previous is not None and not isfile(expanduser(previous)):
                 raise click.UsageError(f"--previous {previous} is no file: name the site's JAR.")
             for number in (signal.SIGTERM, signal.SIGHUP):
                 # Stops the processes and deletes the files, as Ctrl-C does.

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
+from os.path import abspath, expanduser
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -40,10 +41,10 @@ def own_inventory() -> str:
 def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
     """Read the site as a deploy does; raises RefusedError."""
     if jar:
-        data = [*data, f"app_jar={Path(jar).absolute()}"]
+        data = [*data, f"app_jar={abspath(expanduser(jar))}"]
     if inventory:
         return build_cluster(read_inventory(inventory, data))
-    artifact = read_artifact(Path(jar or "").absolute())
+    artifact = read_artifact(Path(abspath(expanduser(jar or ""))))
     profiles = own_profiles(artifact)
     places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
     own = {

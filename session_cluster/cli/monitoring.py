@@ -1,7 +1,6 @@
 """`session-cluster status --check`, and the files for Prometheus."""
 
 import json
-import subprocess
 import sys
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -28,13 +27,14 @@ def show_status(arguments: Sequence[str]) -> None:
     if "--check" not in arguments:
         return run_script("status", arguments)
     others = [each for each in arguments if each != "--check"]
+    from roles.engine.inventory_file import last_error, run_kit
+
     # In another process, because pyinfra exits with 1 for any error, which would mean a warning.
-    command = [sys.executable, "-m", "session_cluster", "status", "--json", *others]
-    ended = subprocess.run(command, capture_output=True, text=True, check=False)
+    ended = run_kit(["status", "--json", *others])
     try:
         state, text = summary(json.loads(ended.stdout))
     except ValueError:
-        state, text = "unknown", ended.stderr.strip().rpartition("\n")[2].removeprefix("--> ")
+        state, text = "unknown", " ".join(last_error(ended).split())
     click.echo(f"{state.upper()}: {text}")
     sys.exit(STATES.index(state))
 

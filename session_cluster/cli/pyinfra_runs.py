@@ -2,8 +2,9 @@
 
 import shlex
 import sys
-from collections.abc import Sequence
-from os.path import isfile
+from collections.abc import Mapping, Sequence
+from os.path import isdir, isfile, join
+from typing import Any
 
 import click
 
@@ -14,38 +15,45 @@ from session_cluster.startup.refusals import showing_refusals
 RETIRES = "retire"
 
 
-def run_pyinfra(arguments: Sequence[str]) -> None:
+def run_pyinfra(arguments: Sequence[str], program: str = "pyinfra") -> None:
     # It patches Python's standard library, so only commands that need it load it.
     from pyinfra_cli.main import main
 
-    sys.argv = ["pyinfra", "--config", str(KIT / "config.py"), *arguments]
+    sys.argv = [program, "--config", str(KIT / "config.py"), *arguments]
     main()
 
 
 def run_script(name: str, arguments: Sequence[str]) -> None:
     """Run one of the kit's scripts; the arguments are an inventory and pyinfra's options."""
-    inventory, others = _positional(arguments)
-    if others:
-        raise click.ClickException(f"Expected only an inventory and options, found {others[0]}.")
-    if name != RETIRES or inventory is None:
-        _check_inventory(inventory, name)
-    run_pyinfra([*arguments, str(KIT / f"{name}.py")])
+    run_pyinfra([*_checked(name, arguments), str(KIT / f"{name}.py")])
 
 
-def _check_inventory(inventory: str | None, command: str) -> None:
-    if inventory is None:
+def _checked(command: str, arguments: Sequence[str]) -> list[str]:
+    """Return a command's arguments, with the path of its inventory."""
+    found = _parsed(arguments)
+    typed, folder = found.get("inventory"), found.get("chdir", "")
+    if typed is None:
         raise click.ClickException(
             f"Name an inventory: session-cluster {command} production.py. "
             "`session-cluster init` writes one."
         )
-    if not isfile(inventory):
-        raise click.ClickException(
-            f"The inventory {inventory} is not a file: `session-cluster init` writes one."
-        )
+    if others := found.get("operations"):
+        raise click.ClickException(f"Expected only an inventory and options, found {others[0]}.")
+    if folder and not isdir(folder):
+        raise click.ClickException(f"--chdir {folder} is not a folder.")
+    if (config := found.get("config_filename")) and not isfile(join(folder, config)):
+        raise click.ClickException(f"--config {config} is not a file: leave the option out.")
+    if command == RETIRES:
+        return [*arguments]
+    with showing_refusals():
+        from roles.engine.inventory_file import find_inventory
+
+        path = find_inventory(typed if typed.startswith("~") else join(folder, typed))
+    return [path if each == typed and typed.startswith("~") else each for each in arguments]
 
 
-def _positional(arguments: Sequence[str]) -> tuple[str | None, Sequence[str]]:
-    """Return the inventory, and further arguments that are no options."""
+def _parsed(arguments: Sequence[str]) -> Mapping[str, Any]:
+    """Return those of pyinfra's arguments and options that are given."""
     from pyinfra_cli.cli import cli
 
     try:
@@ -55,11 +63,7 @@ def _positional(arguments: Sequence[str]) -> tuple[str | None, Sequence[str]]:
             f"{error.format_message()} `session-cluster pyinfra --help` lists the options."
         ) from None
     # click has its own marks for missing arguments.
-    inventory, others = found.get("inventory"), found.get("operations")
-    return (
-        inventory if isinstance(inventory, str) else None,
-        others if isinstance(others, tuple) else (),
-    )
+    return {name: value for name, value in found.items() if isinstance(value, str | tuple)}
 
 
 def run_command(arguments: Sequence[str]) -> None:
@@ -71,19 +75,26 @@ def run_command(arguments: Sequence[str]) -> None:
             "Name an inventory, and the command after --: "
             "session-cluster exec production.py --limit app -- uptime"
         )
-    _check_inventory(_positional(before)[0], "exec")
-    _show_output([*before, "exec", "--", *command])
+    _run_shell(_checked("exec", before), command)
 
 
-def show_logs(inventory: str, data: Sequence[str], options: Sequence[str]) -> None:
-    """Show the app's log on all app servers; the options are journalctl's."""
-    # Import it first, because it patches the standard library that the kit's modules use.
-    import pyinfra_cli  # noqa: F401
-
+def show_logs(
+    inventory: str, data: Sequence[str], follows: bool, lines: int | None, since: str | None
+) -> None:
+    """Show the app's log on all app servers."""
+    arguments = _checked("logs", ["--limit=app", *(f"--data={item}" for item in data), inventory])
     with showing_refusals():
         from roles.engine.inventory_file import read_inventory
 
-        app_name = read_inventory(inventory, data)[0].data["app_name"]
+        hosts = read_inventory(inventory, data)
+    app_name = next((host.data["app_name"] for host in hosts if "app" in host.groups), None)
+    if app_name is None:
+        raise click.ClickException(f"{inventory} has no hosts in the group app: add one.")
+    _run_shell(arguments, [journal_command(app_name, follows, lines, since)])
+
+
+def journal_command(app_name: str, follows: bool, lines: int | None, since: str | None) -> str:
+    """Return the command that prints an app's last `lines`; None is 100, or all since a time."""
     # Each line names its slot and release. Before format 3, the JVM ran in the app's own unit.
     slots = [f"{app_name}@{slot}.service" for slot in ("blue", "green")]
     matches = [
@@ -91,16 +102,22 @@ def show_logs(inventory: str, data: Sequence[str], options: Sequence[str]) -> No
         *("+", *(f"UNIT={unit}" for unit in slots)),
         *("+", f"_SYSTEMD_UNIT={app_name}.service", "_COMM=java"),
     ]
+    options = [*([f"--since={since}"] if since else []), *(["--follow"] if follows else [])]
     journal = shlex.join(["journalctl", "--no-pager", *options, *matches])
-    supplied = [part for item in data for part in ("--data", item)]
-    _show_output([inventory, "--limit", "app", *supplied, "exec", "--", journal])
+    if lines is None:
+        return f"{journal} --lines={'all' if since else 100}"
+    if follows or not since:
+        return f"{journal} --lines={lines}"
+    # Before systemd 254, --lines prints the first lines since a time. A pipe would hide errors.
+    return f"{journal} --lines=0 --quiet && {journal} | tail -n {lines}"
 
 
-def _show_output(arguments: Sequence[str]) -> None:
-    import pyinfra_cli  # noqa: F401
+def _run_shell(arguments: Sequence[str], command: Sequence[str]) -> None:
+    from pyinfra import logger
 
-    with showing_refusals():
-        from roles.engine.pyinfra_internals import show_only_output
+    from session_cluster.output.shell_run import is_problem
+    from session_cluster.startup.invocation import SHELL_PROGRAM
 
-        show_only_output()
-        run_pyinfra(arguments)
+    # config.py comes too late for pyinfra's first line.
+    logger.addFilter(is_problem)
+    run_pyinfra([*arguments, "-y", "exec", "--", *command], SHELL_PROGRAM)

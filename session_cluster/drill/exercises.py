@@ -8,7 +8,7 @@ from roles.engine.steps.changes import command, required
 from roles.redis.sentinel_files import failover_timeout_ms
 from roles.virtual_ip.plan import holders
 from session_cluster.backups.restoring import COPY_TIMEOUT, read_backup, upload_sessions
-from session_cluster.backups.stored import backup_files
+from session_cluster.backups.retention import backup_files
 from session_cluster.run.run import Run
 from session_cluster.status.health import lasting_problems
 from session_cluster.visits.visitor import Visitor

@@ -3,6 +3,7 @@
 import os
 from collections.abc import Callable, Iterable, Mapping
 from getpass import getuser
+from os.path import expanduser, isfile
 from pathlib import Path
 from shlex import quote
 from typing import Any
@@ -15,10 +16,10 @@ from roles.app.artifact import BY_PRODUCT, Artifact, read_artifact
 from roles.certificates.settings import ServerName
 from roles.engine.errors import RefusedError
 from roles.engine.setting_types import AppName, EnvironmentName
+from roles.engine.steps.failures import can_ask
 from session_cluster.cluster.journey import Path as PagePath
 from session_cluster.cluster.setting_errors import ACCEPTED
 from session_cluster.init.app import suggested_name
-from session_cluster.startup.invocation import can_ask
 
 # Where Maven and Gradle put the app, and the current folder.
 BUILT = ("target/*.[jw]ar", "build/libs/*.[jw]ar", "*.[jw]ar")
@@ -71,7 +72,7 @@ def ask_artifact(answers: Answers) -> Artifact:
 
 
 def _read(path: str) -> Artifact:
-    return read_artifact(Path(path).expanduser())
+    return read_artifact(Path(expanduser(path)))
 
 
 def _newest_jar(folder: Path) -> str | None:
@@ -127,10 +128,10 @@ def _private_key(typed: str) -> str:
     """Return the path of a private key; for a public key, the one next to it."""
     if not typed:
         return typed
-    if not Path(typed).expanduser().is_file():
+    if not isfile(expanduser(typed)):
         raise RefusedError(f"{typed} is not a file.")
     path = typed.removesuffix(".pub").removesuffix("-cert") if typed.endswith(".pub") else typed
-    file = Path(path).expanduser()
+    file = Path(expanduser(path))
     if not os.access(file, os.R_OK) or b"PRIVATE KEY" not in file.read_bytes():
         raise RefusedError(
             f"{typed} is no readable private key in OpenSSH's or the PEM format. Name that file, "

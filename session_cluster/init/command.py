@@ -2,6 +2,7 @@
 
 import sys
 from functools import partial
+from os.path import expanduser
 from pathlib import Path
 
 import click
@@ -48,5 +49,5 @@ def init(inventory: str, add_host_keys: bool, **typed: str | None) -> None:
     with showing_refusals():
         from session_cluster.init.writing import write_site
 
-        is_ready = write_site(Path(inventory), typed, add_host_keys)
+        is_ready = write_site(Path(expanduser(inventory)), typed, add_host_keys)
     sys.exit(not is_ready)

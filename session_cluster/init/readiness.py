@@ -1,12 +1,11 @@
 """Checks that the hosts of a new site can be deployed, without changing them."""
 
-import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 
 import click
 
+from roles.engine.inventory_file import last_error, run_kit
 from session_cluster.cluster.connections import blocked_from, opening_advice
 from session_cluster.verify.target import Target, open_target
 from session_cluster.visits.site import connection_error
@@ -47,7 +46,5 @@ def _network_errors(target: Target) -> Iterator[str]:
 
 def deploy_error(inventory: Path) -> str | None:
     """Plan the deploy, which checks each host's system, ports and Java; return its error."""
-    command = [sys.executable, "-P", "-m", "session_cluster", "deploy", "--dry", str(inventory)]
-    ended = subprocess.run(command, capture_output=True, text=True, check=False)
-    error = ended.stderr.strip().rpartition("--> ")[2].removeprefix("pyinfra error: ")
-    return error if ended.returncode else None
+    ended = run_kit(["deploy", "--dry", str(inventory.absolute())])
+    return last_error(ended) if ended.returncode else None

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 from os import environ
+from os.path import lexists
 from pathlib import Path
 from shlex import quote
 from tempfile import TemporaryDirectory
@@ -60,7 +61,7 @@ def write_site(inventory: Path, supplied: Mapping[str, str | None], adds_keys: b
         )
     settings = inventory.parent / "group_data" / inventory.name
     for file in (inventory, settings):
-        if file.exists():
+        if lexists(file):
             raise RefusedError(
                 f"{file} exists and stays as it is: edit it, delete it to start again, or write "
                 "another site with --inventory staging.py."
@@ -118,9 +119,15 @@ def _ask_site(answers: Answers, artifact: Artifact) -> Site:
 
 def _write(site: Site, inventory: Path) -> None:
     texts, settings = render_site(site), inventory.parent / "group_data" / inventory.name
-    settings.parent.mkdir(parents=True, exist_ok=True)
-    inventory.write_text(texts["hosts"], encoding="utf-8")
-    settings.write_text(texts["settings"], encoding="utf-8")
+    try:
+        settings.parent.mkdir(parents=True, exist_ok=True)
+        for file, text in ((inventory, texts["hosts"]), (settings, texts["settings"])):
+            # Bytes of a path that aren't UTF-8 become escapes in Python's strings.
+            file.write_text(text, encoding="utf-8", errors="backslashreplace")
+    except OSError as error:
+        raise RefusedError(
+            f"{inventory.name} can't be written ({error.strerror}): choose another --inventory."
+        ) from None
 
 
 def _read_like_a_deploy(site: Site, inventory: str) -> Cluster:

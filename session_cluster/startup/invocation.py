@@ -3,13 +3,15 @@
 import shlex
 import sys
 from collections.abc import Iterator, Mapping, Sequence
-from os.path import isfile
+from os.path import exists
 from pathlib import Path
 from typing import Any
 
 import click
 
 from roles.engine.errors import RefusedError
+from roles.engine.inventory_file import find_inventory
+from roles.engine.steps.failures import can_ask
 
 # Scripts that change the cluster in a fixed order.
 DEPLOYS = {"deploy.py", "rollback.py", "drain.py", "rotate.py", "patch.py", "drill.py"}
@@ -21,6 +23,11 @@ CHANGES = {*DEPLOYS, RETIRES, "unlock.py", "restore.py"}
 READS = {"status.py", "backup.py"}
 # Scripts that need valid settings, unlike `pyinfra ... exec` and `fact`.
 SCRIPTS = {*CHANGES, *READS}
+# Scripts that work on single hosts.
+ON_SINGLE_HOSTS = {RETIRES, "unlock.py"}
+# The name under which `exec` and `logs` start pyinfra.
+SHELL_PROGRAM = "session-cluster exec"
+ASKING_FLAGS = ("same_sudo_password", "ssh_password_prompt")
 REFUSED_FLAGS = {
     "serial": "it runs every step on one host before the next host begins",
     "no_wait": "it lets hosts run ahead of each other",
@@ -43,7 +50,8 @@ DETAILS = (*("verbosity", "debug", "debug_all", "debug_facts", "debug_operations
 
 def _scripts() -> set[str]:
     operations = click.get_current_context().params["operations"]
-    return {Path(operation).name for operation in operations}
+    # The words of a shell command may look like scripts.
+    return {"exec"} if operations[0] == "exec" else {Path(each).name for each in operations}
 
 
 def runs_kit_script() -> bool:
@@ -58,6 +66,23 @@ def only_reads() -> bool:
 def only_retires() -> bool:
     """Return whether the command line is only about hosts that have left their cluster."""
     return _scripts() <= {RETIRES}
+
+
+def runs_shell_command() -> bool:
+    return sys.argv[0] == SHELL_PROGRAM
+
+
+def runs_own_code() -> bool:
+    """Return whether the command line may name the operator's own deploy files or functions."""
+    return not _scripts() <= {*SCRIPTS, "exec"}
+
+
+def needs_all_hosts() -> bool:
+    return bool(_scripts() & SCRIPTS - ON_SINGLE_HOSTS)
+
+
+def limit() -> Sequence[str]:
+    return tuple(click.get_current_context().params["limit"])
 
 
 def is_quiet() -> bool:
@@ -83,21 +108,15 @@ def must_ask() -> bool:
     return not (parameters["yes"] or parameters["dry"])
 
 
-def can_ask() -> bool:
-    return sys.stdin is not None and sys.stdin.isatty()
-
-
 def refuse_unsafe_invocation() -> None:
     """Raise RefusedError for a command line that is invalid or would break the rollout.
 
-    These are --data without a value, flags that break the rollout, an inventory that isn't a file,
-    and a run that needs a confirmation but has no terminal. pyinfra itself would print a traceback
-    for the first and the last, and continue and exit with 0 for the others.
+    pyinfra itself would print a traceback, or continue and exit with 0.
     """
     parameters = click.get_current_context().params
-    for item in parameters["data"]:
-        if "=" not in item:
-            raise RefusedError(f"--data {item} has no value: write --data {item}=VALUE.")
+    _refuse(list(_option_errors(parameters)))
+    if _scripts() & SCRIPTS - {RETIRES}:
+        find_inventory(parameters["inventory"])
     deploy_errors = list(_deploy_errors(parameters))
     unconfirmed = [UNCONFIRMED] if must_ask() and not can_ask() else []
     _refuse(deploy_errors if _scripts() & DEPLOYS else [])
@@ -115,11 +134,27 @@ def _refuse(errors: Sequence[str]) -> None:
         raise RefusedError(errors[0])
 
 
+def _option_errors(parameters: Mapping[str, Any]) -> Iterator[str]:
+    for item in parameters["data"]:
+        if "=" not in item:
+            yield f"--data {item} has no value: write --data {item}=VALUE."
+    for folder in parameters["group_data"]:
+        if not exists(folder):
+            yield f"--group-data {folder} doesn't exist: name a folder or a file with settings."
+    for name in ("parallel", "retry", "retry_delay"):
+        if not 0 <= (parameters[name] or 0) < 2**31:
+            yield f"--{name.replace('_', '-')} is {parameters[name]}: expected a number such as 5."
+    for name in ASKING_FLAGS:
+        if parameters[name] and not can_ask():
+            yield f"--{name.replace('_', '-')} asks for a password, but there is no terminal."
+
+
 def _deploy_errors(parameters: Mapping[str, Any]) -> Iterator[str]:
     for flag, reason in REFUSED_FLAGS.items():
         if parameters[flag]:
             name = flag.replace("_", "-")
             yield f"--{name} is refused: {reason}, and sessions would be lost. Remove the flag."
-    inventory = parameters["inventory"]
-    if not isfile(inventory):
-        yield f"The inventory {inventory} is not a file: use one such as production.py."
+    try:
+        find_inventory(parameters["inventory"])
+    except RefusedError as error:
+        yield str(error)

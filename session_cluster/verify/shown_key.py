@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
+from os import fsencode
 from pathlib import Path
 
 from paramiko import PKey
@@ -73,7 +74,7 @@ def read_host_key(host: InventoryHost, folder: Path) -> HostKey:
     """Connect to a host with OpenSSH as configured, and return the key that it presents."""
     route = read_route(host.name, host.data)
     config, presented = folder / f"{host.name}.config", folder / f"{host.name}.shown"
-    config.write_text(render_ssh_config(host, route, folder))
+    config.write_bytes(fsencode(render_ssh_config(host, route, folder)))
     settings = {**KEY_ONLY_OPTIONS, "UserKnownHostsFile": str(presented)}
     options = [word for name, value in settings.items() for word in ("-o", f"{name}={value}")]
     error = SshLogin(route, None, config).run(*options) or ""

@@ -140,7 +140,7 @@ def write_logins(
         route = read_route(host.name, host.data)
         # One file per host: two may have the same ssh_hostname, with different ports.
         config = folder / f"ssh_config_{number}"
-        config.write_text(render_ssh_config(host, route, folder))
+        config.write_bytes(os.fsencode(render_ssh_config(host, route, folder)))
         password = sudo_password(host.name, host.data, environment)
         logins[host.name] = SshLogin(route, host.data.get("ssh_user"), config, password)
     return logins

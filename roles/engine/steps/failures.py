@@ -4,7 +4,6 @@ import logging
 import signal
 import sys
 from collections.abc import Callable, Iterable
-from functools import partial
 from types import FrameType
 
 from gevent import get_hub, getcurrent
@@ -14,9 +13,8 @@ from pyinfra.api.state import BaseStateCallback, State, StateStage
 
 from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_internals import (
-    Stage,
+    before_connecting,
     keep_failed_hosts,
-    replace_stages,
     set_default_ssh_configuration,
 )
 from roles.engine.ssh.advice import (
@@ -32,20 +30,6 @@ Validate = Callable[[Inventory], object]
 INTERRUPTED = 130
 
 
-def exclude_hosts(state: State) -> None:
-    """Exclude the hosts of `without` from connections and steps."""
-    names = {
-        name for host in state.inventory for name in str(host.data.get("without") or "").split(",")
-    }
-    # pyinfra skips hosts that aren't on this list, which it only has with --limit.
-    if any(host.name in names for host in state.inventory):
-        state.limit_hosts = [
-            host
-            for host in state.inventory
-            if host.name not in names and state.is_host_in_limit(host)
-        ]
-
-
 class NoHostReached(BaseStateCallback):
     """Prints advice if no host could be connected, because pyinfra then ends the run."""
 
@@ -55,6 +39,10 @@ class NoHostReached(BaseStateCallback):
         hosts = [host for host in state.inventory if state.is_host_in_limit(host)]
         if hosts == _unreached(hosts):
             logger.error(_advice(hosts))
+
+
+def can_ask() -> bool:
+    return sys.stdin is not None and sys.stdin.isatty()
 
 
 def _unreached(hosts: Iterable[Host]) -> list[Host]:
@@ -85,27 +73,26 @@ def disable_retries(state: State) -> None:
 def _watch_connections(
     state: State, validate: Validate | None, *watchers: BaseStateCallback
 ) -> None:
-    def begin(set_stage: Stage, stage: StateStage) -> None:
-        if stage == StateStage.Connect:
-            # Otherwise paramiko logs a traceback for each of its exceptions.
-            logging.getLogger("paramiko").addHandler(logging.NullHandler())
-            if validate:
-                exclude_hosts(state)
-                disable_retries(state)
-            passwords = SudoPasswords(_sudo_passwords(state))
-            for watcher in (ConnectionErrors(), passwords, *watchers):
-                state.add_callback_handler(watcher)
-            set_default_ssh_configuration()
-            refuse_unusable_keys(state)
-            refuse_unusable_routes(state)
-            if validate:
-                refuse_password_prompts()
-                validate(state.inventory)
-        set_stage(stage)
+    def prepare() -> None:
+        # Otherwise paramiko logs a traceback for each of its exceptions.
+        logging.getLogger("paramiko").addHandler(logging.NullHandler())
+        # Only runs without the kit's scripts may ask questions, and only on a terminal.
+        if validate or not can_ask():
+            # Without -y, pyinfra has replaced it by a question since config.py ran.
+            state.should_raise_failed_hosts = stop_run
+            refuse_password_prompts()
+        passwords = SudoPasswords(_sudo_passwords(state))
+        for watcher in (ConnectionErrors(), passwords, *watchers):
+            state.add_callback_handler(watcher)
+        set_default_ssh_configuration()
+        # pyinfra would print a traceback for each host whose key can't be read.
+        refuse_unusable_keys(state)
+        refuse_unusable_routes(state)
+        if validate:
+            disable_retries(state)
+            validate(state.inventory)
 
-    # Check after the inventory is read and before any host is connected: pyinfra would print a
-    # traceback for each host whose key can't be read.
-    replace_stages(state, lambda set_stage: partial(begin, set_stage))
+    before_connecting(state, prepare)
 
 
 def stop_run(state: State) -> bool:
@@ -140,6 +127,11 @@ def keep_unreached_hosts(state: State, validate: Validate) -> None:
     """
     keep_failed_hosts(state)
     _watch_connections(state, validate)
+
+
+def skip_unreached_hosts(state: State) -> None:
+    """Prepare the connections of a run that reports its failed hosts itself."""
+    _watch_connections(state, None)
 
 
 def report_interruption(state: State, advice: str = "") -> None:

@@ -1,5 +1,6 @@
 """Fake SSH servers on loopback: they reject logins or forwarding, or return a fixed output."""
 
+import os
 import socket
 import threading
 from collections.abc import Callable, Iterator
@@ -47,7 +48,7 @@ class Shell(RejectsForwarding):
     def _answer(self, channel: Channel) -> None:
         # The client may have disconnected, because another host refused the run.
         with suppress(OSError):
-            channel.sendall(self.answer(channel.makefile("rb").read()).encode())
+            channel.sendall(os.fsencode(self.answer(channel.makefile("rb").read())))
             channel.send_exit_status(self.exit_code)
             channel.close()
 

@@ -17,7 +17,11 @@ INTERNALS = {
     "pyinfra_cli.cli:_set_override_data": (
         *("data", "ssh_user", "ssh_key", "ssh_key_password", "ssh_port", "ssh_password"),
     ),
-    "pyinfra_cli.main:set_echo": ("func",),
+    "pyinfra_cli.prints:json_encode": ("obj",),
+    "paramiko.file:u": ("s", "encoding"),
+    "pyinfra.connectors.ssh:execute_command_with_sudo_retry": (
+        *("host", "command_arguments", "execute_command"),
+    ),
     "pyinfra_cli.inventory:_get_groups_from_filename": ("inventory_filename",),
     "pyinfra_cli.inventory:_get_group_data": ("dirname_or_filename",),
     "pyinfra_cli.inventory:get_ssh_config": ("user_config_file",),

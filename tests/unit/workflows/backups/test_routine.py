@@ -1,17 +1,13 @@
-"""Backups every day: the schedule, the removal of old ones, and the result on the hosts."""
+"""Backups every day: the removal of old ones and the result on the hosts."""
 
-import os
-import shutil
-import subprocess
 from hashlib import sha256
 
 import pytest
 
-from lab.commands import BIN
 from roles.engine.errors import RefusedError
 from session_cluster.backups import backing_up
 from session_cluster.backups.stored import Stored
-from tests.unit.doubles.examples import INVENTORY, inventory
+from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.role import FRESH_HOST
 
 HEAD = f"bytes 1\nsha256 {sha256(b'x').hexdigest()}\nformat REDIS0010\nredis-ver 7\nused-mem 1\n"
@@ -56,20 +52,15 @@ def test_hosts_learn_of_a_failure(back_up, hosts, tmp_path, output):
     assert {file.name for file in tmp_path.iterdir()} == FILES
 
 
-def test_schedule_changes_only_its_own_line(tmp_path):
-    table, other = tmp_path / "table", "0 1 * * * other"
-    table.write_text(f"{other}\n")
-    (tmp_path / "crontab").write_text('#!/bin/sh\n[ "$1" = - ] && cat >table || cat table\n')
-    (tmp_path / "crontab").chmod(0o755)
-    shutil.copy(INVENTORY, tmp_path / "100% site.py")
+def test_backups_that_the_hosts_do_not_know_are_named(back_up, tmp_path):
+    (tmp_path / "shop-admin-20240101T000000Z.tar").touch()
+    said = back_up(f"sessions 3\n{SNAPSHOT}", 2)
+    assert "Other backups that stay: 1, the oldest shop-20250101T000000Z.tar." in said
 
-    def schedule(time):
-        command = [BIN / "session-cluster", "schedule", "100% site.py", time]
-        path = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
-        subprocess.run(command, cwd=tmp_path, env=os.environ | path, check=True)
-        return table.read_text().splitlines()
 
-    schedule("01:00")
-    kept, line = schedule("02:17")
-    assert kept == other and line.startswith("17 2 * * * ") and r"/100\% site.py'" in line
-    assert schedule("off") == [other]
+def test_backup_fails_if_an_old_one_stays(back_up, tmp_path):
+    (tmp_path / OLDEST).unlink()
+    (tmp_path / OLDEST).mkdir()
+    with pytest.raises(RefusedError, match=rf"restored 3 .* can't remove 1 of 2 .*{OLDEST}"):
+        back_up(f"sessions 3\n{SNAPSHOT}", 1)
+    assert not (tmp_path / OWN[1]).exists()

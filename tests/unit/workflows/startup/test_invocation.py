@@ -9,7 +9,7 @@ import click
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.startup.invocation import refuse_unsafe_invocation
+from session_cluster.startup.invocation import ASKING_FLAGS, refuse_unsafe_invocation
 from tests.unit.doubles.examples import INVENTORY
 from tests.unit.doubles.role import PROJECT
 
@@ -49,7 +49,7 @@ def test_deploy_refuses_flags_that_break_the_rollout(flags: list[str], message: 
 def test_deploy_refuses_missing_inventory() -> None:
     result = pyinfra("inventory/nowhere.py", "deploy.py")
     assert result.returncode == 1
-    assert "The inventory inventory/nowhere.py is not a file: use one" in result.stderr
+    assert "The inventory inventory/nowhere.py is not a file: name one" in result.stderr
 
 
 def test_deploy_refuses_data_without_value() -> None:
@@ -67,7 +67,8 @@ def test_debug_inventory_accepts_limit() -> None:
 
 def parameters(**changes: object) -> dict[str, object]:
     flags = {"serial": False, "no_wait": False, "limit": (), "exclude": (), "fail_percent": None}
-    flags |= {"yes": True, "dry": False}
+    flags |= {"yes": True, "dry": False, "group_data": ()}
+    flags |= dict.fromkeys(("parallel", "retry", "retry_delay", *ASKING_FLAGS))
     command = {"inventory": str(INVENTORY), "operations": ("deploy.py",), "data": ()}
     return {**command, **flags, **changes}
 

@@ -2,79 +2,25 @@
 
 import json
 import subprocess
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 import pytest
-from paramiko import ECDSAKey
 
-from session_cluster.check.processes import unused_port
-from tests.unit.doubles.loopback_deploy import Groups, run
+from tests.unit.doubles.loopback_deploy import run
+from tests.unit.doubles.loopback_site import HOSTS, Site
 from tests.unit.doubles.role import FRESH_HOST
-from tests.unit.doubles.ssh_server import LOOPBACK, Shell, ssh_server
+from tests.unit.doubles.ssh_server import Shell
 
 pytestmark = pytest.mark.thorough
 
-KEY = ECDSAKey.generate()
-HOSTS = {"lb1": "lb", "app1": "app", "app2": "app", "redis1": "redis"}
 HEALTHY = partial(Shell, f"{FRESH_HOST}\nnginx active\nredis_answers yes\nsessions_in_redis 3\n")
 PASSWORD = "s3cret"
 NO_SUDO = {
     "admin is not in the sudoers file.": "admin is not in the sudoers file.",
     "sudo: a password is required": "sudo on app1 asks for a password",
 }
-
-
-class Site:
-    """A cluster in which only some hosts respond, each on its own loopback port."""
-
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        for name, text in {"config": "", "known_hosts": ""}.items():
-            (folder / name).write_text(text)
-        KEY.write_private_key_file(str(folder / "id"))
-        self.closed_port = unused_port()
-        self.host_data: dict[str, object] = {}
-
-    @contextmanager
-    def groups(self, **shells: Callable[[], Shell]) -> Iterator[Groups]:
-        """Start SSH servers for the hosts with a shell; the others refuse connections."""
-        with ExitStack() as stack:
-            ports = {
-                name: stack.enter_context(ssh_server(KEY, shell)) for name, shell in shells.items()
-            }
-            groups: dict[str, dict[str, dict[str, object]]] = {"lb": {}, "app": {}, "redis": {}}
-            for number, (name, group) in enumerate(HOSTS.items(), 1):
-                port = ports.get(name, self.closed_port)
-                groups[group][name] = {"address": f"192.0.2.{number}", "ssh_port": port}
-                groups[group][name] |= self.ssh_options | self.host_data
-            yield groups
-
-    def run(
-        self, *arguments: str, **shells: Callable[[], Shell]
-    ) -> subprocess.CompletedProcess[str]:
-        """Run pyinfra and return its result."""
-        with self.groups(**shells) as groups:
-            result = run(self.folder, groups, *arguments)
-        assert "Traceback" not in result.stdout + result.stderr
-        return result
-
-    @property
-    def ssh_options(self) -> dict[str, object]:
-        return {
-            "ssh_hostname": LOOPBACK,
-            "ssh_key": str(self.folder / "id"),
-            "ssh_config_file": str(self.folder / "config"),
-            "ssh_known_hosts_file": str(self.folder / "known_hosts"),
-            "ssh_strict_host_key_checking": "no",
-        }
-
-    @property
-    def advice(self) -> str:
-        return f"does not answer at {LOOPBACK}, port {self.closed_port}: check that it runs"
 
 
 @pytest.fixture
@@ -167,3 +113,15 @@ def test_changing_commands_stop_if_a_host_is_unreachable(site: Site, scripts: li
     result = site.run("-y", *scripts, lb1=HEALTHY, app1=HEALTHY, redis1=HEALTHY)
     assert result.returncode == 1 and result.stdout == ""
     assert f"Nothing was changed. app2 {site.advice}" in result.stderr
+
+
+@pytest.mark.parametrize("script", ["deploy.py", "patch.py", "restore.py"])
+def test_dry_run_asks_no_question_about_an_unreachable_host(site: Site, script: str) -> None:
+    result = site.run("--dry", script, lb1=HEALTHY, app1=HEALTHY, redis1=HEALTHY)
+    assert result.returncode == 1 and "add --data without=app2" in result.stderr
+
+
+def test_status_reads_output_that_is_not_utf8(site: Site) -> None:
+    latin1 = partial(Shell, f"caf\udce9\n{HEALTHY.args[0]}")
+    result = site.run("--json", "status.py", **dict.fromkeys(HOSTS, latin1))
+    assert health_and_drift(result)["lb1"] == ("well", [])

@@ -1,0 +1,81 @@
+"""Reads and writes the user's crontab, and renders the line of a scheduled backup."""
+
+import os
+import re
+import shlex
+import subprocess
+from collections.abc import Sequence
+
+from roles.engine.errors import RefusedError
+from roles.engine.inventory_file import KIT_COMMAND
+
+# What cron searches for programs.
+CRON_PATH = ("/usr/bin", "/bin")
+# In bytes. Some crons cut a longer command off without a word.
+LONGEST_LINE = 990
+OWN_LINE = re.compile(
+    r"[^#]\S* .* output=\$\(cd .* -m session_cluster backup (.+) 2>&1\) \|\| echo "
+)
+ANY_BACKUP = re.compile(r"\s*[^#\s].*session[-_]cluster'? backup ")
+VARIABLE = re.compile(r"""\s*(\w+)\s*=\s*(["']?)(.*)\2\s*""")
+
+
+def backup_line(hour: int, minute: int, folder: str, inventory: str, age: str | None) -> str:
+    """Return the line that makes a backup in a folder; `age` is the path of that program."""
+    command = shlex.join([*KIT_COMMAND, "backup", inventory])
+    if age and os.path.dirname(age) not in CRON_PATH:
+        command = f'PATH="$PATH":{shlex.quote(os.path.dirname(age))} {command}'
+    # cron mails whatever a command prints.
+    quiet = f'output=$(cd {shlex.quote(folder)} && {command} 2>&1) || echo "$output"'
+    # cron reads % as a line break, and some versions read two backslashes as one.
+    line = f"{minute} {hour} * * * " + quiet.replace("\\", "\\''").replace("%", r"\%")
+    if "\n" in line or len(os.fsencode(line)) > LONGEST_LINE:
+        raise RefusedError(
+            f"cron needs one line of at most {LONGEST_LINE} bytes, which the paths of this folder "
+            "and the inventory don't fit into: move them, or use a link to them."
+        )
+    return line
+
+
+def inventory_in(line: str) -> str | None:
+    """Return the inventory of a line that `schedule` has written; None for any other line."""
+    found = OWN_LINE.match(line)
+    try:
+        words = shlex.split(found[1].replace(r"\%", "%")) if found else []
+    except ValueError:
+        return None
+    return words[0] if len(words) == 1 else None
+
+
+def job_environment(lines: Sequence[str]) -> dict[str, str]:
+    """Return the variables that a job at the end of a crontab gets."""
+    given = {name: os.environ[name] for name in ("HOME", "LOGNAME") if name in os.environ}
+    own = {found[1]: found[3] for found in map(VARIABLE.fullmatch, lines) if found}
+    return {"PATH": ":".join(CRON_PATH), **given, **own}
+
+
+def read_crontab() -> list[str]:
+    """Return the lines, so that they can be written back unchanged, whatever their encoding."""
+    text = os.fsdecode(_crontab("-l"))
+    return text.removesuffix("\n").split("\n") if text else []
+
+
+def write_crontab(lines: Sequence[str]) -> None:
+    _crontab("-", os.fsencode("".join(f"{line}\n" for line in lines)))
+
+
+def _crontab(option: str, content: bytes = b"") -> bytes:
+    try:
+        ended = subprocess.run(
+            ["crontab", option],
+            input=content,
+            capture_output=True,
+            env={**os.environ, "LC_ALL": "C"},
+            check=False,
+        )
+    except FileNotFoundError:
+        raise RefusedError("This machine has no crontab: install the package cron.") from None
+    error = ended.stderr.decode(errors="replace").strip()
+    if ended.returncode and "no crontab for" not in error:
+        raise RefusedError(f"`crontab {option}` failed with exit code {ended.returncode}: {error}")
+    return ended.stdout
