@@ -2,6 +2,8 @@
 
 Override one with `--data key=value`, or in a group_data file named after your inventory file
 (inventory/production.py reads group_data/production.py).
+
+A time may be written with units (30min, 1h30m, PT30M), and a path with ~: see docs/settings.md.
 """
 
 from roles.engine.ssh.transport import prompt_transport
@@ -20,8 +22,8 @@ app_name = "image-studio"
 # The oldest version of the kit that may use these settings; "" is any.
 minimum_version = ""
 
-# Prefix of the session keys in Redis, and how long an idle session lives (s, m, h or d; 365d at
-# most).
+# Prefix of the session keys in Redis, and how long an idle session lives (a time with its unit;
+# 365d at most).
 session_namespace = "spring:session"
 session_timeout = "30m"
 
@@ -48,8 +50,9 @@ redis_tls_port = 6380
 redis_tls_certificate = ""
 redis_tls_key = ""
 
-# An external Redis instead of a host in the group redis: its name or address, the app's user there,
-# and the environment variable on this machine that contains the password.
+# An external Redis instead of a host in the group redis: its name or address (the port is
+# redis_port), the app's user there, and the environment variable on this machine that contains the
+# password.
 redis_address = ""
 redis_user = ""
 redis_password_from = ""
@@ -108,7 +111,8 @@ backup_public_key = ""
 # How many backups to keep in backup_folder; 0 keeps all.
 keep_backups = 0
 
-# The status and the alerts report a last backup that is older than this; 0 expects no backups.
+# How many hours old the last backup may be, before the status and the alerts report it as overdue;
+# 0 expects no backups.
 backup_max_hours = 26
 
 # For `restore` and `drill`: the backup file, and the private key file that decrypts it.

@@ -20,9 +20,10 @@ java_command = ""
 app_heap_percent = 50
 app_java_opts = ""
 
-# The value of SPRING_PROFILES_ACTIVE; "" sets none, None means "prod". If the JAR activates other
-# profiles itself (spring.profiles.active), the first deploy asks which ones to use.
-spring_profiles: str | None = None
+# The value of SPRING_PROFILES_ACTIVE, as "prod,eu" or a list; "" sets none, None means "prod". If
+# the JAR activates other profiles itself (spring.profiles.active), the first deploy asks which ones
+# to use.
+spring_profiles: str | list[str] | None = None
 
 # Further Spring properties, nested or dotted: {"logging.level.root": "WARN"}.
 spring_properties: dict[str, object] = {}
@@ -67,8 +68,9 @@ restarts = "auto"
 # release keeps serving while the new one migrates. "breaking": it stops first, and requests wait.
 migrations = "auto"
 
-# How long a draining slot keeps its release, before it restarts with the active one (s, m, h or
-# d). None is session_timeout.
+# How long a draining slot keeps its release, before it restarts with the active one: a time with
+# its unit, or None for session_timeout. A shorter time than the rollout needs, such as "0s", is
+# raised: to 15 s, plus drain_timeout and twice watch_seconds where these apply.
 linger: str | None = None
 
 # In "clustered", a release is rehearsed with copies of this many live sessions before it gets

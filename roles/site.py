@@ -2,10 +2,12 @@
 
 from typing import Annotated, Literal
 
-from pydantic import AfterValidator, Field, StringConstraints
+from pydantic import Field, StringConstraints
 
+from roles.engine.durations import Seconds, duration_for_spring, seconds_of
 from roles.engine.paths import AppPath, EnginePaths
-from roles.engine.setting_types import CookieName, Percent, RoleSettings, Seconds
+from roles.engine.setting_types import CookieName, RoleSettings
+from roles.engine.shares import Percent
 
 Profile = Literal["clustered", "sticky", "local"]
 # Fits a header of 16 KB with the rest of its line.
@@ -16,23 +18,6 @@ HEADER_BUFFERS = 2
 MOST_REQUEST_HEADERS_KB = HEADER_BUFFERS * HEADER_BUFFER_KB + 4
 # Space for the other fields of a multipart request.
 FORM_ALLOWANCE_MB = 1
-UNIT_SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
-LONGEST_SESSION = 365 * UNIT_SECONDS["d"]
-
-
-def seconds_of(timeout: str) -> int:
-    return int(timeout[:-1]) * UNIT_SECONDS[timeout[-1]]
-
-
-def _bounded(timeout: str) -> str:
-    if seconds_of(timeout) > LONGEST_SESSION:
-        raise ValueError("365d at most")
-    return timeout
-
-
-SessionTimeout = Annotated[
-    str, StringConstraints(pattern=r"^[1-9][0-9]{0,8}[smhd]$"), AfterValidator(_bounded)
-]
 
 
 class SiteSettings(RoleSettings):
@@ -40,7 +25,7 @@ class SiteSettings(RoleSettings):
 
     session_profile: Profile
     session_namespace: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9:_-]+$")]
-    session_timeout: SessionTimeout
+    session_timeout: Annotated[str, duration_for_spring("1s", "365d")]
     session_cookie: CookieName
     upload_limit_mb: Annotated[int, Field(ge=1, le=1024)]
     app_heap_percent: Percent
@@ -49,7 +34,7 @@ class SiteSettings(RoleSettings):
 
     @property
     def session_timeout_seconds(self) -> int:
-        return seconds_of(self.session_timeout)
+        return int(seconds_of(self.session_timeout))
 
 
 class SitePaths(EnginePaths):

@@ -5,10 +5,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Annotated, Any
 
-from pydantic import StringConstraints
+from pydantic import BeforeValidator, StringConstraints
 
 from roles.app.spring import configured_values
 from roles.engine.errors import RefusedError
+from roles.engine.spelling import percent_encoded
 
 CONTEXT_PATH = "server.servlet.context-path"
 SERVLET_PATH = "spring.mvc.servlet.path"
@@ -21,7 +22,9 @@ LOOPBACK = "127.0.0.1"
 REACHABLE = (LOOPBACK, "0.0.0.0", "::")
 # Only characters that curl takes literally: no globs and no line breaks.
 ReadinessPath = Annotated[
-    str, StringConstraints(pattern=r"^(/[A-Za-z0-9/_.~%:@!,+-]*(\?[A-Za-z0-9/_.~%:@!,+=&-]*)?)?$")
+    str,
+    StringConstraints(pattern=r"^(/[A-Za-z0-9/_.~%:@!,+-]*(\?[A-Za-z0-9/_.~%:@!,+=&-]*)?)?$"),
+    BeforeValidator(percent_encoded),
 ]
 Properties = tuple[Mapping[str, Any], ...]
 PATH = re.compile(r"(/[A-Za-z0-9._~-]+)*")

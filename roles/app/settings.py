@@ -1,27 +1,32 @@
 """Settings of the app."""
 
-from os.path import expanduser
 from pathlib import Path
 from typing import Annotated, Any
 
-from pydantic import StringConstraints, ValidationInfo, field_validator
+from pydantic import BeforeValidator, StringConstraints, ValidationInfo, field_validator
 
 from roles.app.actuator import Actuator, ReadinessPath, find_actuator
 from roles.app.folders import checked_folder
 from roles.app.paths import AppPaths
 from roles.app.spring import application_json
+from roles.engine.durations import Seconds
+from roles.engine.local_paths import LocalFile
 from roles.engine.setting_types import (
     EnvironmentName,
     Label,
     Line,
-    Seconds,
     TextLine,
     UnprivilegedPort,
 )
+from roles.engine.spelling import comma_separated
+from roles.engine.value_limits import TOO_DEEP, beyond_limits
 from roles.site import SiteSettings
 
 # Spring's profile if the operator names none.
 DEFAULT_PROFILE = "prod"
+Profiles = Annotated[
+    str, StringConstraints(pattern=r"^[A-Za-z0-9._,-]*$"), BeforeValidator(comma_separated)
+]
 
 
 def second_port_of(port: int) -> int:
@@ -32,12 +37,12 @@ def second_port_of(port: int) -> int:
 class AppSettings(SiteSettings):
     """The app, its Java and its configuration."""
 
-    app_jar: str
+    app_jar: LocalFile
     app_port: UnprivilegedPort
     app_java_opts: Line
     java_package: Annotated[str, StringConstraints(pattern=r"^[a-z0-9][a-z0-9+.-]+$")]
     java_command: Annotated[str, StringConstraints(pattern=r"^(/[A-Za-z0-9._+-]+)*$")]
-    spring_profiles: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9_,-]*$")] | None
+    spring_profiles: Profiles | None
     spring_properties: dict[Any, Any]
     app_environment: dict[EnvironmentName, TextLine]
     app_secrets: list[EnvironmentName]
@@ -53,6 +58,17 @@ class AppSettings(SiteSettings):
         # An invalid app_name is missing here, and has its own error.
         paths = AppPaths(info.data.get("app_name", ""))
         return [checked_folder(folder, paths) for folder in folders]
+
+    @field_validator("app_environment")
+    @classmethod
+    def _check_json(cls, environment: dict[str, str]) -> dict[str, str]:
+        try:
+            problem = beyond_limits(application_json(environment), allows_any_text=True)
+        except RecursionError:
+            problem = TOO_DEEP
+        if problem:
+            raise ValueError(f"another SPRING_APPLICATION_JSON, as this one {problem}")
+        return environment
 
     @property
     def paths(self) -> AppPaths:
@@ -73,7 +89,7 @@ class AppSettings(SiteSettings):
 
     @property
     def jar(self) -> Path:
-        return Path(expanduser(self.app_jar))
+        return Path(self.app_jar)
 
     @property
     def actuator(self) -> Actuator:

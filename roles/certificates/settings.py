@@ -3,10 +3,12 @@
 from typing import Annotated, Any, Literal
 
 import idna
-from pydantic import BeforeValidator, StringConstraints
+from pydantic import AfterValidator, BeforeValidator, StringConstraints
 
 from roles.certificates.paths import CertificatePaths
-from roles.engine.setting_types import FilePath, RoleSettings
+from roles.engine.local_paths import LocalFile
+from roles.engine.setting_types import RoleSettings
+from roles.engine.text_files import is_one_line
 
 _LABEL = r"[a-z0-9]([a-z0-9-]*[a-z0-9])?"
 Tls = Literal["off", "self_signed", "files", "acme"]
@@ -23,10 +25,17 @@ def _as_dns_has_it(value: Any) -> Any:
     wildcard, name = ("*.", value[2:]) if value.startswith("*.") else ("", value)
     try:
         return wildcard + idna.encode(name.strip(), uts46=True).decode("ascii")
-    except idna.IDNAError:
+    except UnicodeError:
         return value
 
 
+def _fits_nginx(path: str) -> str:
+    if path.startswith(ON_THE_HOST) and ('"' in path or not is_one_line(path)):
+        raise ValueError("a path on the load balancers without double quotes or control characters")
+    return path
+
+
+PemFile = Annotated[LocalFile, AfterValidator(_fits_nginx)]
 ServerName = Annotated[
     str,
     BeforeValidator(_as_dns_has_it),
@@ -41,8 +50,8 @@ class CertificateSettings(RoleSettings):
 
     server_names: list[ServerName]
     tls: Tls
-    tls_certificate: FilePath
-    tls_key: FilePath
+    tls_certificate: PemFile
+    tls_key: PemFile
     acme_directory: AcmeDirectory
     acme_email: Email
 

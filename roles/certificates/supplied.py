@@ -1,7 +1,6 @@
 """The operator's certificate and key on this machine, checked before any host is contacted."""
 
 from datetime import UTC, datetime
-from os.path import expanduser
 from pathlib import Path
 from typing import Literal
 
@@ -62,7 +61,7 @@ def read_pair(settings: RoleSettings, prefix: Literal["tls", "redis_tls"]) -> tu
 def _read(settings: RoleSettings, setting: str) -> bytes:
     file = getattr(settings, setting)
     try:
-        return Path(expanduser(file)).read_bytes()
+        return Path(file).read_bytes()
     except OSError as error:
         raise RefusedError(
             f"{setting} is {file!r}: that file can't be read ({error.strerror}). Set another one, "

@@ -19,12 +19,17 @@ _ENVIRONMENT = "_env"
 # How to become root on a host, and what its shell may need: a proxy, another shell, or a temporary
 # folder without noexec.
 SHELL_KEYS = frozenset({*_FLAGS, *_TEXTS, _ENVIRONMENT})
+SSH_FILES = frozenset({"ssh_config_file", "ssh_key", "ssh_known_hosts_file"})
+SSH_NAMES = ("ssh_hostname", "ssh_user")
+SSH_PASSWORDS = ("ssh_key_password", "ssh_password")
 CONNECTION_KEYS = SHELL_KEYS | {
-    *("ssh_allow_agent", "ssh_config_file", "ssh_connect_retries", "ssh_connect_retry_max_delay"),
+    *SSH_FILES,
+    *SSH_NAMES,
+    *SSH_PASSWORDS,
+    *("ssh_allow_agent", "ssh_connect_retries", "ssh_connect_retry_max_delay"),
     *("ssh_connect_retry_min_delay", "ssh_file_transfer_protocol", "ssh_forward_agent"),
-    *("ssh_hostname", "ssh_key", "ssh_key_password", "ssh_known_hosts_file"),
-    *("ssh_look_for_keys", "ssh_paramiko_connect_kwargs", "ssh_password", "ssh_port"),
-    *("ssh_strict_host_key_checking", "ssh_user"),
+    *("ssh_look_for_keys", "ssh_paramiko_connect_kwargs", "ssh_port"),
+    "ssh_strict_host_key_checking",
 }
 # pyinfra would apply these to every operation: run it once, skip it, ignore its errors, ...
 STEERING_KEYS = frozenset(
@@ -47,7 +52,7 @@ def steering_sentence(key: str) -> str:
 def shell_error(data: Mapping[str, Any]) -> str | None:
     """Report a key of SHELL_KEYS whose value has the wrong type; None if there is none.
 
-    Doesn't show the value, which may be a password. pyinfra itself checks the SSH keys.
+    Doesn't show the value, which may be a password.
     """
     for key in sorted(SHELL_KEYS & data.keys()):
         value = data[key]

@@ -68,20 +68,11 @@ def keys_as_text(value: object) -> object:
 
 Port = Annotated[int, Field(ge=1, le=65535)]
 UnprivilegedPort = Annotated[int, Field(ge=1024, le=65535)]
-Percent = Annotated[int, Field(ge=10, le=90)]
-# A number of servers, or a percentage of them.
-Servers = (
-    Annotated[int, Field(ge=1, le=1000)]
-    | Annotated[str, StringConstraints(pattern=r"^([1-9][0-9]?|100)%$")]
-)
-Seconds = Annotated[int, Field(ge=1, le=3600)]
-Milliseconds = Annotated[int, Field(ge=100, le=60_000)]
 Line = Annotated[str, StringConstraints(pattern=r"^[^\x00-\x1f\x7f-\x9f\"]*$")]
 TextLine = Annotated[str, StringConstraints(pattern=r"^[^\x00-\x1f\x7f-\x9f]*$")]
 ShellCommand = Annotated[str, StringConstraints(pattern=r"^[^\x00]*$")]
 EnvironmentName = Annotated[str, StringConstraints(pattern=r"^[A-Z_][A-Z0-9_]*$")]
 CookieName = Annotated[str, StringConstraints(pattern=r"^[!#$%&'*+.^_`|~0-9A-Za-z-]*$")]
-FilePath = Annotated[str, StringConstraints(pattern=r"^[^\x00-\x1f\x7f\"]*$")]
 Network = Annotated[str, AfterValidator(_network)]
 # A build number is a valid label too, and --data turns it into an integer.
 Label = Annotated[

@@ -1,6 +1,7 @@
 """The version of the kit."""
 
 import re
+from decimal import Decimal
 
 from roles.engine.errors import RefusedError
 
@@ -9,8 +10,9 @@ VERSION = "0.2.0"
 HOST_FORMAT = 3
 
 
-def _numbers(version: str) -> list[int]:
-    return [int(number) for number in re.findall(r"\d+", version)]
+def _numbers(version: str) -> list[Decimal]:
+    # int() raises an error for thousands of digits.
+    return [Decimal(number) for number in re.findall(r"\d+", version)]
 
 
 def refuse_newer_inventory(minimum: object) -> None:

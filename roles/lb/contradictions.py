@@ -1,8 +1,8 @@
 """Finds load balancer settings that are valid alone, but not together."""
 
 from collections.abc import Iterator
-from os.path import expanduser
-from pathlib import Path
+from os import R_OK, access
+from os.path import isfile
 
 from roles.certificates.settings import ON_THE_HOST
 from roles.lb.settings import LbSettings
@@ -33,8 +33,10 @@ def _contradictions(settings: LbSettings) -> Iterator[str]:
             "that use this protocol."
         )
     for status, page in settings.error_pages.items():
-        if not Path(expanduser(page)).is_file():
+        if not isfile(page):
             yield f"error_pages has {page!r} for {status}, but this machine has no such file."
+        elif not access(page, R_OK):
+            yield f"error_pages has {page!r} for {status}, which can't be read: make it readable."
 
 
 def challenges_error(settings: LbSettings, load_balancers: int) -> str | None:

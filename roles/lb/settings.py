@@ -1,11 +1,14 @@
 """Settings of the load balancers."""
 
 from typing import Annotated, Literal
+from urllib.parse import unquote
 
-from pydantic import BeforeValidator, Field, StringConstraints
+from pydantic import AfterValidator, BeforeValidator, Field, StringConstraints
 
 from roles.certificates.settings import CertificateSettings
-from roles.engine.setting_types import FilePath, Network, Port, Seconds, keys_as_text
+from roles.engine.durations import Seconds, duration_in
+from roles.engine.local_paths import LocalFile
+from roles.engine.setting_types import Network, Port, keys_as_text
 from roles.lb.paths import LbPaths
 from roles.virtual_ip.settings import VirtualIpSettings
 
@@ -13,14 +16,23 @@ StickyBy = Literal["address", "cookie"]
 Scheme = Literal["http", "https"]
 # The ports of URLs without one.
 DEFAULT_PORTS: dict[Scheme, int] = {"http": 80, "https": 443}
-# Two years; browsers' preload lists require at least one.
-MOST_HSTS_SECONDS = 63_072_000
 
 
-AssetPath = Annotated[str, StringConstraints(pattern=r"^/([A-Za-z0-9._~-]+/)+$")]
+def _decoded(path: object) -> object:
+    """Return a path as nginx compares it with a location: without percent-encoding."""
+    return unquote(path, errors="surrogateescape") if isinstance(path, str) else path
+
+
+AssetPath = Annotated[
+    str,
+    StringConstraints(pattern=r"^/(([A-Za-z0-9._~-]|[^\x00-\x9f\s])+/)+$"),
+    BeforeValidator(_decoded),
+]
+# nginx refuses the same location twice.
+AssetPaths = Annotated[list[AssetPath], AfterValidator(lambda paths: list(dict.fromkeys(paths)))]
 # The statuses for which the kit has error pages.
 PageStatus = Literal["413", "429", "502", "503"]
-ErrorPages = Annotated[dict[PageStatus, FilePath], BeforeValidator(keys_as_text)]
+ErrorPages = Annotated[dict[PageStatus, LocalFile], BeforeValidator(keys_as_text)]
 
 
 class LbSettings(CertificateSettings, VirtualIpSettings):
@@ -28,12 +40,13 @@ class LbSettings(CertificateSettings, VirtualIpSettings):
 
     http_port: Port
     https_port: Port
-    hsts_seconds: Annotated[int, Field(ge=0, le=MOST_HSTS_SECONDS)]
+    # Two years; browsers' preload lists require at least one.
+    hsts_seconds: Annotated[int, duration_in("s", "0s", "730d")]
     trusted_proxies: list[Network]
     proxy_protocol: bool
     sticky_by: StickyBy
     read_timeout: Seconds
-    asset_paths: list[AssetPath]
+    asset_paths: AssetPaths
     error_pages: ErrorPages
     connections_per_address: Annotated[int, Field(ge=0, le=65_535)]
     uploads_per_address: Annotated[int, Field(ge=0, le=65_535)]

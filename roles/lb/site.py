@@ -3,7 +3,6 @@
 import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
-from os.path import expanduser
 from pathlib import Path
 from typing import cast
 
@@ -66,7 +65,7 @@ def error_page(status: int, own: Mapping[PageStatus, str]) -> str:
     page = own.get(cast(PageStatus, str(status)))
     if not page:
         return (TEMPLATES / f"nginx/html/{status}.html").read_text(encoding="utf-8")
-    content = Path(expanduser(page)).read_bytes()
+    content = Path(page).read_bytes()
     try:
         return content.decode("utf-8")
     except UnicodeDecodeError:

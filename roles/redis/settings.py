@@ -2,12 +2,16 @@
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from ipaddress import IPv6Address
 from typing import Annotated
 
-from pydantic import Field, StringConstraints
+from pydantic import AfterValidator, StringConstraints
 
+from roles.engine.durations import duration_in
 from roles.engine.errors import RefusedError
-from roles.engine.setting_types import FilePath, KeyPrefix, Milliseconds, Percent, UnprivilegedPort
+from roles.engine.local_paths import LocalFile
+from roles.engine.setting_types import KeyPrefix, UnprivilegedPort
+from roles.engine.shares import Percent
 from roles.redis.paths import RedisPaths
 from roles.site import SiteSettings
 
@@ -15,6 +19,10 @@ from roles.site import SiteSettings
 SEPARATOR = ":"
 # Characters that systemd's EnvironmentFile, Spring and Redis's client all read unchanged.
 PLAIN = re.compile(r"[!#-\[\]-_a-~]+")
+ACCEPTED_ADDRESS = (
+    "only the host name or IP address of an external Redis, without a scheme, login, port or "
+    "brackets; its port belongs in redis_port"
+)
 
 
 def overlap(these: Iterable[str], those: Iterable[str]) -> tuple[str, str] | None:
@@ -48,24 +56,39 @@ def supplied_password(variable: str, environment: Mapping[str, str]) -> str:
     return password
 
 
+def _without_port(address: str) -> str:
+    if ":" in address:
+        try:
+            IPv6Address(address)
+        except ValueError:
+            raise ValueError(ACCEPTED_ADDRESS) from None
+    return address
+
+
+Address = Annotated[
+    str, StringConstraints(pattern=r"^[A-Za-z0-9.:_-]*$"), AfterValidator(_without_port)
+]
+Milliseconds = Annotated[int, duration_in("ms", "100ms", "60s")]
+
+
 class RedisSettings(SiteSettings):
     """Redis and the app's keys."""
 
     redis_key_prefixes: list[KeyPrefix]
     redis_port: UnprivilegedPort
-    redis_address: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9.:_-]*$")]
+    redis_address: Address
     redis_user: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9._@-]*$")]
     redis_password_from: Annotated[str, StringConstraints(pattern=r"^([A-Za-z_][A-Za-z0-9_]*)?$")]
     redis_tls: bool
     redis_tls_port: UnprivilegedPort
-    redis_tls_certificate: FilePath
-    redis_tls_key: FilePath
+    redis_tls_certificate: LocalFile
+    redis_tls_key: LocalFile
     redis_memory_percent: Percent | None = None
     adopt_redis: bool = False
     redis_timeout_ms: Milliseconds | None
     redis_connect_timeout_ms: Milliseconds | None
     sentinel_port: UnprivilegedPort
-    redis_down_after_ms: Annotated[int, Field(ge=1000, le=60_000)]
+    redis_down_after_ms: Annotated[int, duration_in("ms", "1000ms", "60s")]
 
     @property
     def paths(self) -> RedisPaths:

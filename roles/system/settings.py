@@ -1,6 +1,7 @@
 """Settings of every host's system."""
 
-from roles.engine.setting_types import RoleSettings, Seconds
+from roles.engine.durations import Seconds
+from roles.engine.setting_types import RoleSettings
 from roles.system.paths import SystemPaths
 
 

@@ -12,8 +12,15 @@ from roles.redis.group import RedisGroup
 from roles.redis.settings import redis_hosts_error
 from roles.virtual_ip.settings import virtual_ip_error
 from session_cluster.cluster.contradictions import left_behind_error, shared_port_error
+from session_cluster.cluster.host_data import data_error
 from session_cluster.cluster.settings import Settings
-from session_cluster.cluster.validation import build_settings, check_login, cluster_data
+from session_cluster.cluster.short_messages import short_refusals
+from session_cluster.cluster.validation import (
+    build_settings,
+    check_login,
+    cluster_data,
+    is_cluster_setting,
+)
 
 GROUPS = ("lb", "app", "redis")
 
@@ -85,10 +92,14 @@ class Cluster:
         return ports
 
 
+@short_refusals()
 def build_cluster(hosts: Iterable[InventoryHost]) -> Cluster:
     """Build the cluster of an inventory; raises RefusedError for the first error."""
     hosts = list(hosts)
     for host in hosts:
+        own = {key: value for key, value in host.data.items() if not is_cluster_setting(key)}
+        if error := data_error(own):
+            raise RefusedError(f"{host.name}: {error}")
         if not set(GROUPS).intersection(host.groups):
             raise RefusedError(
                 f"{host.name} is in none of the groups lb, app and redis: add it to one, or "

@@ -5,14 +5,14 @@ from difflib import get_close_matches
 from typing import Any
 
 from roles.firewall.settings import ACCEPTED_PORTS
+from roles.redis.settings import ACCEPTED_ADDRESS
 from session_cluster.cluster.journey import journey_sentence
+from session_cluster.cluster.short_messages import may_be_secret, shown
 
 # Accepted values, for which pydantic would show a regular expression or a Python error.
 ACCEPTED = {
-    "rolling_batch": "a number of servers, such as 2, or a percentage, such as 25%",
-    "rolling_keep": "a number of servers, such as 2, or a percentage, such as 25%",
-    "rehearsal_tolerance": "a number of sessions, such as 2, or a percentage, such as 1%",
-    "rehearsal_path": 'a path that starts with /, or "" to run no page',
+    "rehearsal_path": 'a path that starts with /, without spaces, or "" to run no page',
+    "journey": 'a list of steps, such as [{"get": "/"}]',
     "patch_window": 'two times in UTC, such as "22:00-04:30", or ""',
     "metrics_folder": 'an absolute path without spaces, or ""',
     "without": "host names separated by commas, such as app3,lb2",
@@ -24,32 +24,33 @@ ACCEPTED = {
     "app_folders": 'folders such as ["/srv/uploads"]',
     "java_package": "the name of a Debian package",
     "java_command": 'an absolute path without spaces, or "" for the java of java_package',
-    "spring_profiles": "Spring profiles, separated by commas",
+    "spring_profiles": "Spring profiles of letters, digits and . _ -, separated by commas",
     "session_namespace": "letters, digits and : _ -",
-    "redis_address": "the host name or IP address of an external Redis",
+    "redis_address": ACCEPTED_ADDRESS,
     "redis_user": "the name of a Redis user",
     "redis_password_from": "the name of an environment variable",
     "scratch_database_url": "a JDBC URL on one line",
     "scratch_database_user": "the name of a database user",
     "scratch_database_password_from": "the name of an environment variable",
     "redis_key_prefixes": 'prefixes such as ["cache:", "locks:"] of letters, digits and : . _ - /',
-    "session_timeout": "a number and a unit, such as 45s, 30m, 12h or 7d",
-    "readiness_path": 'a path that starts with /, or "" for Actuator\'s own',
+    "readiness_path": 'a path that starts with /, without spaces, or "" for Actuator\'s own',
     "session_cookie": "the name of a cookie",
     "release": "the identifier of an installed release, quoted if it looks like a number",
     "before_roll": "a shell command for this machine, as one string",
     "after_deploy": "a shell command for this machine, as one string",
     "server_names": 'host names in lower case, such as ["shop.example", "*.shop.example"]',
-    "tls_certificate": 'the path of a PEM file, or "host:/…" for one on the load balancers',
-    "tls_key": 'the path of a PEM file, or "host:/…" for one on the load balancers',
-    "redis_tls_certificate": "the path of a PEM file on this machine",
-    "redis_tls_key": "the path of a PEM file on this machine",
     "acme_directory": 'the https:// URL of an ACME directory, or ""',
     "acme_email": 'an e-mail address, or ""',
     "asset_paths": 'paths that start and end with /, such as ["/assets/"]',
     "error_pages": 'files for 413, 429, 502 or 503, such as {"503": "pages/503.html"}',
     "firewall_open": ACCEPTED_PORTS,
     "release_label": "at most 40 letters, digits and . _ -, quoted if it looks like a number",
+}
+FROM_CONTEXT = {
+    "value_error": "{error}",
+    "literal_error": "{expected}",
+    "greater_than_equal": "{ge} or more",
+    "less_than_equal": "{le} or less",
 }
 TYPES = {
     "bool_type": "true or false",
@@ -60,8 +61,8 @@ TYPES = {
 }
 
 
-def unknown_setting_sentence(key: str, known: Sequence[str]) -> str:
-    close = get_close_matches(key, known, n=1)
+def unknown_setting_sentence(key: object, known: Sequence[str]) -> str:
+    close = get_close_matches(str(key), known, n=1)
     hint = f"did you mean {close[0]}?" if close else "group_data/ lists the settings."
     return f"{key} is not a setting: {hint}"
 
@@ -72,28 +73,22 @@ def setting_sentence(error: Mapping[str, Any]) -> str:
     `error` is one entry of pydantic's ValidationError.errors().
     """
     key = str(error["loc"][0])
-    kind = str(error["type"])
     if key == "journey" and len(error["loc"]) > 1:
         return journey_sentence(error)
-    if kind == "missing":
+    if error["type"] == "missing":
         return f"{key} is not set: set it in group_data/."
-    context = error.get("ctx", {})
-    if kind == "literal_error":
-        accepted = str(context["expected"])
-    elif kind == "value_error":
-        accepted = str(context["error"])
-    elif key in ACCEPTED:
-        accepted = ACCEPTED[key]
-    elif kind in TYPES:
-        is_list_item = isinstance(error["loc"][-1], int)
-        accepted = TYPES["list_type" if is_list_item else kind]
-    elif kind == "too_short":
-        accepted = "at least one step"
-    elif kind == "greater_than_equal":
-        accepted = f"{context['ge']} or more"
-    else:
-        accepted = f"{context['le']} or less"
-    return f"{key} is {error['input']!r}: expected {accepted}.{_quoting_hint(key, error)}"
+    found = "not valid" if may_be_secret(key) else shown(error["input"])
+    return f"{key} is {found}: expected {_accepted(key, error)}.{_quoting_hint(key, error)}"
+
+
+def _accepted(key: str, error: Mapping[str, Any]) -> str:
+    kind, context = error["type"], error.get("ctx", {})
+    if kind in FROM_CONTEXT:
+        return FROM_CONTEXT[kind].format_map(context)
+    if key in ACCEPTED:
+        return ACCEPTED[key]
+    is_list_item = isinstance(error["loc"][-1], int)
+    return TYPES.get("list_type" if is_list_item else kind, f"another value ({error['msg']})")
 
 
 def _quoting_hint(key: str, error: Mapping[str, Any]) -> str:

@@ -5,10 +5,13 @@ Defaults and explanations are in group_data/.
 
 from typing import Annotated
 
-from pydantic import Field, StringConstraints
+from pydantic import BeforeValidator, StringConstraints
 
 from roles.app.settings import AppSettings
 from roles.baseline.settings import BaselineSettings
+from roles.engine.durations import SecondsOrZero
+from roles.engine.local_paths import LocalFolder
+from roles.engine.spelling import comma_separated
 from roles.firewall.settings import FirewallSettings
 from roles.lb.settings import LbSettings
 from roles.monitoring.settings import MonitoringSettings
@@ -41,9 +44,11 @@ class Settings(
     """The settings of a cluster."""
 
     minimum_version: Annotated[str, StringConstraints(pattern=r"^([0-9]+(\.[0-9]+)*)?$")]
-    lock_wait: Annotated[int, Field(ge=0, le=3600)]
-    without: Annotated[str, StringConstraints(pattern=r"^([^\s,]+(,[^\s,]+)*)?$")]
-    report_folder: str
+    lock_wait: SecondsOrZero
+    without: Annotated[
+        str, StringConstraints(pattern=r"^([^\s,]+(,[^\s,]+)*)?$"), BeforeValidator(comma_separated)
+    ]
+    report_folder: LocalFolder
     staging: bool
     drill_confirm: str
 

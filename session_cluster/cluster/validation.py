@@ -10,9 +10,11 @@ from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_data import CONNECTION_KEYS, STEERING_KEYS, shell_error, steering_sentence
 from roles.engine.version import refuse_newer_inventory
 from session_cluster.cluster.contradictions import contradiction
+from session_cluster.cluster.host_data import data_error
 from session_cluster.cluster.journey import Journey, StartPage, read_journey
 from session_cluster.cluster.setting_errors import setting_sentence, unknown_setting_sentence
 from session_cluster.cluster.settings import Settings
+from session_cluster.cluster.short_messages import may_be_secret, short_refusals, shown
 
 # Data of single hosts, not of the cluster.
 HOST_KEYS = ("address", "sudo_password_from", "visitor_addresses")
@@ -41,11 +43,14 @@ def refuse_other_keys(data: Iterable[str]) -> None:
             raise RefusedError(unknown_setting_sentence(key, known))
 
 
+@short_refusals()
 def build_settings(data: dict[str, Any]) -> Settings:
     """Validate merged inventory data.
 
     Raises RefusedError with one sentence that names the key, the value and what is accepted.
     """
+    if problem := data_error(data):
+        raise RefusedError(problem)
     refuse_newer_inventory(data.get("minimum_version", ""))
     refuse_other_keys(data)
     try:
@@ -73,8 +78,11 @@ def cluster_data(hosts: HostData) -> dict[str, Any]:
             if not is_cluster_setting(key):
                 continue
             if key in Settings.model_fields and key in merged and merged[key] != value:
+                one, other = shown(merged[key]), shown(value)
+                if may_be_secret(key):
+                    one, other = "one value", "another"
                 raise RefusedError(
-                    f"{key} is {merged[key]!r} on {source[key]} and {value!r} on {name}: it "
+                    f"{key} is {one} on {source[key]} and {other} on {name}: it "
                     "applies to the whole cluster, so set it once, in group_data/."
                 )
             merged[key], source[key] = value, name
@@ -97,10 +105,13 @@ def smoke_journey(data: Mapping[str, Any]) -> list[dict[str, object]] | None:
     """Return the journey that the old settings describe; None if none is set."""
     if not SMOKE_DEFAULTS.keys() & data.keys():
         return None
+    for name in SMOKE_DEFAULTS:
+        if not isinstance(data.get(name) or "", str):
+            raise RefusedError(f"{name} is {shown(data[name])}: expected a string.")
     path, field, attribute = (data.get(name, default) for name, default in SMOKE_DEFAULTS.items())
     return [
         {"get": path},
-        {"post": path, "file": {field: "{unique}"}},
+        {"post": path, "file": {field or "": "{unique}"}},
         {"get": f"{path}/raw", "gives": "{unique}", "attribute": attribute},
     ]
 

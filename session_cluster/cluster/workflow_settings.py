@@ -6,12 +6,21 @@ from typing import Annotated, Literal
 from pydantic import Field, StringConstraints
 
 from roles.app.actuator import ReadinessPath
-from roles.engine.setting_types import RoleSettings, Seconds, Servers, ShellCommand, TextLine
-from roles.site import SessionTimeout, SiteSettings, seconds_of
+from roles.engine.durations import (
+    Seconds,
+    SecondsOrZero,
+    duration_for_spring,
+    duration_in,
+    seconds_of,
+)
+from roles.engine.local_paths import LocalFile, LocalFolder
+from roles.engine.setting_types import RoleSettings, ShellCommand, TextLine
+from roles.engine.shares import number_or_share, part_of
+from roles.site import SiteSettings
 from session_cluster.cluster.journey import Journey
 
-Sessions = Annotated[int, Field(ge=0, le=2000)]
-Share = Annotated[str, StringConstraints(pattern=r"^([1-9]?[0-9]|100)%$")]
+MOST_SESSIONS = 2000
+Servers = Annotated[int | str, number_or_share("servers", 1, 1000)]
 TIME = "([01][0-9]|2[0-3]):[0-5][0-9]"
 
 
@@ -23,7 +32,7 @@ class RolloutSettings(SiteSettings):
     rollback_on_failure: Literal["fleet", "host"]
     allow_downtime: bool
     allow_session_loss: bool
-    linger: SessionTimeout | None
+    linger: Annotated[str, duration_for_spring("0s", "365d")] | None
     restarts: Literal["auto", "in_place", "side_by_side"]
     migrations: Literal["auto", "compatible", "breaking"]
     rolling_batch: Servers
@@ -31,7 +40,7 @@ class RolloutSettings(SiteSettings):
     journey: Journey
     smoke_timeout: Seconds
     session_gate_timeout: Seconds
-    watch_seconds: Annotated[int, Field(ge=0, le=3600)]
+    watch_seconds: SecondsOrZero
     before_roll: ShellCommand
     after_deploy: ShellCommand
     hook_timeout: Seconds
@@ -39,21 +48,19 @@ class RolloutSettings(SiteSettings):
     @property
     def linger_seconds(self) -> int:
         """Return for how long a previous release keeps the visitors who have a session there."""
-        return seconds_of(self.linger or self.session_timeout)
+        return int(seconds_of(self.linger or self.session_timeout))
 
 
 class RehearsalSettings(RoleSettings):
     """The size of the sample, the page to request, and how many sessions may be unreadable."""
 
-    rehearsal_sessions: Sessions
-    rehearsal_tolerance: Sessions | Share
+    rehearsal_sessions: Annotated[int, Field(ge=0, le=MOST_SESSIONS)]
+    rehearsal_tolerance: Annotated[int | str, number_or_share("sessions", 0, MOST_SESSIONS)]
     rehearsal_path: ReadinessPath
 
     def tolerated_sessions(self, tested: int) -> int:
         """Return how many of the tested sessions may be unreadable; a share is rounded down."""
-        if isinstance(self.rehearsal_tolerance, int):
-            return self.rehearsal_tolerance
-        return tested * int(self.rehearsal_tolerance.removesuffix("%")) // 100
+        return int(part_of(self.rehearsal_tolerance, tested))
 
 
 class CheckSettings(RoleSettings):
@@ -69,12 +76,12 @@ class CheckSettings(RoleSettings):
 class BackupSettings(RoleSettings):
     """The place, encryption, number and age of backups, and the one to restore."""
 
-    backup_folder: str
-    backup_public_key: str
+    backup_folder: LocalFolder
+    backup_public_key: LocalFile
     keep_backups: Annotated[int, Field(ge=0, le=1000)]
-    backup_max_hours: Annotated[int, Field(ge=0, le=10_000)]
-    backup: str
-    backup_private_key: str
+    backup_max_hours: Annotated[int, duration_in("h", "0h", "10000h")]
+    backup: LocalFile
+    backup_private_key: LocalFile
 
 
 class PatchSettings(RoleSettings):

@@ -91,7 +91,7 @@ def write_report(run: Run, outcome: Outcome) -> None:
     tables = _tables(run, measured, began.timestamp())
     bars = timeline(measured.requests, _releases(run, measured), began.timestamp(), seconds)
     name = f"{settings.app_name}-{began:%Y%m%dT%H%M%SZ}-{run.work}.html"
-    page = Path(settings.report_folder).expanduser() / name
+    page = Path(settings.report_folder) / name
     try:
         page.parent.mkdir(parents=True, exist_ok=True)
         html = render("reports/report.html.j2", report=report, tables=tables, timeline=bars)

@@ -7,6 +7,7 @@ from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.database import ddl_warnings
 from session_cluster.migrations.comparison import changes_of
 from session_cluster.migrations.wording import planned
+from session_cluster.rollout.linger import longest_linger
 from session_cluster.rollout.overlap import announced_jobs
 from session_cluster.rollout.site import Plan, Site, Slot, Step
 from session_cluster.run.run import Run
@@ -128,10 +129,10 @@ def _visitors(run: Run, plan: Plan) -> Iterator[str]:
         yield f"Requests for {_listed(plan.held)} wait for one restart, or two if it fails."
     draining = [slot for slot in plan.slots("drain") if str(slot) not in map(str, moving)]
     if saved := [slot for slot in draining if slot.unsaveable == 0]:
-        linger = run.settings.linger or run.settings.session_timeout
+        linger = longest_linger(run.settings, plan)
         yield (
-            f"Visitors with a session on {_listed(saved)} keep their release for {linger}, then "
-            "wait for one restart with the active one."
+            f"Visitors with a session on {_listed(saved)} keep their release for up to {linger}, "
+            "then wait for one restart with the active one."
         )
     if unsaved := [slot for slot in draining if slot.unsaveable != 0]:
         yield f"Sessions on {_listed(unsaved)} can't be saved and keep their release to the end."

@@ -2,12 +2,14 @@
 
 from collections.abc import Mapping
 from dataclasses import replace
+from math import ceil, floor
 from time import time
 
 from roles.app.actuator import path_on_site_port
 from roles.app.environment import configured_cookie_value
 from roles.app.facts import SlotFacts
 from roles.engine.member import Member
+from roles.engine.shares import part_of
 from roles.lb.upstream import ProxiedApp
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.cluster.settings import Settings
@@ -115,11 +117,8 @@ def proxied_app(run: Run, is_final: bool) -> ProxiedApp:
 
 def batch_and_kept(settings: Settings, servers: int) -> tuple[int, int]:
     """Return rolling_batch and rolling_keep; a share is rounded down for one, up for the other."""
-    batch, keep = (
-        int(each.removesuffix("%")) * servers if isinstance(each, str) else 100 * each
-        for each in (settings.rolling_batch, settings.rolling_keep)
-    )
-    return max(1, batch // 100), -(-keep // 100)
+    batch, keep = part_of(settings.rolling_batch, servers), part_of(settings.rolling_keep, servers)
+    return max(1, floor(batch)), ceil(keep)
 
 
 def goal_of(run: Run) -> Goal:

@@ -5,6 +5,7 @@ from roles.app.configuration import Configuration
 from roles.app.jobs import unlocked_jobs
 from session_cluster.cluster.settings import Settings
 from session_cluster.migrations.wording import names
+from session_cluster.rollout.linger import longest_linger
 from session_cluster.rollout.site import Plan
 from session_cluster.run.run import Run
 
@@ -16,7 +17,7 @@ def _overlap(settings: Settings, plan: Plan) -> str:
     previous = {str(slot) for slot in plan.replaced if slot.runs}
     restarted = set(map(str, plan.slots("start")))
     if (previous - restarted) & set(map(str, plan.slots("drain"))):
-        linger = settings.linger or settings.session_timeout
+        linger = longest_linger(settings, plan)
         return (
             f"at most {linger} after the cutover. Then they run twice in the new release, until "
             "the last session of the draining slot ends"

@@ -16,6 +16,7 @@ from roles.lb import steps as lb
 from roles.lb.backends import Backend
 from session_cluster.reports.record import record_of
 from session_cluster.rollout.announcement import phase_title, rehearsed_slots, step_title
+from session_cluster.rollout.linger import linger_after
 from session_cluster.rollout.observing import observe, proxied_app
 from session_cluster.rollout.planner import plan_rollout
 from session_cluster.rollout.site import AFTER_LINGER, Goal, Plan, Slot, Step
@@ -25,8 +26,7 @@ from session_cluster.run.run import Run
 if TYPE_CHECKING:
     from session_cluster.rollout.checks import Checks
 
-# In seconds. Load balancers and servers must both know the end of `linger` before it comes.
-LEAST_LINGER = 15
+# In seconds.
 REACH_TIMEOUT = 30
 Item = TypeVar("Item")
 Timed = TypeVar("Timed", Slot, Backend)
@@ -148,11 +148,7 @@ class Runner:
 
     def _carry_out(self, step: Step) -> list[Problem]:
         if step.action == "route":
-            settings = self.run.settings
-            least = LEAST_LINGER + settings.drain_timeout * step.drains
-            # A rollback needs the previous release until the end of the watch.
-            least += 2 * settings.watch_seconds * self.goal.watches
-            seconds = max(settings.linger_seconds, least)
+            seconds = linger_after(step, self.run.settings, self.goal.watches)
             self.linger_ends = int(time()) + seconds
             return _each(lambda member: self._load(member, step), self._outdated(step))
         if step.action == "watch":

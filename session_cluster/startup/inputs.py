@@ -18,11 +18,11 @@ from roles.engine.folders import KIT
 from roles.engine.pyinfra_internals import replace_readers
 from roles.engine.ssh.known_hosts import known_hosts
 from roles.engine.ssh.route import read_configuration
-from session_cluster.cluster.settings import Settings
 from session_cluster.run.hosts import cluster_of
 from session_cluster.startup.local_files import (
     KNOWN_HOSTS,
     group_with_files_of,
+    prepared,
     typed_files,
     with_files_of,
 )
@@ -33,10 +33,9 @@ from session_cluster.startup.operator_files import (
     settings_of,
     stray_settings,
 )
+from session_cluster.startup.typed_data import typed_data
 
-TEXTS = {
-    name for name, field in Settings.model_fields.items() if field.annotation in (str, str | None)
-}
+LOGIN_OPTIONS = ("ssh_user", "ssh_key", "ssh_key_password", "ssh_port", "ssh_password")
 # Settings in an inventory file, where they have no effect, with that file.
 _stray: dict[str, tuple[str, Any]] = {}
 GROUP_DATA = "group_data"
@@ -49,7 +48,8 @@ def _folder() -> Path:
 
 def _groups(inventory: str) -> dict[str, Any]:
     names = run_file(Path(inventory))
-    _stray.update((name, (inventory, value)) for name, value in stray_settings(names).items())
+    stray = prepared(stray_settings(names))
+    _stray.update((name, (inventory, value)) for name, value in stray.items())
     groups = groups_of(Path(inventory), names)
     return {name: group_with_files_of(_folder(), group) for name, group in groups.items()}
 
@@ -93,13 +93,9 @@ def _settings_in(path: Path) -> Iterator[tuple[str, dict[str, Any]]]:
 
 
 def _command_line_data(typed: Sequence[str], parsed: Mapping[str, Any]) -> dict[str, Any]:
-    """Restore texts, because pyinfra turns 0042 into 42, and find the files that they name."""
-    raw = dict(item.split("=", 1) for item in typed)
-    texts = {
-        name: raw[name] if name in TEXTS and name in raw and not isinstance(value, str) else value
-        for name, value in parsed.items()
-    }
-    return typed_files(_folder(), texts)
+    """Read the items of --data, and find their files; options such as --ssh-user win."""
+    options = {name: value for name, value in parsed.items() if name in LOGIN_OPTIONS}
+    return typed_files(_folder(), typed_data(typed) | options)
 
 
 def replace_pyinfra_readers() -> None:

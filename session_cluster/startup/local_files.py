@@ -1,42 +1,70 @@
-"""Finds the files of this machine that settings name."""
+"""Prepares the data that pyinfra gets, and finds the files of this machine that it names."""
 
 from collections.abc import Callable, Mapping
+from contextlib import suppress
+from functools import partial
 from os.path import isfile, relpath
 from pathlib import Path
 from typing import Any
 
+from roles.engine.errors import RefusedError
+from roles.engine.local_paths import local_path
+from roles.engine.spelling import comma_separated
+from session_cluster.cluster.host_data import data_error
+from session_cluster.cluster.path_settings import FILES, PATHS
+from session_cluster.cluster.short_messages import short_refusals
+
 KNOWN_HOSTS = "ssh_known_hosts_file"
-# Settings that are paths on this machine, or have such paths as values (error_pages).
-FILES = frozenset(
-    {
-        *("app_jar", "backup", "backup_private_key", "backup_public_key", "error_pages"),
-        *("redis_tls_certificate", "redis_tls_key", "tls_certificate", "tls_key"),
-        *("ssh_config_file", "ssh_key", KNOWN_HOSTS),
-    }
-)
 
 
-def with_files_of(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
-    """Return settings with the full paths of those files that are in an inventory's folder.
+@short_refusals()
+def prepared(data: Mapping[str, Any]) -> dict[str, Any]:
+    """Return data with its paths and `without` as plain text; raises RefusedError.
 
-    Other relative paths stay as they are, and start in the current folder.
+    pyinfra and the choice of hosts use these before the settings are validated.
     """
-    found = {name: _found(folder, data[name]) if name in FILES else data[name] for name in data}
-    if KNOWN_HOSTS in found:
-        # Messages show this path in commands.
-        found[KNOWN_HOSTS] = _found(folder, data[KNOWN_HOSTS], relpath)
+    if error := data_error(data):
+        raise RefusedError(error)
+    found = {name: _each(_expanded, data[name]) if name in PATHS else data[name] for name in data}
+    if "without" in found:
+        found["without"] = comma_separated(found["without"])
     return found
 
 
-def _found(folder: Path, value: Any, path_of: Callable[[Path], Any] = str) -> Any:
+def _each(change: Callable[[Any], Any], value: Any) -> Any:
     if isinstance(value, Mapping):
-        return {key: _found(folder, inner) for key, inner in value.items()}
+        return {key: change(inner) for key, inner in value.items()}
+    return change(value)
+
+
+def _expanded(value: Any) -> Any:
+    # The validation reports an invalid path.
+    with suppress(ValueError):
+        return local_path(value)
+    return value
+
+
+def with_files_of(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
+    """Return prepared data with the full paths of those files that are in an inventory's folder.
+
+    Other relative paths stay as they are, and start in the current folder.
+    """
+    found = prepared(data)
+    for name in FILES & found.keys():
+        # Messages show the path of known_hosts in commands.
+        path_of = relpath if name == KNOWN_HOSTS else str
+        found[name] = _each(partial(_found, folder, path_of), found[name])
+    return found
+
+
+def _found(folder: Path, path_of: Callable[[Path], Any], value: Any) -> Any:
     is_there = isinstance(value, str) and value and isfile(folder / value)
     return path_of(folder / value) if is_there else value
 
 
 def typed_files(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
     """Do the same for settings from the command line, which prefers the current folder."""
+    data = prepared(data)
     elsewhere = {
         name: value
         for name, value in data.items()

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator, Sequence
 from functools import cache
+from os.path import expanduser, isfile
 from pathlib import Path
 
 from paramiko import HostKeys, PKey, SSHException
@@ -61,8 +62,8 @@ def known_hosts(files: Sequence[str]) -> KnownHosts:
 
 
 def _lines(file: str) -> Iterator[str]:
-    path = Path(file).expanduser()
-    for line in read_text(path).splitlines() if path.is_file() else []:
+    path = Path(expanduser(file))
+    for line in read_text(path).splitlines() if isfile(path) else []:
         if line.strip() and not line.lstrip().startswith("#"):
             yield line
 

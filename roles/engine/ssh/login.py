@@ -5,6 +5,7 @@ import shlex
 import subprocess
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from os.path import expanduser
 from pathlib import Path
 from tempfile import TemporaryDirectory, TemporaryFile
 from typing import Any
@@ -74,7 +75,7 @@ def _options(data: Mapping[str, Any]) -> list[str]:
 def _absolute(key: str, value: Any) -> str:
     is_file = key in ("ssh_key", "ssh_known_hosts_file")
     # In paths, ssh expands tokens such as %h.
-    return str(BASE / Path(value).expanduser()).replace("%", "%%") if is_file else str(value)
+    return str(BASE / expanduser(value)).replace("%", "%%") if is_file else str(value)
 
 
 @dataclass(frozen=True)

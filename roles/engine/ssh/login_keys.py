@@ -2,6 +2,7 @@
 
 import subprocess
 from io import StringIO
+from os.path import expanduser
 from pathlib import Path
 
 from cryptography.exceptions import UnsupportedAlgorithm
@@ -21,7 +22,7 @@ PKCS8 = (b"-----BEGIN PRIVATE KEY-----", b"-----BEGIN ENCRYPTED PRIVATE KEY-----
 
 def read_special_key(file: str, password: str | None) -> PKey | None:
     """Return a key that pyinfra can't read or would ask a password for; None for any other."""
-    path = BASE / Path(file).expanduser()
+    path = BASE / expanduser(file)
     content = path.read_bytes() if path.is_file() else b""
     if not password and _is_encrypted(content):
         return _agent_key(path)

@@ -5,6 +5,7 @@ import subprocess
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cache
+from os.path import isfile
 from pathlib import Path
 from shutil import which
 from typing import Any
@@ -116,10 +117,10 @@ def read_route(name: str, data: Mapping[str, Any]) -> Route:
     """
     own = data.get("ssh_config_file")
     path = BASE / own if own else Path(CONFIGURATION).expanduser()
-    if own and not path.is_file():
+    if own and not isfile(path):
         raise RefusedError(
-            f"The ssh_config_file of {name}, {own}, is not a file on this machine: set it to a "
-            "path without ~."
+            f"The ssh_config_file of {name}, {own}, is not a file on this machine: correct its "
+            "path."
         )
     hostname = str(data.get("ssh_hostname") or name)
     try:

@@ -66,13 +66,14 @@ def test_large_response_is_read_at_the_speed_of_the_visitor(tmp_path: Path) -> N
         assert sum(map(len, response.iter_bytes())) == count * len(PART)
 
 
-def test_asset_missing_in_one_release_comes_from_the_other(tmp_path: Path) -> None:
-    with edge(tmp_path, asset_paths=["/assets/"]) as site, visitor(site) as client:
+@pytest.mark.parametrize("path", ["/assets/", "/그림/", "/%EA%B7%B8%EB%A6%BC/"])
+def test_asset_missing_in_one_release_comes_from_the_other(tmp_path: Path, path: str) -> None:
+    with edge(tmp_path, asset_paths=[path, path]) as site, visitor(site) as client:
         site.apps[0].lacks = "/"
-        assets = [client.get("/assets/app.js") for _ in range(6)]
+        assets = [client.get(f"{path}app.js") for _ in range(6)]
         pages = [client.get("/page").status_code for _ in range(6)]
         site.apps[1].lacks = "/"
-        missing = client.get("/assets/app.js")
+        missing = client.get(f"{path}app.js")
     assert {response.json()["server"] for response in assets} == {"app2"}
     assert set(pages) == {200, 404}, "requests for other paths are not retried"
     assert (missing.status_code, missing.text) == (404, "not here")

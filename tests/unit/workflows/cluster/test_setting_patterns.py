@@ -3,12 +3,15 @@ from typing import Any
 import pytest
 
 from roles.engine.errors import RefusedError
+from roles.redis.settings import ACCEPTED_ADDRESS
 from session_cluster.cluster.setting_errors import ACCEPTED
 from session_cluster.cluster.settings import Settings
 from session_cluster.cluster.validation import build_settings
 from tests.unit.doubles.examples import defaults
 
-PEM = 'the path of a PEM file, or "host:/…" for one on the load balancers'
+# An invalid value may be a password.
+NOT_SHOWN = {"redis_address", "redis_password_from"}
+NOT_SHOWN |= {"scratch_database_url", "scratch_database_password_from"}
 COMMAND = "a shell command for this machine, as one string"
 PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
     "app_name": (
@@ -24,7 +27,7 @@ PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
     "app_java_opts": (
         "JVM options on one line, without double quotes or control characters",
         ["", "-Xss1m -Da=b", "-Da='b c'", "-Da=$HOME%h\\", "-Da=그림"],
-        ['-Da="b"', "-Da\n-Db", "-Da\r", "-Da\0", "-Da\t", "\x1b[0m", "\x7f", "\x85", "\udcff"],
+        ['-Da="b"', "-Da\n-Db", "-Da\r", "-Da\0", "-Da\t", "\x1b[0m", "\x7f", "\x85"],
     ),
     "java_package": (
         "the name of a Debian package",
@@ -37,9 +40,9 @@ PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
         ["java", "bin/java", "/opt/my jdk/bin/java", "/opt/jdk/", "/opt/%h/java", "/java\n"],
     ),
     "spring_profiles": (
-        "Spring profiles, separated by commas",
+        "Spring profiles of letters, digits and . _ -, separated by commas",
         ["", "prod", "prod,metrics_2"],
-        ["prod metrics", "a;b", "a\n"],
+        ["prod metrics", "a;b", "a\nb"],
     ),
     "session_namespace": (
         "letters, digits and : _ -",
@@ -47,20 +50,24 @@ PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
         ["", "a b", "a*", "a~", "a\n"],
     ),
     "redis_address": (
-        "the host name or IP address of an external Redis",
-        ["", "redis.example.org", "192.0.2.9", "2001:db8::1"],
-        ["a b", "redis://a", "a/b", "a\n"],
+        ACCEPTED_ADDRESS,
+        ["", "redis.example.org", "192.0.2.9", "2001:db8::1", "::ffff:192.0.2.9"],
+        [
+            "a b",
+            "redis://:secret@a",
+            "a/b",
+            "a\n",
+            "cache.example:6380",
+            "192.0.2.9:6380",
+            "[::1]",
+            "[::1]:6380",
+        ],
     ),
     "redis_user": ("the name of a Redis user", [""], ["a b", 'a"', "a\n"]),
     "redis_password_from": (
         "the name of an environment variable",
         [""],
         ["1st", "A B", "A-B", "$A", "A\n"],
-    ),
-    "session_timeout": (
-        "a number and a unit, such as 45s, 30m, 12h or 7d",
-        ["45s", "30m", "12h", "7d"],
-        ["", "30", "m", "0m", "-1m", "1.5h", "30 m", "30M", "30min", "30m\n", "1" * 10 + "s"],
     ),
     "release": (
         "the identifier of an installed release, quoted if it looks like a number",
@@ -70,7 +77,7 @@ PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
     "before_roll": (COMMAND, ["", "./migrate.sh", 'a "b" &&\nc'], ["a\0b"]),
     "after_deploy": (COMMAND, ["", 'curl "$CHAT_URL"'], ["\0"]),
     "rehearsal_path": (
-        'a path that starts with /, or "" to run no page',
+        'a path that starts with /, without spaces, or "" to run no page',
         ["", "/cart?a=1"],
         ["cart", "/a\n"],
     ),
@@ -83,7 +90,7 @@ PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
     "without": (
         "host names separated by commas, such as app3,lb2",
         ["", "app3", "app3,lb2", "192.0.2.13,2001:db8::1", "app-3.example.com"],
-        ["app1, app2", "app1,", ",app1", "app1,,app2", "app1\n"],
+        ["app1 app2", "app1,", ",app1", "app1,,app2"],
     ),
     "release_label": (
         "at most 40 letters, digits and . _ -, quoted if it looks like a number",
@@ -91,14 +98,10 @@ PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
         ["v2 3", "v2/3", "a" * 41, "a\n"],
     ),
     "readiness_path": (
-        'a path that starts with /, or "" for Actuator\'s own',
+        'a path that starts with /, without spaces, or "" for Actuator\'s own',
         ["", "/ready", "/shop/actuator/health/readiness", "/a%20b?group=ready&full=1"],
         ["ready", "http://a/", "?a", "/a$b", '/"', "/[1-9]", "/{a,b}", "/a b", "/a\n"],
     ),
-    "tls_certificate": (PEM, [""], ["a\nb", 'a"b', "a\0"]),
-    "tls_key": (PEM, [""], ["a\nb", 'a"b', "a\0"]),
-    "redis_tls_certificate": ("the path of a PEM file on this machine", [""], ["a\nb", 'a"b']),
-    "redis_tls_key": ("the path of a PEM file on this machine", [""], ["a\nb", 'a"b']),
     "acme_directory": (
         'the https:// URL of an ACME directory, or ""',
         ["", "https://acme.example/directory", "https://[2001:db8::1]:14000/dir"],
@@ -143,7 +146,8 @@ def test_value_that_does_not_match_its_pattern_is_refused(
 ) -> None:
     with pytest.raises(RefusedError) as refused:
         build_settings(defaults(**{key: value}))
-    assert str(refused.value) == f"{key} is {value!r}: expected {expected}."
+    found = "not valid" if key in NOT_SHOWN else repr(value)
+    assert str(refused.value) == f"{key} is {found}: expected {expected}."
 
 
 @pytest.mark.parametrize(
@@ -163,6 +167,6 @@ def test_every_pattern_is_tested_and_has_an_error_message() -> None:
         key for key, schema in properties.items() if "pattern" in schema or key == "spring_profiles"
     }
     nested = {"app_environment", "app_secrets", "redis_key_prefixes"}
-    nested |= {"server_names", "asset_paths", "error_pages", "rolling_batch", "rolling_keep"}
-    nested |= {"firewall_open", "rehearsal_tolerance", "app_folders"}
+    nested |= {"server_names", "asset_paths", "error_pages"}
+    nested |= {"firewall_open", "journey", "app_folders"}
     assert patterned == set(PATTERNS) == set(ACCEPTED) - nested

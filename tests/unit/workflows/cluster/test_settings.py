@@ -15,21 +15,10 @@ RANGES = [
     ("readiness_port", 1024, 65535),
     ("redis_port", 1024, 65535),
     ("sentinel_port", 1024, 65535),
-    ("redis_down_after_ms", 1000, 60000),
     ("http_port", 1, 65535),
-    ("app_heap_percent", 10, 90),
-    ("redis_memory_percent", 10, 90),
     ("upload_limit_mb", 1, 1024),
     ("rehearsal_sessions", 0, 2000),
     ("keep_backups", 0, 1000),
-    ("backup_max_hours", 0, 10000),
-    ("reboot_timeout", 1, 3600),
-    ("drain_timeout", 1, 3600),
-    ("start_timeout", 1, 3600),
-    ("readiness_timeout", 1, 3600),
-    ("smoke_timeout", 1, 3600),
-    ("session_gate_timeout", 1, 3600),
-    ("lock_wait", 0, 3600),
     ("keep_releases", 2, 100),
 ]
 TAKEN = ["root", "daemon", "www-data", "nginx", "redis", "redis-server", "default", "ssh", "sshd"]
@@ -41,14 +30,13 @@ WRONG_TYPES = [
     ("app_port", "8080", "a whole number"),
     ("app_port", 8080.5, "a whole number"),
     ("app_port", True, "a whole number"),
-    ("redis_memory_percent", "60", "a whole number"),
     ("allow_session_loss", "yes", "true or false"),
     ("allow_session_loss", 1, "true or false"),
-    ("app_jar", 7, "a string"),
-    ("app_jar", None, "a string"),
+    ("app_jar", 7, "a path on this machine, as a string"),
+    ("app_jar", None, "a path on this machine, as a string"),
     # `--data` converts 30, 123 and true to these types.
-    ("session_timeout", 30, "a number and a unit, such as 45s, 30m, 12h or 7d"),
-    ("spring_profiles", 123, "Spring profiles, separated by commas"),
+    ("session_timeout", 30, "a time with its unit, such as 45s, 30min, 1h30m, 7d or PT30M"),
+    ("spring_profiles", 123, "Spring profiles of letters, digits and . _ -, separated by commas"),
     ("session_cookie", True, "the name of a cookie"),
     ("spring_properties", "a=b", 'a dictionary such as {"logging.level.root": "WARN"}'),
     ("spring_properties", ["a"], 'a dictionary such as {"logging.level.root": "WARN"}'),
@@ -56,6 +44,7 @@ WRONG_TYPES = [
     ("session_profile", 1, "'clustered', 'sticky' or 'local'"),
     ("rollback_on_failure", "all", "'fleet' or 'host'"),
     ("allow_downtime", 1, "true or false"),
+    ("journey", "/", 'a list of steps, such as [{"get": "/"}]'),
     ("maintenance", "on", "true or false"),
     ("maintenance_bypass", "192.0.2.0/24", NETWORKS),
 ]
@@ -159,7 +148,8 @@ def test_app_name_that_hosts_already_use_is_refused(name: str) -> None:
 )
 def test_session_timeout_is_at_most_a_year(longest: str, longer: str) -> None:
     assert (
-        refusal(session_timeout=longer) == f"session_timeout is {longer!r}: expected 365d at most."
+        refusal(session_timeout=longer)
+        == f"session_timeout is {longer!r}: expected a time from 1s to 365d."
     )
     assert accepted("session_timeout", longest)
 

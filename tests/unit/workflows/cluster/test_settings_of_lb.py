@@ -32,10 +32,10 @@ FILES = {"tls": "files", "server_names": NAMES}
         ({"error_pages": {404: "a.html"}}, "is '404': expected '413', '429', '502' or '503'."),
         ({"error_pages": {"502": "no/such.html"}}, "error_pages has 'no/such.html' for 502"),
         ({"error_pages": ["a.html"]}, "expected files for 413, 429, 502 or 503"),
-        ({"hsts_seconds": -1}, "hsts_seconds is -1: expected 0 or more."),
+        ({"hsts_seconds": -1}, "hsts_seconds is -1: expected a time from 0s to 730d."),
         ({"hsts_seconds": 300}, 'hsts_seconds is set and tls is "off"'),
         ({"connections_per_address": -1}, "expected 0 or more"),
-        ({"read_timeout": 0}, "read_timeout is 0: expected 1 or more."),
+        ({"read_timeout": 0}, "read_timeout is 0: expected a time from 1s to 1h."),
         ({"proxy_protocol": True}, "proxy_protocol is true and trusted_proxies is empty"),
         ({"tls": "acme"}, 'tls is "acme" and server_names has no full name'),
         (

@@ -1,0 +1,98 @@
+"""The type of all settings that are a time: 30m, 30 minutes, 1h30m, 1.5h or PT30M."""
+
+import re
+from fractions import Fraction
+from typing import Annotated
+
+from pydantic import PlainValidator
+
+from roles.engine.spelling import NUMBER, spelled
+
+# In seconds, and from the largest to the smallest.
+UNITS: dict[str, Fraction] = {
+    "w": Fraction(604_800),
+    "d": Fraction(86_400),
+    "h": Fraction(3600),
+    "m": Fraction(60),
+    "s": Fraction(1),
+    "ms": Fraction(1, 10**3),
+    "us": Fraction(1, 10**6),
+    "ns": Fraction(1, 10**9),
+}
+# Each may end in s. The first is for messages.
+WORDS = {
+    "w": ("week",),
+    "d": ("day",),
+    "h": ("hour", "hr"),
+    "m": ("minute", "min"),
+    "s": ("second", "sec"),
+    "ms": ("millisecond", "msec", "milli"),
+}
+UNIT_OF = {unit: unit for unit in UNITS} | {
+    word + ending: unit for unit, words in WORDS.items() for word in words for ending in ("", "s")
+}
+PART = re.compile(rf"({NUMBER}) *([a-z]+) *")
+# ISO 8601, as Spring reads it. An M before the T would be a month, which has no fixed length.
+ISO = re.compile(
+    rf"p(?:{NUMBER}w)?(?:{NUMBER}d)?(?:t(?=.)(?:{NUMBER}h)?(?:{NUMBER}m)?(?:{NUMBER}s)?)?"
+)
+EXAMPLES = "such as 45s, 30min, 1h30m, 7d or PT30M"
+
+
+def _parts(value: object, plain_unit: str | None) -> list[tuple[Fraction, str]]:
+    """Return the numbers with their units; raises ValueError with what is accepted."""
+    text = spelled(value)
+    if re.fullmatch(f"-?{NUMBER}", text) and (plain_unit or not Fraction(text)):
+        return [(Fraction(text), plain_unit or "s")]
+    if ISO.fullmatch(text):
+        text = text[1:].replace("t", "")
+    parts = [(Fraction(number), UNIT_OF.get(word, "")) for number, word in PART.findall(text)]
+    units = [unit for _, unit in parts]
+    # Each unit once, and the larger one first: 1m30m is a typing error.
+    if parts and not PART.sub("", text) and units == [unit for unit in UNITS if unit in units]:
+        return parts
+    if plain_unit:
+        raise ValueError(f"a number of {WORDS[plain_unit][0]}s, or a time {EXAMPLES}")
+    raise ValueError(f"a time with its unit, {EXAMPLES}")
+
+
+def seconds_of(value: object, plain_unit: str | None = None) -> Fraction:
+    """Return a time in seconds; a number without a unit needs `plain_unit`.
+
+    Raises ValueError with what is accepted.
+    """
+    return sum((number * UNITS[unit] for number, unit in _parts(value, plain_unit)), Fraction())
+
+
+def _whole(seconds: Fraction, unit: str, least: str, most: str) -> int:
+    if not seconds_of(least) <= seconds <= seconds_of(most):
+        raise ValueError(f"a time from {least} to {most}")
+    if seconds % UNITS[unit]:
+        raise ValueError(f"whole {WORDS[unit][0]}s")
+    return seconds // UNITS[unit]
+
+
+def duration_in(unit: str, least: str, most: str) -> PlainValidator:
+    """Read a time as a whole number of `unit`, which a plain number has too."""
+    return PlainValidator(lambda value: _whole(seconds_of(value, unit), unit, least, most))
+
+
+def duration_for_spring(least: str, most: str) -> PlainValidator:
+    """Read a time as a whole number with one of the units s, m, h and d.
+
+    It needs a unit: a session timeout of 30 is seconds to Spring, and minutes to Tomcat.
+    """
+
+    def read(value: object) -> str:
+        seconds = _whole(seconds_of(value), "s", least, most)
+        # The unit stays if it can: 1h instead of 60m would change the app's files and restart it.
+        _, written = _parts(value, None)[-1]
+        units = [written, *"dhms"] if written in tuple("dhms") else list("dhms")
+        unit = next(unit for unit in units if not seconds % UNITS[unit])
+        return f"{seconds // UNITS[unit]}{unit}"
+
+    return PlainValidator(read)
+
+
+Seconds = Annotated[int, duration_in("s", "1s", "1h")]
+SecondsOrZero = Annotated[int, duration_in("s", "0s", "1h")]

@@ -1,0 +1,53 @@
+"""The type of all settings that are a share: 25%, "25 %" or 0.5%."""
+
+import re
+from decimal import Decimal
+from fractions import Fraction
+from typing import Annotated
+
+from pydantic import PlainValidator
+
+from roles.engine.spelling import NUMBER, spelled
+
+SHARE = re.compile(rf"(-?{NUMBER}) ?(%?)")
+
+
+def _read(value: object) -> tuple[Fraction, str] | None:
+    """Return a number, and the share in its usual spelling if the number has a percent sign."""
+    found = SHARE.fullmatch(spelled(value))
+    return found and (Fraction(found[1]), found[2] and f"{Decimal(found[1]):f}%")
+
+
+def part_of(amount: int | str, total: int) -> Fraction:
+    """Return a number, or a share of `total` without rounding: as floats, 29% of 100 is 28.99."""
+    if isinstance(amount, int):
+        return Fraction(amount)
+    return Fraction(amount.removesuffix("%")) * total / 100
+
+
+def number_or_share(things: str, least: int, most: int) -> PlainValidator:
+    """Read a whole number of things, or a share of them; 0% is valid if `least` is 0."""
+
+    def read(value: object) -> int | str:
+        number, share = _read(value) or (Fraction(-1), "")
+        if share and 0 <= number <= 100 and (number or not least):
+            return share
+        if not share and number.denominator == 1 and least <= number <= most:
+            return int(number)
+        raise ValueError(
+            f"a number of {things} from {least} to {most}, or a share "
+            f"{'above 0% and ' if least else ''}up to 100%, such as 25% or 0.5%"
+        )
+
+    return PlainValidator(read)
+
+
+def _percent(value: object) -> int:
+    number, _ = _read(value) or (Fraction(), "")
+    if number.denominator != 1 or not 10 <= number <= 90:
+        raise ValueError("a whole percentage from 10 to 90, such as 50 or 50%")
+    return int(number)
+
+
+# Of a host's memory.
+Percent = Annotated[int, PlainValidator(_percent)]

@@ -1,0 +1,32 @@
+"""Limits of a setting's value, beyond which Python can't copy, compare, show or encode it."""
+
+import re
+from collections.abc import Mapping
+
+MOST_LEVELS = 50
+MOST_VALUES = 1_000_000
+MOST_DIGITS = 1000
+TOO_LARGE = 10**MOST_DIGITS
+TOO_DEEP = f"has more than {MOST_LEVELS} levels of lists and dictionaries"
+# What Python makes of bytes that are not UTF-8.
+SURROGATE = re.compile("[\ud800-\udfff]")
+
+
+def beyond_limits(value: object, allows_any_text: bool = False) -> str | None:
+    """Report what is wrong with a value, as in "has …"; None if nothing is."""
+    waiting, count = [(value, 0)], 0
+    while waiting:
+        each, level = waiting.pop()
+        if level > MOST_LEVELS:
+            return TOO_DEEP
+        if isinstance(each, Mapping | list | tuple | set | frozenset):
+            inner = [*each, *each.values()] if isinstance(each, Mapping) else each
+            count += len(inner)
+            if count > MOST_VALUES:
+                return f"has more than {MOST_VALUES:,} values"
+            waiting += ((item, level + 1) for item in inner)
+        elif isinstance(each, int) and abs(each) >= TOO_LARGE:
+            return f"has a number of more than {MOST_DIGITS} digits"
+        elif isinstance(each, str) and not allows_any_text and SURROGATE.search(each):
+            return "has text that is not UTF-8"
+    return None

@@ -1,0 +1,37 @@
+"""Keeps messages about settings short, on one line, and free of passwords."""
+
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from roles.engine.errors import RefusedError
+
+LONGEST_VALUE = 120
+LONGEST_MESSAGE = 600
+LOGIN_IN_URL = re.compile(r"(?<=://)[^\s/]*@")
+
+
+def may_be_secret(key: str) -> bool:
+    """Return whether a typical mistake in this setting is to write a password into it."""
+    names = ("app_secrets", "redis_address", "scratch_database_url")
+    return key in names or key.endswith("_password_from")
+
+
+def shown(value: object) -> str:
+    return _shortened(LOGIN_IN_URL.sub("…@", repr(value)), LONGEST_VALUE)
+
+
+def _shortened(text: str, most: int) -> str:
+    # A message starts with the setting, and ends with what to do.
+    return text if len(text) <= most else f"{text[: most // 2]}…{text[-most // 2 :]}"
+
+
+@contextmanager
+def short_refusals() -> Iterator[None]:
+    """Shorten the message of a RefusedError, which may quote any part of a huge value."""
+    try:
+        yield
+    except RefusedError as error:
+        start = _shortened(str(error), LONGEST_MESSAGE)
+        line = "".join(each if each.isprintable() else repr(each)[1:-1] for each in start)
+        raise RefusedError(_shortened(line, LONGEST_MESSAGE)) from None
