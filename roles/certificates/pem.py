@@ -1,6 +1,7 @@
 """Reads certificates and keys from PEM files, in any order and with comments between them."""
 
 import re
+import ssl
 from collections.abc import Sequence
 
 import certifi
@@ -72,9 +73,10 @@ def missing_issuer(chain: bytes) -> str | None:
         last.extensions.get_extension_for_class(x509.AuthorityInformationAccess)
     except (ValueError, x509.ExtensionNotFound):
         return None
-    with open(certifi.where(), "rb") as file:
-        known = {root.subject for root in x509.load_pem_x509_certificates(file.read())}
-    return None if last.issuer in {last.subject, *known} else last.issuer.rfc4514_string()
+    # Not parsed, because cryptography objects to the serial numbers of some old roots.
+    roots = ssl.create_default_context(cafile=certifi.where()).get_ca_certs(binary_form=True)
+    is_known = any(last.issuer.public_bytes() in root for root in roots)
+    return None if is_known or last.issuer == last.subject else last.issuer.rfc4514_string()
 
 
 def has_issued(issuer: x509.Certificate, certificate: x509.Certificate) -> bool:

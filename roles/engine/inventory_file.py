@@ -6,7 +6,8 @@ import re
 import subprocess
 import sys
 from collections.abc import Mapping, Sequence
-from os.path import abspath, expanduser, isfile
+from os.path import expanduser, isfile
+from pathlib import Path
 
 from roles.engine.errors import RefusedError
 from roles.engine.folders import BASE
@@ -60,8 +61,11 @@ def read_inventory(
 
     `environment` replaces the environment of this process. Raises RefusedError with one sentence.
     """
-    path, overrides = abspath(find_inventory(inventory)), (f"--data={item}" for item in data)
-    ended = run_kit(["pyinfra", path, "debug-inventory", "--json", *overrides], environment)
+    path, overrides = (
+        Path(find_inventory(inventory)).absolute(),
+        (f"--data={item}" for item in data),
+    )
+    ended = run_kit(["pyinfra", str(path), "debug-inventory", "--json", *overrides], environment)
     if ended.returncode or not ended.stdout:
         raise RefusedError(last_error(ended))
     return [

@@ -116,13 +116,13 @@ def replace_readers(
 ) -> None:
     """Replace how pyinfra reads inventories, group_data, --data and SSH's files.
 
-    `override_data` gets the items as typed and as pyinfra parsed them.
+    `override_data` gets the items of --data as typed, and the options for the SSH login.
     """
     command_line, inventory = _module("pyinfra_cli.cli"), _module("pyinfra_cli.inventory")
     client = _module("pyinfra.connectors.sshuserclient.client")
     inventory._get_groups_from_filename, inventory._get_group_data = groups, group_data
     parse = command_line._set_override_data
-    command_line._set_override_data = lambda data, *login: override_data(data, parse(data, *login))
+    command_line._set_override_data = lambda data, *login: override_data(data, parse((), *login))
     client.get_ssh_config = inventory.get_ssh_config = ssh_configuration
     client.get_host_keys = host_keys
     _replaced.extend((command_line, inventory, client))

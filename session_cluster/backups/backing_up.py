@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from datetime import UTC, datetime
 from functools import partial
 from hashlib import sha256
-from os.path import expanduser, isfile
+from os.path import isfile
 from pathlib import Path
 from shutil import which
 
@@ -103,7 +103,7 @@ def backup_error(cluster: Cluster) -> str | None:
             "There is nothing to back up: the load balancers have no certificates, and the "
             "sessions are in the app servers' memory or in an external Redis."
         )
-    if key and not isfile(expanduser(key)):
+    if key and not isfile(key):
         return f"backup_public_key is {key!r}, but this machine has no such file."
     return NO_AGE if key and not which("age") else None
 
@@ -163,8 +163,8 @@ def _write(stored: Stored) -> tuple[Path, datetime, Snapshot | None]:
     }
     certificates = {name: copy.get() for name, copy in copying.items()}
     sums = {name: sha256(copy).hexdigest() for name, copy in certificates.items()}
-    folder, key = Path(settings.backup_folder).expanduser(), settings.backup_public_key
-    public_key = Path(key).expanduser() if key else None
+    folder, key = Path(settings.backup_folder), settings.backup_public_key
+    public_key = Path(key) if key else None
     with _sessions(stored) as (snapshot, sessions):
         moment = snapshot.taken if snapshot else datetime.now(UTC)
         name = f"{settings.app_name}-{moment:%Y%m%dT%H%M%SZ}.tar{ENCRYPTED if key else ''}"

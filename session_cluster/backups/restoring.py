@@ -61,7 +61,7 @@ def read_backup(settings: Settings) -> Backup:
 
 
 def _file(setting: str, path: str) -> Path:
-    file = Path(path).expanduser()
+    file = Path(path)
     if not file.is_file():
         raise RefusedError(f"{setting} is {path!r}, but this machine has no such file.")
     return file

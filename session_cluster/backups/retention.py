@@ -12,8 +12,7 @@ TAKEN = f"{'[0-9]' * 8}T{'[0-9]' * 6}Z"
 
 
 def _files_of_app(settings: Settings) -> list[Path]:
-    folder = Path(settings.backup_folder).expanduser()
-    return sorted(folder.glob(f"{settings.app_name}-{TAKEN}.tar*"))
+    return sorted(Path(settings.backup_folder).glob(f"{settings.app_name}-{TAKEN}.tar*"))
 
 
 def backup_files(settings: Settings, all_facts: Iterable[object]) -> list[Path]:

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
-from os.path import abspath, expanduser
+from os.path import expanduser
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -41,10 +41,10 @@ def own_inventory() -> str:
 def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
     """Read the site as a deploy does; raises RefusedError."""
     if jar:
-        data = [*data, f"app_jar={abspath(expanduser(jar))}"]
+        data = [*data, f"app_jar={Path(expanduser(jar)).absolute()}"]
     if inventory:
         return build_cluster(read_inventory(inventory, data))
-    artifact = read_artifact(Path(abspath(expanduser(jar or ""))))
+    artifact = read_artifact(Path(expanduser(jar or "")).absolute())
     profiles = own_profiles(artifact)
     places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
     own = {

@@ -41,7 +41,8 @@ def _checked(command: str, arguments: Sequence[str]) -> list[str]:
         raise click.ClickException(f"Expected only an inventory and options, found {others[0]}.")
     if folder and not isdir(folder):
         raise click.ClickException(f"--chdir {folder} is not a folder.")
-    if (config := found.get("config_filename")) and not isfile(join(folder, config)):
+    config = found.get("config_filename")
+    if config is not None and not isfile(join(folder, config)):
         raise click.ClickException(f"--config {config} is not a file: leave the option out.")
     if command == RETIRES:
         return [*arguments]

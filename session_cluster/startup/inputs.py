@@ -35,7 +35,6 @@ from session_cluster.startup.operator_files import (
 )
 from session_cluster.startup.typed_data import typed_data
 
-LOGIN_OPTIONS = ("ssh_user", "ssh_key", "ssh_key_password", "ssh_port", "ssh_password")
 # Settings in an inventory file, where they have no effect, with that file.
 _stray: dict[str, tuple[str, Any]] = {}
 GROUP_DATA = "group_data"
@@ -92,10 +91,9 @@ def _settings_in(path: Path) -> Iterator[tuple[str, dict[str, Any]]]:
         yield file.stem, settings_of(run_file(file))
 
 
-def _command_line_data(typed: Sequence[str], parsed: Mapping[str, Any]) -> dict[str, Any]:
+def _command_line_data(typed: Sequence[str], login: Mapping[str, Any]) -> dict[str, Any]:
     """Read the items of --data, and find their files; options such as --ssh-user win."""
-    options = {name: value for name, value in parsed.items() if name in LOGIN_OPTIONS}
-    return typed_files(_folder(), typed_data(typed) | options)
+    return typed_files(_folder(), {**typed_data(typed), **login})
 
 
 def replace_pyinfra_readers() -> None:

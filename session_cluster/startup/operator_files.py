@@ -3,6 +3,7 @@
 import ast
 import sys
 from collections.abc import Iterator, Mapping
+from contextlib import redirect_stdout
 from difflib import get_close_matches
 from pathlib import Path
 from traceback import extract_tb
@@ -27,17 +28,24 @@ sys.modules.update(dict.fromkeys(("roles.transport", "roles.connection.transport
 
 def run_file(path: Path) -> dict[str, Any]:
     """Run a file and return its variables; raises RefusedError with the line of an error."""
-    source = read_text(path)
+    try:
+        source = read_text(path)
+    except OSError as error:
+        raise RefusedError(f"{path} can't be read ({error.strerror}): make it readable.") from None
     lines = source.splitlines()
     try:
         tree = ast.parse(source, str(path))
     except SyntaxError as error:
         raise _error(path, lines, error.lineno, f"is not valid Python ({error.msg})") from None
+    except (ValueError, RecursionError, MemoryError) as error:
+        raise _error(path, lines, None, f"is not valid Python ({error})") from None
     for line, problem in _bare_annotations(tree):
         raise _error(path, lines, line, problem)
     names: dict[str, Any] = {"__file__": str(path)}
     try:
-        exec(compile(tree, str(path), "exec"), names)
+        # Programs read the kit's standard output as JSON.
+        with redirect_stdout(sys.stderr):
+            exec(compile(tree, str(path), "exec"), names)
     except RefusedError:
         raise
     except Exception as error:
