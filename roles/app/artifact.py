@@ -1,28 +1,19 @@
 """Reads and checks the app's JAR or WAR."""
 
 import re
-import zlib
 from dataclasses import dataclass, field
 from functools import cache
 from hashlib import file_digest
-from itertools import takewhile
 from pathlib import Path
-from zipfile import BadZipFile, ZipFile
+from zipfile import ZipFile
 
-from roles.app.classes import (
-    RedisCode,
-    java_of_classes,
-    may_guard_actuator,
-    own_classes,
-    redis_code,
-    sets_up_redis,
-)
-from roles.app.jar_properties import Document, read_documents
+from roles.app.archive import UNREADABLE, open_archive, read_entry
+from roles.app.classes import RedisCode, read_code
+from roles.app.documents import Document, read_documents
+from roles.app.limits import CLASS_SIZE, JAR_SIZE, MB, UNPACKED_SIZE, LimitError, shown
 from roles.engine.errors import RefusedError
 
 MANIFEST = "META-INF/MANIFEST.MF"
-# What zipfile raises for files that are not ZIP archives, or are damaged.
-UNREADABLE = (BadZipFile, KeyError, EOFError, RuntimeError, ValueError, zlib.error)
 # Characters of the checksum in a release's name: enough to avoid collisions on one site.
 RELEASE_LENGTH = 12
 # The folder of the sample app's classes.
@@ -64,7 +55,8 @@ class Artifact:
 def read_artifact(path: Path) -> Artifact:
     """Read a JAR, once per run.
 
-    Raises RefusedError if it is missing, not a JAR, or can't be started with `java -jar`.
+    Raises RefusedError if it is missing, not a JAR, beyond a limit, or can't be started with
+    `java -jar`.
     """
     try:
         if not path.is_file():
@@ -72,6 +64,16 @@ def read_artifact(path: Path) -> Artifact:
                 f"app_jar is {str(path)!r}: there is no such file. Build it, or set another path."
             )
         return _read(path)
+    except LimitError as error:
+        raise RefusedError(
+            f"app_jar is {str(path)!r}: expected {error}. Change that in the app's build; "
+            "docs/apps.md lists the limits."
+        ) from None
+    except UNREADABLE:
+        raise RefusedError(
+            f"app_jar is {str(path)!r}: the file is not a JAR (no ZIP archive, no {MANIFEST}, or "
+            "damaged)."
+        ) from None
     except OSError as error:
         raise RefusedError(
             f"app_jar is {str(path)!r}: the file can't be read ({error.strerror}). Make it "
@@ -83,41 +85,51 @@ def read_artifact(path: Path) -> Artifact:
 def is_sample(path: Path) -> bool:
     """Return whether a JAR is the kit's sample app; if it can't be read, decide by its name."""
     try:
-        with ZipFile(path) as archive:
+        with open_archive(path) as archive:
             return any(name.startswith(SAMPLE) for name in archive.namelist())
     except (OSError, *UNREADABLE):
         return path.name == "sample-app.jar"
 
 
 def _read(path: Path) -> Artifact:
-    try:
-        with ZipFile(path) as archive, path.open("rb") as stream:
-            main_class = _main_class(archive.read(MANIFEST))
-            if main_class is None:
-                raise RefusedError(
-                    f"app_jar is {str(path)!r}: the JAR has no Main-Class. {_advice(path)}"
-                )
-            names, classes = archive.namelist(), own_classes(archive)
-            is_war = any(name.startswith("WEB-INF/") for name in names)
-            return Artifact(
-                path,
-                sha256=file_digest(stream, "sha256").hexdigest(),
-                size=path.stat().st_size,
-                java=java_of_classes(archive, main_class),
-                name=WAR if is_war else JAR,
-                documents=read_documents(archive),
-                sets_up_redis=sets_up_redis(archive, classes),
-                redis_code=redis_code(classes),
-                may_guard_actuator=may_guard_actuator(classes),
-                libraries=frozenset(
-                    name.rpartition("/")[2] for name in names if name.endswith(".jar")
-                ),
+    size = path.stat().st_size
+    _check_size("the JAR", size, JAR_SIZE)
+    with open_archive(path) as archive, path.open("rb") as stream:
+        _check_entries(archive)
+        main_class = _main_class(read_entry(archive, MANIFEST, CLASS_SIZE))
+        if main_class is None:
+            raise RefusedError(
+                f"app_jar is {str(path)!r}: the JAR has no Main-Class. {_advice(path)}"
             )
-    except UNREADABLE:
-        raise RefusedError(
-            f"app_jar is {str(path)!r}: the file is not a JAR (no ZIP archive, no {MANIFEST}, or "
-            "damaged)."
-        ) from None
+        # What can be refused comes before what takes long.
+        documents = read_documents(archive)
+        names, code = archive.namelist(), read_code(archive, main_class)
+        return Artifact(
+            path,
+            sha256=file_digest(stream, "sha256").hexdigest(),
+            size=size,
+            java=code.java,
+            name=WAR if any(name.startswith("WEB-INF/") for name in names) else JAR,
+            documents=documents,
+            sets_up_redis=code.sets_up_redis,
+            redis_code=code.redis,
+            may_guard_actuator=code.may_guard_actuator,
+            libraries=frozenset(name.rpartition("/")[2] for name in names if name.endswith(".jar")),
+        )
+
+
+def _check_entries(archive: ZipFile) -> None:
+    entries = archive.infolist()
+    unpacked = sum(max(entry.file_size, entry.compress_size) for entry in entries)
+    _check_size("the unpacked JAR", unpacked, UNPACKED_SIZE)
+    for entry in entries:
+        if entry.filename == MANIFEST or entry.filename.endswith(".class"):
+            _check_size(entry.filename, entry.file_size, CLASS_SIZE)
+
+
+def _check_size(what: str, size: int, limit: int) -> None:
+    if size > limit:
+        raise LimitError(f"at most {limit // MB:,} MB for {shown(what)}, found {size:,} bytes")
 
 
 def _advice(path: Path) -> str:
@@ -133,6 +145,6 @@ def _advice(path: Path) -> str:
 
 def _main_class(manifest: bytes) -> str | None:
     # The main section ends at the first empty line; attribute names are case-insensitive.
-    main = takewhile(bool, manifest.splitlines())
-    found = (re.match(rb"main-class: *([^ ]+)", line, re.IGNORECASE) for line in main)
-    return next((match[1].decode(errors="replace") for match in found if match), None)
+    text = b"\n" + manifest.replace(b"\r\n", b"\n").replace(b"\r", b"\n")
+    found = re.search(rb"(?i)\nmain-class: *([^ \n]+)", text.partition(b"\n\n")[0])
+    return found[1].decode(errors="replace") if found else None

@@ -4,6 +4,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from io import BytesIO
 
+from roles.app.limits import CLASS_SIZE, Allowance, LimitError
+
 TEXT, INTEGER, LONG, DOUBLE = 1, 3, 5, 6
 # The sizes of the constants that don't have four bytes, by their tag.
 SIZES = {LONG: 8, DOUBLE: 8, 7: 2, 8: 2, 15: 3, 16: 2, 19: 2, 20: 2}
@@ -29,13 +31,15 @@ def read_annotations(code: bytes) -> list[Annotation]:
     """Return a class's annotations, including those inside others; none if it is damaged."""
     try:
         return list(_ClassFile(code).annotations())
-    except (EOFError, KeyError, RecursionError):
+    except (EOFError, KeyError, RecursionError, LimitError):
         return []
 
 
 class _ClassFile:
     def __init__(self, code: bytes) -> None:
         self._stream = BytesIO(code[8:])
+        # A class may refer to a long constant millions of times.
+        self._allowance = Allowance(CLASS_SIZE)
         self._constants: dict[int, str] = {}
         indexes = iter(range(1, self._number()))
         for index in indexes:
@@ -87,7 +91,9 @@ class _ClassFile:
         return [self._constant()]
 
     def _constant(self) -> str:
-        return self._constants[self._number()]
+        text = self._constants[self._number()]
+        self._allowance.spend(1, len(text))
+        return text
 
     def _number(self, size: int = 2) -> int:
         return int.from_bytes(self._read(size), "big")

@@ -5,12 +5,14 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from zipfile import ZipFile
 
+from roles.app.archive import read_entry
 from roles.app.bytecode import read_annotations
+from roles.app.limits import CLASS_SIZE
 
 # The folders of the app's own classes in Spring Boot's JARs and WARs.
 CLASSES = ("BOOT-INF/classes/", "WEB-INF/classes/")
 # Java ignores the classes in there that need a newer version.
-MULTI_RELEASE = "META-INF/versions/"
+MULTI_RELEASE = "META-INF.versions."
 # Spring Session's annotations, and the type of the bean that replaces its setup of Redis.
 INDEXED = (b"EnableRedisIndexedHttpSession", b"EnableRedisIndexedWebSession")
 OWN_SETUP = b"ConfigureRedisAction"
@@ -28,25 +30,11 @@ CACHE_ANNOTATION = re.compile(
 OWN_CACHE_KEYS = (b"computePrefixWith", b"prefixCacheNameWith", b"disableKeyPrefix")
 OWN_SECURITY = (b"/web/SecurityFilterChain;", b"WebSecurityConfigurerAdapter")
 ACTUATOR_RULES = (b"/actuator", b"/EndpointRequest")
+CACHING = b"/EnableCaching;"
+WORDS = (*INDEXED, OWN_SETUP, OLD_INDEXED, *OWN_SECURITY, *ACTUATOR_RULES, CACHING)
 MAGIC = b"\xca\xfe\xba\xbe"
 # Classes for Java 1 have version 45.
 FIRST_VERSION = 44
-
-
-def java_of_classes(archive: ZipFile, main_class: str) -> int | None:
-    """Return the Java version that the app's own classes and its main class need.
-
-    None if no class tells. Libraries are not checked.
-    """
-    main = main_class.replace(".", "/") + ".class"
-    versions = [
-        version
-        for name in archive.namelist()
-        if name.endswith(".class") and (name == main or name.startswith(CLASSES))
-        if MULTI_RELEASE not in name
-        if (version := _version(archive, name)) is not None
-    ]
-    return max(versions) - FIRST_VERSION if versions else None
 
 
 @dataclass(frozen=True)
@@ -63,48 +51,72 @@ class RedisCode:
     has_cache_manager: bool = False
 
 
-def own_classes(archive: ZipFile) -> dict[str, bytes]:
-    return {
-        name.split("/", 2)[2].removesuffix(".class").replace("/", "."): archive.read(name)
-        for name in archive.namelist()
-        if name.startswith(CLASSES) and name.endswith(".class")
-    }
+@dataclass(frozen=True)
+class OwnCode:
+    """What the app's own classes tell; `java` is None if none has a version.
 
-
-def _mention(classes: dict[str, bytes], *words: bytes) -> bool:
-    return any(word in code for code in classes.values() for word in words)
-
-
-def sets_up_redis(archive: ZipFile, classes: dict[str, bytes]) -> bool:
-    """Return whether Spring Session sets up Redis because of an annotation in the app's code.
-
-    Properties can't prevent that; only a ConfigureRedisAction bean of the app can.
+    `sets_up_redis`: Spring Session does so because of an annotation. Properties can't prevent that;
+    only a ConfigureRedisAction bean of the app can.
+    `may_guard_actuator`: the app has its own rules for Spring Security, and none for Actuator.
     """
-    is_old = any(OLD_SESSION in name for name in archive.namelist())
-    annotations = (OLD_INDEXED,) if is_old else INDEXED
-    return _mention(classes, *annotations) and not _mention(classes, OWN_SETUP)
+
+    java: int | None
+    sets_up_redis: bool
+    may_guard_actuator: bool
+    redis: RedisCode
 
 
-def may_guard_actuator(classes: dict[str, bytes]) -> bool:
-    """Return whether the app has its own rules for Spring Security, and none for Actuator."""
-    return _mention(classes, *OWN_SECURITY) and not _mention(classes, *ACTUATOR_RULES)
+def own_classes(archive: ZipFile) -> Iterator[tuple[str, bytes]]:
+    """Yield each class with its name, so that only one is in memory."""
+    for file in archive.namelist():
+        if file.startswith(CLASSES) and file.endswith(".class"):
+            name = file.split("/", 2)[2].removesuffix(".class").replace("/", ".")
+            yield name, read_entry(archive, file, CLASS_SIZE)
 
 
-def redis_code(classes: dict[str, bytes]) -> RedisCode:
-    beans = {name: code for name, code in classes.items() if b"annotation/Bean;" in code}
-    factories = {
-        name: code
-        for name, code in beans.items()
-        if FACTORY.search(code) and CREATES_FACTORY.search(code)
-    }
-    managers = {name: code for name, code in beans.items() if CACHE_MANAGER.search(code)}
-    in_redis = _mention(managers, b"RedisCacheManager")
-    cached = [code for code in classes.values() if b"/cache/annotation/" in code]
-    is_own = _mention(beans, *OWN_CACHE_KEYS) or (managers and not in_redis)
-    if is_own or not _mention(classes, b"/EnableCaching;"):
-        cached = []
-    names = frozenset(name for code in cached for name in _cache_names(code))
-    return RedisCode(tuple(factories), _mention(factories, b"setUsername"), names, in_redis)
+def read_code(archive: ZipFile, main_class: str) -> OwnCode:
+    """Read the app's own classes, and the version of its main class; libraries are not checked."""
+    names, main = archive.namelist(), main_class.replace(".", "/") + ".class"
+    versions = {_version(read_entry(archive, main, CLASS_SIZE)) if main in names else None}
+    words: set[bytes] = set()
+    beans = _RedisBeans()
+    for name, code in own_classes(archive):
+        if MULTI_RELEASE not in name:
+            versions.add(_version(code))
+        words.update(word for word in WORDS if word in code)
+        beans.add(name, code)
+    annotations = (OLD_INDEXED,) if any(OLD_SESSION in name for name in names) else INDEXED
+    return OwnCode(
+        max((each for each in versions if each is not None), default=None),
+        not words.isdisjoint(annotations) and OWN_SETUP not in words,
+        not words.isdisjoint(OWN_SECURITY) and words.isdisjoint(ACTUATOR_RULES),
+        beans.code(is_caching=CACHING in words),
+    )
+
+
+class _RedisBeans:
+    def __init__(self) -> None:
+        self._factories: list[str] = []
+        self._caches: set[str] = set()
+        self._sets_user = self._has_manager = self._in_redis = self._has_own_keys = False
+
+    def add(self, name: str, code: bytes) -> None:
+        if b"/cache/annotation/" in code:
+            self._caches.update(_cache_names(code))
+        if b"annotation/Bean;" not in code:
+            return
+        self._has_own_keys |= any(word in code for word in OWN_CACHE_KEYS)
+        if FACTORY.search(code) and CREATES_FACTORY.search(code):
+            self._factories.append(name)
+            self._sets_user |= b"setUsername" in code
+        if CACHE_MANAGER.search(code):
+            self._has_manager = True
+            self._in_redis |= b"RedisCacheManager" in code
+
+    def code(self, is_caching: bool) -> RedisCode:
+        is_own = self._has_own_keys or (self._has_manager and not self._in_redis)
+        caches = frozenset(self._caches if is_caching and not is_own else ())
+        return RedisCode(tuple(self._factories), self._sets_user, caches, self._in_redis)
 
 
 def _cache_names(code: bytes) -> Iterator[str]:
@@ -113,7 +125,6 @@ def _cache_names(code: bytes) -> Iterator[str]:
             yield from (*each.values.get("value", []), *each.values.get("cacheNames", []))
 
 
-def _version(archive: ZipFile, name: str) -> int | None:
-    with archive.open(name) as entry:
-        head = entry.read(8)
-    return int.from_bytes(head[6:8], "big") if len(head) == 8 and head.startswith(MAGIC) else None
+def _version(code: bytes) -> int | None:
+    is_class = len(code) >= 8 and code.startswith(MAGIC)
+    return int.from_bytes(code[6:8], "big") - FIRST_VERSION if is_class else None

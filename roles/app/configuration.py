@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from roles.app.artifact import Artifact
 from roles.app.jar_properties import active_properties
+from roles.app.limits import MOST_REPLACED
 from roles.app.settings import AppSettings
 from roles.app.spring import application_json, canonical, flattened
 
@@ -40,10 +41,10 @@ class Configuration:
             "the JVM's options": dict(SYSTEM_PROPERTY.findall(" ".join(options))),
             "SPRING_APPLICATION_JSON": application_json(environment),
         }
-        entries = [
-            Entry(each.name, str(each.value), each.document.file)
-            for each in active_properties(artifact.documents, settings.active_profiles)
-        ]
+        packaged = active_properties(
+            artifact.documents, settings.active_profiles, *sources.values()
+        )
+        entries = [Entry(each.name, str(each.value), each.document.file) for each in packaged]
         for source, properties in sources.items():
             entries += [Entry(name, str(value), source) for name, value in flattened(properties)]
         self.entries = {canonical(entry.name): entry for entry in entries}
@@ -54,9 +55,15 @@ class Configuration:
         return self.resolved(self._text(name))
 
     def resolved(self, text: str) -> str:
-        """Return a text with its placeholders replaced."""
+        """Return a text with its placeholders replaced, as far as the limits allow."""
+        longest = len(text) + MOST_REPLACED
         for _ in range(MOST_REPLACEMENTS):
-            text = PLACEHOLDER.sub(lambda found: self._text(found[1], found[2] or ""), text, 1)
+            if not (found := PLACEHOLDER.search(text)):
+                break
+            value = self._text(found[1], found[2] or "")
+            if len(text) + len(value) > longest:
+                break
+            text = text[: found.start()] + value + text[found.end() :]
         return text
 
     def values(self, name: str) -> list[str]:

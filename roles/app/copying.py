@@ -1,11 +1,12 @@
 """Copies the revision of a rollback to servers that lack it, from one that has it."""
 
-from base64 import b64decode
 from collections.abc import Callable, Sequence
-from hashlib import sha256
+from hashlib import file_digest
 from pathlib import Path
+from shutil import copyfileobj
 from tempfile import TemporaryDirectory
 
+from paramiko import SSHException
 from pyinfra import host
 from pyinfra.api import FunctionCommand, operation
 from pyinfra.api.state import StateStage
@@ -14,10 +15,23 @@ from roles.app.facts import Revision
 from roles.app.revisions import has_kept
 from roles.app.steps import AppRun, incoming_file, upload
 from roles.engine.member import Member
+from roles.engine.ssh.streaming import streaming_script
 from roles.engine.steps.changes import Commands, refuse, script_step
 
-# In seconds, for a release of some hundred megabytes over a slow line.
-GIVE_TIMEOUT = 600
+
+def _download(run: AppRun, source: Member, names: dict[str, str], file: Path) -> bool:
+    """Write a revision with its release to a file, and return whether it is complete."""
+    variables = {**run.paths.variables, **names}
+    try:
+        with (
+            streaming_script(run.host(source), "give", variables) as channel,
+            file.open("wb") as to,
+        ):
+            channel.shutdown_write()
+            copyfileobj(channel.makefile("rb"), to)
+            return channel.recv_exit_status() == 0
+    except (OSError, EOFError, SSHException):
+        return False
 
 
 @operation()
@@ -30,27 +44,26 @@ def bring_revision(
     # There is one: otherwise the rollback was refused.
     source = next(server for server in servers if has_kept(run.facts(server), revision.name))
     names = {"release": revision.release, "revision": revision.name}
-    archive = b""
-    if host.state.current_stage == StateStage.Execute:
-        result = run.ask(source, "give", names, GIVE_TIMEOUT)
-        if not result.succeeded:
-            reason = (
-                f"Can't copy {revision.name} from {source.name}: it is incomplete there, "
-                "or the connection failed."
-            )
-            yield FunctionCommand(refuse, (reason,), {})
-            return
-        archive = b64decode("".join(result.lines))
     # A private folder, because a revision contains the app's secrets.
     with TemporaryDirectory() as folder:
         file = Path(folder) / "revision.tar"
-        file.write_bytes(archive)
+        file.touch()
+        is_executing = host.state.current_stage == StateStage.Execute
+        if is_executing and not _download(run, source, names, file):
+            reason = (
+                f"Can't copy {revision.name} from {source.name}: it is incomplete there, the "
+                "connection failed, or this machine's disk is full."
+            )
+            yield FunctionCommand(refuse, (reason,), {})
+            return
+        with file.open("rb") as stream:
+            checksum = file_digest(stream, "sha256").hexdigest()
         incoming = incoming_file(run, "tar")
         yield from upload(run, file, incoming)
         variables = {
             **names,
             "incoming": incoming,
-            "sha256": sha256(archive).hexdigest(),
+            "sha256": checksum,
             "address": member.address,
         }
         yield script_step(run, "receive", variables)

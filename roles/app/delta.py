@@ -4,16 +4,15 @@ Spring Boot stores libraries in a JAR uncompressed, and a server keeps those of 
 files. So a new JAR is put together from them and from what is sent: usually the app's own classes.
 """
 
-import struct
 from collections.abc import Collection, Iterator
 from functools import cache
-from hashlib import sha256
+from hashlib import file_digest
 from pathlib import Path
+from shutil import copyfileobj
 from tempfile import TemporaryDirectory
-from zipfile import ZIP_STORED, ZipFile
+from zipfile import ZIP_STORED
 
-# An entry's header in a ZIP file: its size, and the place of the lengths of its variable fields.
-HEADER_SIZE, LENGTHS_AT = 30, 26
+from roles.app.archive import Section, open_archive, stored_entry
 
 
 class Delta:
@@ -31,8 +30,7 @@ class Delta:
         with jar.open("rb") as stream, self.path.open("wb") as parts:
             for start, end, checksum in _pieces(jar, kept):
                 if checksum is None:
-                    stream.seek(start)
-                    parts.write(stream.read(end - start))
+                    copyfileobj(Section(stream, start, end - start), parts)
                     lines.append(f"sent {end - start}")
                 else:
                     lines.append(f"kept {checksum}")
@@ -48,7 +46,7 @@ def delta(jar: Path, kept: frozenset[str]) -> Delta:
 def _pieces(jar: Path, kept: Collection[str]) -> Iterator[tuple[int, int, str | None]]:
     """Yield where each piece starts and ends, and its SHA-256 if the server has it."""
     sent = 0
-    for start, end, checksum in _libraries(jar):
+    for start, end, checksum in _libraries(jar) if kept else ():
         if checksum in kept:
             yield sent, start, None
             yield start, end, checksum
@@ -60,14 +58,10 @@ def _pieces(jar: Path, kept: Collection[str]) -> Iterator[tuple[int, int, str | 
 def _libraries(jar: Path) -> list[tuple[int, int, str]]:
     """Return where each uncompressed library starts and ends, and its SHA-256."""
     found = []
-    with ZipFile(jar) as archive, jar.open("rb") as stream:
+    with open_archive(jar) as archive, jar.open("rb") as stream:
         for entry in sorted(archive.infolist(), key=lambda entry: entry.header_offset):
             if entry.compress_type == ZIP_STORED and entry.filename.endswith(".jar"):
-                stream.seek(entry.header_offset + LENGTHS_AT)
-                start = (
-                    entry.header_offset + HEADER_SIZE + sum(struct.unpack("<HH", stream.read(4)))
-                )
-                stream.seek(start)
-                content = stream.read(entry.file_size)
-                found.append((start, start + entry.file_size, sha256(content).hexdigest()))
+                library = stored_entry(stream, entry)
+                checksum = file_digest(library, "sha256").hexdigest()
+                found.append((library.start, library.start + library.size, checksum))
     return found

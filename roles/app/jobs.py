@@ -3,12 +3,13 @@
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from zipfile import ZipFile
 
-from roles.app.artifact import UNREADABLE, Artifact
+from roles.app.archive import UNREADABLE, open_archive
+from roles.app.artifact import Artifact
 from roles.app.bytecode import Annotation, read_annotations
 from roles.app.classes import own_classes
 from roles.app.configuration import Configuration
+from roles.app.limits import shown
 
 SCHEDULED = "org.springframework.scheduling.annotation.Scheduled"
 ENABLED = "org.springframework.scheduling.annotation.EnableScheduling"
@@ -42,19 +43,20 @@ class Job:
 def unlocked_jobs(artifact: Artifact, configuration: Configuration) -> tuple[Job, ...]:
     """Return the app's own @Scheduled methods that have no @SchedulerLock."""
     try:
-        with ZipFile(artifact.path) as archive:
-            classes = own_classes(archive)
+        with open_archive(artifact.path) as archive:
+            annotated = {
+                name: read_annotations(code)
+                for name, code in own_classes(archive)
+                if b"/scheduling/annotation/" in code
+            }
     except (OSError, *UNREADABLE):
         return ()
-    annotated = {
-        name: read_annotations(code)
-        for name, code in sorted(classes.items())
-        if b"/scheduling/annotation/" in code
-    }
     if not any(each.type == ENABLED for found in annotated.values() for each in found):
         return ()
     return tuple(
-        job for name, found in annotated.items() for job in _jobs(name, found, configuration)
+        job
+        for name, found in sorted(annotated.items())
+        for job in _jobs(name, found, configuration)
     )
 
 
@@ -65,7 +67,7 @@ def _jobs(name: str, found: Sequence[Annotation], configuration: Configuration) 
         schedules = (_schedule(each, configuration) for each in scheduled if each.member == method)
         # The compiler copies annotations to bridge methods.
         if schedule := " and ".join(dict.fromkeys(filter(None, schedules))):
-            yield Job(f"{name}.{method}", schedule)
+            yield Job(f"{name}.{method}", shown(schedule))
 
 
 def _schedule(annotation: Annotation, configuration: Configuration) -> str:

@@ -5,6 +5,8 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Set
 from typing import Any
 
+from roles.app.limits import CONFIGURATION_SIZE, Allowance, LimitError, shown
+
 # Spring Boot 3 and 4 name these classes differently, and ignore unknown ones.
 SESSION_AUTO_CONFIGURATIONS = (
     "org.springframework.boot.autoconfigure.session.SessionAutoConfiguration",
@@ -93,7 +95,8 @@ def application_json(environment: Mapping[str, Any]) -> dict[str, Any]:
     """Return the properties in SPRING_APPLICATION_JSON; none if it is unset or invalid."""
     try:
         found = json.loads(str(environment.get("SPRING_APPLICATION_JSON") or "{}"))
-    except ValueError:
+        Allowance(CONFIGURATION_SIZE).measure(found)
+    except (ValueError, RecursionError, LimitError):
         return {}
     return found if isinstance(found, dict) else {}
 
@@ -103,7 +106,7 @@ def owned_property(properties: Mapping[str, Any], setting: str) -> str | None:
     for name, _ in flattened(properties):
         reason = _REASONS.get(canonical(name)) or (_REDIS if overrides_redis_host(name) else None)
         if reason:
-            return f"{setting} has {name}, which the kit sets itself: {reason}."
+            return f"{setting} has {shown(name)}, which the kit sets itself: {reason}."
     return None
 
 
@@ -118,20 +121,28 @@ def configured_names(settings: Iterable[Mapping[str, Any]]) -> frozenset[str]:
     return frozenset(canonical(name) for each in settings for name, _ in flattened(each))
 
 
-def properties_error(value: object, path: str = "spring_properties") -> str | None:
+def properties_error(properties: object) -> str | None:
     """Report the first key or value that YAML can't represent; None if there is none."""
+    try:
+        Allowance(CONFIGURATION_SIZE).measure(properties)
+    except LimitError as error:
+        return f"spring_properties is too large: expected {error}."
+    return _type_error(properties, "spring_properties")
+
+
+def _type_error(value: object, path: str) -> str | None:
     if type(value) is dict:
         for key, inner in value.items():
             if type(key) is not str:
-                return f"{path} has the key {key!r}: expected a string."
-            if error := properties_error(inner, f"{path}[{key!r}]"):
+                return f"{shown(path)} has the key {shown(repr(key))}: expected a string."
+            if error := _type_error(inner, f"{path}[{key!r}]"):
                 return error
     elif type(value) is list:
         for number, inner in enumerate(value):
-            if error := properties_error(inner, f"{path}[{number}]"):
+            if error := _type_error(inner, f"{path}[{number}]"):
                 return error
     elif type(value) not in PLAIN:
-        return f"{path} is {value!r}: expected {ACCEPTED}."
+        return f"{shown(path)} is {shown(repr(value))}: expected {ACCEPTED}."
     return None
 
 
@@ -140,8 +151,8 @@ def shutdown_error(*settings: Mapping[str, Any]) -> str | None:
     for value in configured_values(SHUTDOWN_PHASE, *settings):
         if not SECONDS.fullmatch(str(value)):
             return (
-                f"spring.lifecycle.timeout-per-shutdown-phase is {value!r}: expected a number of "
-                "seconds, such as 45s, because systemd must wait as long."
+                f"spring.lifecycle.timeout-per-shutdown-phase is {shown(repr(value))}: expected "
+                "a number of seconds, such as 45s, because systemd must wait as long."
             )
     return None
 

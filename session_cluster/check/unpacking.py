@@ -6,8 +6,10 @@ import subprocess
 from pathlib import Path
 from zipfile import ZipFile
 
-from roles.app.artifact import MANIFEST, UNREADABLE, WAR, Artifact
+from roles.app.archive import UNREADABLE, open_archive
+from roles.app.artifact import MANIFEST, WAR, Artifact
 from roles.app.dependencies import boot_is_before, boot_version
+from roles.app.limits import shown
 from roles.engine.errors import RefusedError
 from session_cluster.check.processes import program
 
@@ -19,12 +21,14 @@ def unpack_with_probe(artifact: Artifact, folder: Path) -> list[str]:
     """Return Java's arguments that start the app with the probe; raises RefusedError."""
     app = folder / "app"
     try:
-        with ZipFile(artifact.path) as archive:
+        with open_archive(artifact.path) as archive:
             archive.extractall(app)
             # In the order in which Spring Boot's launcher would load them.
             names = [name for name in archive.namelist() if re.match(r"\w+-INF/lib.*\.jar$", name)]
     except (OSError, *UNREADABLE) as error:
-        raise RefusedError(f"{artifact.path} can't be unpacked to {folder}: {error}.") from None
+        raise RefusedError(
+            f"{artifact.path} can't be unpacked to {folder}: {shown(error)}."
+        ) from None
     manifest = (app / MANIFEST).read_text("utf-8", errors="replace").replace("\n ", "")
     main = re.search(r"^Start-Class: *(\S+)", manifest, re.MULTILINE)
     if main is None:

@@ -3,7 +3,14 @@
 from roles.app.artifact import Artifact
 from roles.app.dependencies import actuator_starter, boot_is_before, boot_version
 from roles.app.environment import COOKIE, configured_cookie_value, cookie_defaults
-from roles.app.jar_properties import Property, active_properties, effective, list_elements
+from roles.app.jar_properties import (
+    Property,
+    active_profiles,
+    active_properties,
+    effective,
+    list_elements,
+)
+from roles.app.limits import shown
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, overrides_redis_host
 from roles.engine.errors import RefusedError
 from session_cluster.cluster.cluster import Cluster
@@ -11,6 +18,7 @@ from session_cluster.cluster.settings import Settings
 
 ACTIVE = "spring.profiles.active"
 EXCLUDE = "spring.autoconfigure.exclude"
+MOST_SHOWN = 20
 
 
 def refuse_packaged_contradictions(artifact: Artifact, settings: Settings) -> None:
@@ -18,10 +26,27 @@ def refuse_packaged_contradictions(artifact: Artifact, settings: Settings) -> No
 
     The environment overrides them, except for those that Spring Boot prefers to a host and port.
     """
-    properties = active_properties(artifact.documents, settings.active_profiles)
+    documents, given = artifact.documents, settings.given_properties
+    _refuse_malformed_file(artifact, active_profiles(documents, settings.active_profiles, *given))
+    properties = active_properties(documents, settings.active_profiles, *given)
     _refuse_another_cookie(properties, settings)
     if settings.uses_redis:
         _refuse_another_store(properties, settings, is_boot2=boot_is_before(artifact, 3))
+
+
+def _refuse_malformed_file(artifact: Artifact, profiles: frozenset[str]) -> None:
+    for document in artifact.documents:
+        if document.malformed_line and document.applies(profiles):
+            # The line itself may have a password.
+            raise RefusedError(
+                f"app_jar has \\u without four hexadecimal digits in line "
+                f"{document.malformed_line} of {shown(document.file)}, so Spring would not start. "
+                "Write each backslash twice, or use / in paths."
+            )
+
+
+def _assignment(found: Property) -> str:
+    return f"{shown(found.name)}={shown(found.value)} in {shown(found.document.file)}"
 
 
 def _refuse_another_cookie(properties: list[Property], settings: Settings) -> None:
@@ -32,7 +57,7 @@ def _refuse_another_cookie(properties: list[Property], settings: Settings) -> No
             continue
         if str(found.value).lower() != default:
             raise RefusedError(
-                f"app_jar has {found.name}={found.value} in {found.document.file}, but the kit "
+                f"app_jar has {_assignment(found)}, but the kit "
                 f"would override it with {default}. Choose a value in spring_properties, such as "
                 f'{{"{name}": "{default}"}}.'
             )
@@ -48,21 +73,22 @@ def _refuse_another_store(properties: list[Property], settings: Settings, is_boo
         name = found.name.replace("spring.redis", "spring.data.redis") if is_boot2 else found.name
         if overrides_redis_host(name):
             raise RefusedError(
-                f"app_jar has {found.name} in {found.document.file}, which overrides the Redis "
-                f"host and port that the kit sets. {advice}"
+                f"app_jar has {shown(found.name)} in {shown(found.document.file)}, which "
+                f"overrides the Redis host and port that the kit sets. {advice}"
             )
     for store in effective(properties, "spring.session.store-type") if is_boot2 else []:
         if settings.session_profile == "clustered" and "redis" not in str(store.value).lower():
             raise RefusedError(
-                f"app_jar has {store.name}={store.value} in {store.document.file}, so its sessions "
+                f"app_jar has {_assignment(store)}, so its sessions "
                 f"would not be stored in Redis. {advice}"
             )
     exclusions = effective(properties, EXCLUDE)
     excluded = set(list_elements(exclusions)).intersection(REDIS_AUTO_CONFIGURATIONS)
     if excluded and settings.session_profile == "clustered":
         raise RefusedError(
-            f"app_jar excludes {min(excluded)} ({EXCLUDE} in {exclusions[0].document.file}), so "
-            f"its sessions would not be stored in Redis. {advice}"
+            f"app_jar excludes {min(excluded)} ({EXCLUDE} in "
+            f"{shown(exclusions[0].document.file)}), so its sessions would not be stored in Redis. "
+            f"{advice}"
         )
 
 
@@ -71,7 +97,8 @@ def other_profiles(artifact: Artifact, settings: Settings) -> list[str]:
     if settings.spring_profiles is not None:
         return []
     profiles = list_elements(effective(active_properties(artifact.documents, ""), ACTIVE))
-    return [name for name in profiles if name not in settings.active_profiles.split(",")]
+    others = [name for name in profiles if name not in settings.active_profiles.split(",")]
+    return list(map(shown, others[:MOST_SHOWN]))
 
 
 def actuator_warnings(artifact: Artifact, settings: Settings) -> list[str]:

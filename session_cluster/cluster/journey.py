@@ -1,5 +1,6 @@
 """The journey: how a visitor gets a session, and how to check that it still exists."""
 
+import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, Any, Literal, Self
@@ -16,6 +17,8 @@ from pydantic import (
     model_validator,
 )
 
+from roles.app.limits import JOURNEY_SIZE, MOST_STEPS, Allowance, LimitError, shown
+
 METHODS = ("get", "post", "put", "patch", "delete")
 UNIQUE = "{unique}"
 ASCII = "".join(map(chr, range(128)))
@@ -28,6 +31,7 @@ ACCEPTED = {
     "form": "field names with strings",
     "login": 'a user and a password: ["smoke", "{env:PASSWORD}"]',
     "file": 'one field with the visitor\'s picture: {"image": "{unique}"}',
+    "json": "strings, numbers, True, False, None, lists and dictionaries",
     "status": "a status from 200 to 599",
     "takes": "names (a-z, 0-9, _) with regular expressions of one group",
 }
@@ -36,11 +40,19 @@ ACCEPTED = {
 def _pattern(text: str) -> str:
     try:
         groups = re.compile(text).groups
-    except re.error:
+    except (re.error, OverflowError, RecursionError):
         groups = 0
     if groups != 1:
         raise ValueError("a regular expression with one group")
     return text
+
+
+def _json(body: Any) -> Any:
+    try:
+        json.dumps(body, allow_nan=False, ensure_ascii=False).encode()
+    except TypeError as error:
+        raise ValueError(error) from None
+    return body
 
 
 def _encoded(path: Any) -> Any:
@@ -64,7 +76,7 @@ class Step(BaseModel):
     form: dict[FieldName, str] = {}
     login: Annotated[list[str], Field(min_length=2, max_length=2)] = []
     file: Annotated[dict[FieldName, Literal["{unique}"]], Field(max_length=1)] = {}
-    json_body: Any = Field(default=None, alias="json")
+    json_body: Annotated[Any, AfterValidator(_json)] = Field(default=None, alias="json")
     status: Annotated[int, Field(ge=200, le=599)] | None = None
     shows: Text | None = None
     gives: Text | None = None
@@ -178,7 +190,7 @@ def _check(steps: list[Step]) -> list[Step]:
                 if token[0] not in known and not token[1]:
                     raise ValueError(
                         f"{UNIQUE}, {{env:NAME}} or a value that an earlier step takes, "
-                        f"not {token[0]} (step {number})"
+                        f"not {shown(token[0])} (step {number})"
                     )
         known |= {f"{{{name}}}" for name in step.takes}
     if steps[-1].method != "GET":
@@ -187,8 +199,15 @@ def _check(steps: list[Step]) -> list[Step]:
 
 
 def _steps(supplied: Any) -> Any:
-    """Accept a single step as a journey."""
-    return [supplied] if isinstance(supplied, dict) else supplied
+    """Accept a single step as a journey, and check the limits before anything walks through it."""
+    steps = [supplied] if isinstance(supplied, dict) else supplied
+    if isinstance(steps, list | tuple) and len(steps) > MOST_STEPS:
+        raise ValueError(f"at most {MOST_STEPS:,} steps, not {len(steps):,}")
+    try:
+        Allowance(JOURNEY_SIZE).measure(steps)
+    except LimitError as error:
+        raise ValueError(error) from None
+    return steps
 
 
 Journey = Annotated[list[Step], BeforeValidator(_steps), AfterValidator(_check)]
@@ -207,8 +226,17 @@ def journey_sentence(error: Mapping[str, Any]) -> str:
     where = f"journey's step {number + 1}"
     if not inside:
         expected = error.get("ctx", {}).get("error", f"a step with one of {', '.join(METHODS)}")
-        return f"{where} is {error['input']!r}: expected {expected}."
+        return f"{where} is {_shown(error['input'])}: expected {expected}."
     field = str(inside[0])
-    if error["type"] == "extra_forbidden":
-        return f"{where} has {field!r}: besides its method, a step can have {FIELDS}."
-    return f"{where} has {field} {error['input']!r}: expected {ACCEPTED.get(field, 'a string')}."
+    if error["type"] in ("extra_forbidden", "invalid_key"):
+        return f"{where} has {_shown(field)}: besides its method, a step can have {FIELDS}."
+    expected = ACCEPTED.get(field, "a string")
+    return f"{where} has {field} {_shown(error['input'])}: expected {expected}."
+
+
+def _shown(value: object) -> str:
+    try:
+        return shown(repr(value))
+    except ValueError:
+        # Python doesn't print numbers with thousands of digits.
+        return "a huge number"

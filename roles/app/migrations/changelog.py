@@ -2,15 +2,13 @@
 
 import json
 import re
-from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 from xml.etree import ElementTree
 
-import yaml
-
-from roles.app.jar_properties import SpringYaml
+from roles.app.limits import ALL_MIGRATIONS_SIZE, Allowance, LimitError
 from roles.app.migrations.class_path import ClassPath, UnreadableError
+from roles.app.spring_yaml import read_yaml
 
 FORMATS = (".xml", ".yaml", ".yml", ".json", ".sql")
 ROOT = "databaseChangeLog"
@@ -20,8 +18,6 @@ CHANGE_SET = re.compile(
 )
 OPTION = re.compile(r'(\w+):[ \t]*("[^"]*"|\S+)')
 VALID_CHECKSUM = re.compile(r"^[ \t]*--[ \t]*validCheckSum", re.I | re.M)
-# YAML's aliases can make a small file stand for a huge one.
-MOST_NODES = 500_000
 
 
 @dataclass
@@ -46,21 +42,31 @@ def read_changelog(files: ClassPath, path: str) -> Node:
     """Return a changelog's root, or raise UnreadableError."""
     if not path.lower().endswith(FORMATS):
         raise UnreadableError
+    allowance = Allowance(ALL_MIGRATIONS_SIZE)
     try:
         match path.lower().rpartition(".")[2]:
             case "xml":
-                root = _from_xml(ElementTree.fromstring(files.read(path)))
+                root = _from_xml(_parse_xml(files.read(path), allowance))
             case "sql":
                 root = _from_sql(files.text(path))
             case "json":
-                root = _from_document(json.loads(files.text(path)))
+                allowance.measure(document := json.loads(files.text(path)))
+                root = _from_documents([document])
             case _:
-                root = _from_document(yaml.load(files.text(path), SpringYaml))
-    except (ElementTree.ParseError, yaml.YAMLError, ValueError, LookupError, RecursionError):
+                root = _from_documents(read_yaml(files.text(path), allowance))
+    except (ElementTree.ParseError, ValueError, LookupError, RecursionError, LimitError):
         raise UnreadableError from None
     if root.tag != ROOT:
         raise UnreadableError
     return root
+
+
+def _parse_xml(content: bytes, allowance: Allowance) -> ElementTree.Element:
+    # Entities can make a small file stand for a huge one. UTF-16 has zeros between the letters.
+    if b"<!ENTITY" in content.replace(b"\0", b""):
+        raise UnreadableError
+    allowance.spend(content.count(b"<"))
+    return ElementTree.fromstring(content)
 
 
 def _from_xml(element: ElementTree.Element) -> Node:
@@ -70,24 +76,23 @@ def _from_xml(element: ElementTree.Element) -> Node:
     return Node(element.tag.rpartition("}")[2], values, [_from_xml(child) for child in element])
 
 
-def _from_document(document: Any) -> Node:
-    if document is None:
-        return Node(ROOT)
-    if not isinstance(document, dict):
-        raise UnreadableError
-    return _from_data(ROOT, document[ROOT], iter(range(MOST_NODES)))
+def _from_documents(documents: list[Any] | None) -> Node:
+    match documents:
+        case [] | [None]:
+            return Node(ROOT)
+        case [dict(document)]:
+            return _from_data(ROOT, document[ROOT])
+    raise UnreadableError
 
 
-def _from_data(tag: str, data: Any, allowance: Iterator[int]) -> Node:
+def _from_data(tag: str, data: Any) -> Node:
     node = Node(tag)
     for item in data if isinstance(data, list) else [data]:
-        if next(allowance, None) is None:
-            raise UnreadableError
         for name, value in item.items() if isinstance(item, dict) else ():
             if name in ("changes", "columns"):
-                node.children += _from_data(name, value, allowance).children
+                node.children += _from_data(name, value).children
             elif isinstance(value, dict | list):
-                node.children.append(_from_data(str(name), value, allowance))
+                node.children.append(_from_data(str(name), value))
             elif tag == "changes":
                 # Such as `- sql: drop table loan`.
                 node.children.append(Node(str(name), {"body": str(value or "")}))

@@ -1,17 +1,29 @@
 """The files that an app finds on its class path: its own, and those of its libraries."""
 
 import re
-from functools import cached_property
-from io import BytesIO
-from zipfile import ZipFile
+from collections.abc import Iterator
+from io import TextIOWrapper
+from os import SEEK_END
+from typing import IO, Any
+from zipfile import ZIP_STORED, ZipFile, ZipInfo
 
-from roles.app.artifact import UNREADABLE
+from roles.app.archive import UNREADABLE, read_archive, read_entry, stored_entry
 from roles.app.classes import CLASSES
-from roles.app.migrations.migration import Migration, checksum_of, opaque
+from roles.app.limits import (
+    ALL_MIGRATIONS_SIZE,
+    LIST_SIZE,
+    MB,
+    MIGRATION_SIZE,
+    MOST_FILES,
+    LimitError,
+    check_size,
+)
+from roles.app.migrations.migration import Migration, checksum_of, checksum_of_parts, opaque
 
 # The last record of a ZIP archive, and where it has the position of the list of files.
 END_RECORD, POSITION = b"PK\x05\x06", slice(16, 20)
-LARGEST_FILE = 256 * 2**20
+# That record with the longest comment.
+END_SIZE = 22 + 2**16
 # What an unreadable changelog may include.
 INCLUDED = (".csv", ".groovy", ".json", ".sql", ".xml", ".yaml", ".yml")
 PREFIX = re.compile(r"^(optional:)?(classpath\*?:)?/*")
@@ -29,8 +41,15 @@ def on_class_path(location: str) -> str:
 class ClassPath:
     """Opens only those libraries that have a file that is asked for."""
 
-    def __init__(self, archive: ZipFile) -> None:
-        self._archive = archive
+    def __init__(self, archive: ZipFile, jar: IO[bytes]) -> None:
+        """`jar` is the archive's file, which must stay open."""
+        self._archive, self._jar, self._left = archive, jar, ALL_MIGRATIONS_SIZE
+        self._unopened = [
+            entry
+            for entry in archive.infolist()
+            if entry.filename.endswith(".jar") and not entry.filename.startswith(CLASSES)
+        ]
+        self._listed = 0
         self._files = {
             name.split("/", 2)[2]: (archive, name)
             for name in archive.namelist()
@@ -52,12 +71,25 @@ class ClassPath:
         if not self.has(path):
             raise UnreadableError
         archive, name = self._files[path]
-        if archive.getinfo(name).file_size > LARGEST_FILE:
-            raise UnreadableError
         try:
-            return archive.read(name)
+            content = read_entry(archive, name, min(MIGRATION_SIZE, self._left))
         except UNREADABLE:
             raise UnreadableError from None
+        self._left -= len(content)
+        return content
+
+    def checksum(self, path: str) -> str:
+        """Return the checksum of a file of any size, without its line endings."""
+        try:
+            return checksum_of_parts(part.replace("\n", "") for part in self._parts(path))
+        except UNREADABLE:
+            raise UnreadableError from None
+
+    def _parts(self, path: str) -> Iterator[str]:
+        archive, name = self._files[path]
+        with TextIOWrapper(archive.open(name), "utf-8-sig", errors="replace") as text:
+            while part := text.read(MB):
+                yield part
 
     def text(self, path: str) -> str:
         """Return a file's text without a byte order mark, with Unix line endings."""
@@ -74,23 +106,35 @@ class ClassPath:
         ]
         return opaque(place, checksum_of(repr(checksums)))
 
-    @cached_property
-    def _unopened(self) -> dict[str, bytes]:
-        """The libraries' lists of files, as bytes: to search them is much faster than to parse."""
-        lists = {}
-        for name in self._archive.namelist():
-            if name.endswith(".jar") and not name.startswith(CLASSES):
-                content = self._archive.read(name)
-                end = content[content.rfind(END_RECORD) :]
-                if end.startswith(END_RECORD):
-                    lists[name] = content[int.from_bytes(end[POSITION], "little") :]
-        return lists
-
     def _open_libraries(self, prefix: str) -> None:
         wanted = prefix.encode(errors="replace")
-        for library in [name for name, files in self._unopened.items() if wanted in files]:
-            del self._unopened[library]
-            archive = ZipFile(BytesIO(self._archive.read(library)))
+        for library in list(self._unopened):
+            files = self._list_of_files(library)
+            if not files or wanted not in files:
+                continue
+            self._unopened.remove(library)
+            archive = read_archive(self._stream(library))
+            self._listed += len(archive.infolist())
+            if self._listed > MOST_FILES:
+                raise LimitError(f"at most {MOST_FILES:,} files")
             for name in archive.namelist():
                 if not name.endswith("/"):
                     self._files.setdefault(name, (archive, name))
+
+    def _list_of_files(self, library: ZipInfo) -> bytes:
+        """Return a library's list of files as bytes: to search it is much faster than to parse."""
+        with self._stream(library) as stream:
+            stream.seek(-min(END_SIZE, library.file_size), SEEK_END)
+            _, record, fields = stream.read(END_SIZE).rpartition(END_RECORD)
+            if not record:
+                return b""
+            size = library.file_size - stream.seek(
+                int.from_bytes((record + fields)[POSITION], "little")
+            )
+            check_size(size, LIST_SIZE)
+            return bytes(stream.read(max(0, size)))
+
+    def _stream(self, library: ZipInfo) -> Any:
+        if library.compress_type == ZIP_STORED:
+            return stored_entry(self._jar, library)
+        return self._archive.open(library)

@@ -35,19 +35,28 @@ def flyway_migrations(
             description = "" if version else (name["description"] or "").replace("_", " ")
             if last is None or version <= last:
                 found[not version, version, description] = path
-    for (repeats, version, description), path in sorted(found.items()):
+    # The newest come first, because only new ones are judged, and the texts have a common limit.
+    migrations = []
+    for (repeats, version, description), path in sorted(found.items(), reverse=True):
         key = f"R:{description}" if repeats else ".".join(map(str, version))
-        try:
-            # Flyway has no checksum for code.
-            text = "" if path.endswith(".class") else files.text(path)
-        except UnreadableError:
-            yield files.opaque(path)
-            continue
-        checksum = checksum_of(text.replace("\n", ""))
         file_name = path.rpartition("/")[2].removesuffix(".class")
-        migration = Migration(key, file_name, path, checksum, repeats, may_change=not validates)
+        # Flyway has no checksum for code.
+        code = Migration(key, file_name, path, checksum_of(""), repeats, may_change=not validates)
+        migrations.append(code if path.endswith(".class") else _with_text(files, code))
+    yield from reversed(migrations)
+
+
+def _with_text(files: ClassPath, migration: Migration) -> Migration:
+    try:
+        migration = replace(migration, checksum=files.checksum(migration.file))
+    except UnreadableError:
+        return files.opaque(migration.file)
+    try:
         # The line ending tells an empty file from code.
-        yield migration if path.endswith(".class") else replace(migration, text=f"{text}\n")
+        return replace(migration, text=f"{files.text(migration.file)}\n")
+    except UnreadableError:
+        # It is too large. With its key and checksum, it is new only once.
+        return replace(migration, is_opaque=True)
 
 
 def _paths(files: ClassPath, folder: str) -> list[str]:

@@ -5,12 +5,12 @@ import re
 from collections.abc import Iterator
 
 from roles.app.configuration import Configuration
-from roles.app.jar_properties import accepts
 from roles.app.migrations.changelog import FORMATS, Node, read_changelog
 from roles.app.migrations.changes import as_sql
 from roles.app.migrations.class_path import ClassPath, UnreadableError, on_class_path
-from roles.app.migrations.migration import Migration, checksum_of
+from roles.app.migrations.migration import Migration, checksum_of, opaque
 from roles.app.migrations.statements import is_mysql, without_layout
+from roles.app.profile_expression import accepts
 
 DEFAULT = "db/changelog/db.changelog-master.yaml"
 NO_CHANGES = ("comment", "preconditions", "rollback", "validchecksum")
@@ -91,7 +91,7 @@ class Changelogs:
                 try:
                     change.values["body"] = self._files.text(file)
                 except UnreadableError:
-                    return self._files.opaque(file)
+                    return self._unread(file)
         return Migration(
             key=f"{on_class_path(node['logicalFilePath'] or logical_path or path)}::{identity}",
             name=f"{posixpath.basename(path)}::{identity}",
@@ -102,6 +102,13 @@ class Changelogs:
             text="\n;\n".join(as_sql(each) for each in changes if self._applies(each)) + "\n",
             may_change=bool(node["validCheckSum"] or node.all("validCheckSum")),
         )
+
+    def _unread(self, file: str) -> Migration:
+        """Return a placeholder for a missing file, or for a large one, which is new only once."""
+        try:
+            return opaque(file, self._files.checksum(file))
+        except UnreadableError:
+            return self._files.opaque(file)
 
     def _essence(self, node: Node) -> str:
         values = {

@@ -1,6 +1,6 @@
 """A migration, and what is new about those of a release."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import Literal
@@ -17,7 +17,7 @@ class Migration:
 
     `key` is its identity in the tool's history table, `name` is for people, and `file` is its path
     on the class path. One that `repeats` runs again whenever its checksum has changed.
-    One that `is_opaque` stands for a place whose migrations the kit can't see.
+    One that `is_opaque` stands for a place or a file whose migrations the kit can't see.
     """
 
     key: str
@@ -54,7 +54,14 @@ def opaque(place: str, checksum: str) -> Migration:
 
 
 def checksum_of(text: str) -> str:
-    return sha256(text.encode(errors="replace")).hexdigest()[:CHECKSUM_LENGTH]
+    return checksum_of_parts([text])
+
+
+def checksum_of_parts(parts: Iterable[str]) -> str:
+    checksum = sha256()
+    for part in parts:
+        checksum.update(part.encode(errors="replace"))
+    return checksum.hexdigest()[:CHECKSUM_LENGTH]
 
 
 def pending(migrations: Sequence[Migration], applied: Mapping[str, str]) -> list[Migration]:

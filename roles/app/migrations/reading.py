@@ -2,9 +2,9 @@
 
 import re
 from dataclasses import replace
-from zipfile import ZipFile
 
-from roles.app.artifact import UNREADABLE, Artifact
+from roles.app.archive import UNREADABLE, open_archive
+from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.migrations.class_path import ClassPath
 from roles.app.migrations.flyway import flyway_migrations
@@ -24,8 +24,8 @@ def read_migrations(artifact: Artifact, configuration: Configuration) -> tuple[M
     found: list[Migration] = []
     vendor = _vendor(artifact, configuration)
     try:
-        with ZipFile(artifact.path) as archive:
-            files = ClassPath(archive)
+        with open_archive(artifact.path) as archive, artifact.path.open("rb") as jar:
+            files = ClassPath(archive, jar)
             if "flyway" in tools:
                 found += flyway_migrations(files, configuration, vendor)
             if "liquibase" in tools:

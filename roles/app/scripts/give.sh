@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Prints a revision and its release as a base64-encoded tar, for a server that lacks them. Fails if either is
+# Prints a revision and its release as a tar, for a server that lacks them. Fails if either is
 # missing or incomplete.
 . app/scripts/parts/revisions.sh
 has_whole "$revision" || exit 1
-tar -c -C "$releases" "$release" -C "$revisions" "$revision" | base64 -w 65536
+tar -c -C "$releases" "$release" -C "$revisions" "$revision"

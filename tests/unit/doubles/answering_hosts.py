@@ -11,6 +11,7 @@ from tempfile import TemporaryDirectory
 import pytest
 from pyinfra.api.host import Host
 
+from roles.app import copying
 from roles.app import files as slots
 from roles.app import steps as app
 from roles.engine.scripts import script_text
@@ -44,6 +45,9 @@ class StreamingChannel:
     def shutdown_write(self) -> None:
         pass
 
+    def recv_exit_status(self) -> int:
+        return 0
+
 
 class AnsweringHosts(ScriptedHosts):
     """The hosts of the example site, for whole runs."""
@@ -56,6 +60,7 @@ class AnsweringHosts(ScriptedHosts):
         self.transport = LoopbackTransport()
         patch.setattr(base, "transport_of", lambda host: self.transport)
         patch.setattr(network, "connection_error", lambda address, port: None)
+        patch.setattr(copying, "streaming_script", self.streaming_script)
         for module in (restoring, retiring):
             patch.setattr(module, "run_script", self.run_script)
         for module in (app, slots, copies, monitoring):

@@ -8,7 +8,7 @@ from zipfile import ZIP_DEFLATED, ZipFile
 
 import pytest
 
-from roles.app import artifact
+from roles.app import archive
 from roles.app.artifact import read_artifact
 from roles.engine.errors import RefusedError
 from tests.unit.doubles.jars import write_jar
@@ -85,7 +85,7 @@ def test_unreadable_jar_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPat
     def denied(path: Path) -> ZipFile:
         raise PermissionError(EACCES, strerror(EACCES), str(path))
 
-    monkeypatch.setattr(artifact, "ZipFile", denied)
+    monkeypatch.setattr(archive, "ZipFile", denied)
     path = write_jar(tmp_path / "site.jar")
     assert "the file can't be read (Permission denied). Make it readable" in refusal(path)
 

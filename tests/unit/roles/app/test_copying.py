@@ -2,7 +2,6 @@
 
 import os
 import subprocess
-from base64 import b64decode
 from collections.abc import Iterator
 from hashlib import sha256
 from pathlib import Path
@@ -42,21 +41,23 @@ def run_on(server: FakeAppServer, script: str, **variables: str) -> ScriptResult
     }
     result = subprocess.run(
         ["sh", "-s"],
-        input=script_text(script, all_variables),
+        input=script_text(script, all_variables).encode(),
         env=os.environ,
         capture_output=True,
-        text=True,
         timeout=30,
     )
-    assert result.stderr == ""
-    return ScriptResult(result.returncode == 0, result.stdout.splitlines())
+    assert result.stderr == b""
+    output = result.stdout.decode("latin-1")
+    return ScriptResult(
+        result.returncode == 0, output.removesuffix("\n").split("\n") if output else []
+    )
 
 
 def copy_revision(old: FakeAppServer, new: FakeAppServer, added: bytes = b"") -> ScriptResult:
     """Copy r1 from one server to the other, with `added` bytes at the end."""
     sent = run_on(old, "give")
     assert sent.succeeded
-    tar = b64decode("".join(sent.lines))
+    tar = "\n".join(sent.lines).encode("latin-1")
     incoming = new.folder / "releases/incoming.tar"
     incoming.write_bytes(tar + added)
     return run_on(

@@ -2,7 +2,7 @@
 
 import pytest
 
-from roles.app.jar_properties import accepts
+from roles.app.profile_expression import accepts
 
 
 @pytest.mark.parametrize(
@@ -18,6 +18,7 @@ from roles.app.jar_properties import accepts
         ("(prod", "prod", False),
         ("prod eu", "prod eu", False),
         ("", "prod", False),
+        pytest.param("!" * 5000 + "prod", "prod", False, id="too deep"),
     ],
 )
 def test_profile_expression_is_evaluated_as_by_spring(

@@ -96,6 +96,48 @@ def test_inactive_or_overridden_properties_are_accepted(
     assert refusal(artifact(tmp_path, {file: text})) is None
 
 
+@pytest.mark.parametrize(
+    ("text", "data"),
+    [
+        ("spring.profiles.group.prod: db", {}),
+        ("spring.profiles.group: {prod: [eu, prod], eu: 'x, db'}", {}),
+        ("spring.profiles.group: {'[prod]': db}", {}),
+        ("spring.profiles.include: db\n---\nspring.profiles.include: eu", {}),
+        ("", {"spring_properties": {"spring.profiles.group.prod": ["db"]}}),
+        ("", {"app_environment": {"SPRING_PROFILES_INCLUDE": "db"}}),
+    ],
+)
+def test_other_redis_is_noticed_in_a_profile_that_another_activates(
+    tmp_path: Path, text: str, data: dict[str, object]
+) -> None:
+    jar = artifact(tmp_path, {"application.yml": text, "application-db.yml": URL})
+    assert f"spring.data.redis.url in {FOLDER}application-db.yml" in (refusal(jar, **data) or "")
+
+
+def test_group_of_an_inactive_profile_is_ignored(tmp_path: Path) -> None:
+    files = {"application.yml": "spring.profiles.group.dev: db", "application-db.yml": URL}
+    assert refusal(artifact(tmp_path, files)) is None
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["~: a", "1: a", "a:\n  [b.c]: d", 'a: "\\ud83d\\ude00"', "a: &x 1\nb: &x 2", "a: !!int x"],
+)
+def test_unusual_yaml_hides_no_property(tmp_path: Path, text: str) -> None:
+    message = refusal(artifact(tmp_path, {"application.yml": f"{text}\n{URL}"}))
+    assert "has spring.data.redis.url" in (message or "")
+
+
+def test_backslash_that_stops_spring_is_refused_only_in_an_active_file(tmp_path: Path) -> None:
+    text = "# C:\\users\r\na=C:\\\\users\\\r\n  \\Users\r\ndir=C:\\users\\secret\r\n"
+    jar = artifact(tmp_path, {"application-dev.properties": text})
+    assert refusal(jar) is None
+    assert refusal(jar, spring_profiles="dev") == (
+        f"app_jar has \\u without four hexadecimal digits in line 4 of {FOLDER}application-dev."
+        "properties, so Spring would not start. Write each backslash twice, or use / in paths."
+    )
+
+
 def test_properties_are_found_in_wars_too(tmp_path: Path) -> None:
     message = refusal(artifact(tmp_path, {"application.yml": URL}, "WEB-INF/classes/"))
     assert message and "in WEB-INF/classes/application.yml" in message

@@ -1,0 +1,101 @@
+"""Reads ZIP archives with bounded memory, whatever they claim about themselves."""
+
+import os
+import struct
+import zlib
+from collections.abc import Iterator
+from contextlib import contextmanager
+from io import RawIOBase
+from pathlib import Path
+from typing import IO, Any
+from zipfile import ZIP_DEFLATED, ZIP_STORED, BadZipFile, ZipFile, ZipInfo
+
+from roles.app.limits import LIST_SIZE, MB, MOST_FILES, LimitError, check_size, shown
+
+# What is raised for files that are not ZIP archives, are damaged, or beyond a limit.
+UNREADABLE = (
+    *(BadZipFile, LookupError, EOFError, RuntimeError, ValueError, OverflowError),
+    *(struct.error, zlib.error, LimitError),
+)
+# The start of each entry in the list of files.
+LISTED = b"PK\x01\x02"
+ENCRYPTED = 1
+# An entry's header: its size, and the place of the lengths of its variable fields.
+HEADER_SIZE, LENGTHS_AT = 30, 26
+
+
+class _Guarded:
+    """Looks at the list of files before zipfile parses it; the archive's own count may be wrong."""
+
+    def __init__(self, stream: IO[bytes]) -> None:
+        self._stream, self.is_listing = stream, True
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._stream, name)
+
+    def read(self, size: int = -1) -> bytes:
+        if not self.is_listing:
+            return self._stream.read(size)
+        if size > LIST_SIZE or (content := self._stream.read(size)).count(LISTED) > MOST_FILES:
+            raise LimitError(f"at most {MOST_FILES:,} files, in a list of {LIST_SIZE // MB} MB")
+        return content
+
+
+def read_archive(stream: Any) -> ZipFile:
+    """Return the archive in a seekable stream; raises one of UNREADABLE."""
+    guarded = _Guarded(stream)
+    archive = ZipFile(guarded)
+    guarded.is_listing = False
+    for entry in archive.infolist():
+        # Java refuses these too, and zipfile would unpack them without a limit.
+        if entry.compress_type not in (ZIP_STORED, ZIP_DEFLATED) or entry.flag_bits & ENCRYPTED:
+            raise LimitError(
+                f"only files that Java can unpack, unlike {shown(entry.filename)}, which is "
+                "encrypted or not compressed with Deflate"
+            )
+    return archive
+
+
+@contextmanager
+def open_archive(path: Path) -> Iterator[ZipFile]:
+    with path.open("rb") as stream, read_archive(stream) as archive:
+        yield archive
+
+
+def read_entry(archive: ZipFile, name: str, limit: int) -> bytes:
+    """Return a file's content. ZipFile.read would unpack more than the size that is listed."""
+    size = archive.getinfo(name).file_size
+    check_size(size, limit)
+    with archive.open(name) as entry:
+        return entry.read(size)
+
+
+class Section(RawIOBase):
+    """A part of an open file, as a file of its own."""
+
+    def __init__(self, file: IO[bytes], start: int, size: int) -> None:
+        self._file, self.start, self.size, self._position = file, start, size, 0
+
+    def readable(self) -> bool:
+        return True
+
+    def seekable(self) -> bool:
+        return True
+
+    def seek(self, offset: int, whence: int = os.SEEK_SET) -> int:
+        self._position = max(0, offset + (0, self._position, self.size)[whence])
+        return self._position
+
+    def readinto(self, buffer: Any) -> int:
+        size = max(0, min(len(buffer), self.size - self._position))
+        content = os.pread(self._file.fileno(), size, self.start + self._position)
+        buffer[: len(content)] = content
+        self._position += len(content)
+        return len(content)
+
+
+def stored_entry(jar: IO[bytes], entry: ZipInfo) -> Section:
+    """Return an uncompressed entry, with seeks that cost nothing, unlike those of ZipFile.open."""
+    lengths = Section(jar, entry.header_offset + LENGTHS_AT, 4).readall().ljust(4, b"\0")
+    start = entry.header_offset + HEADER_SIZE + sum(struct.unpack("<HH", lengths))
+    return Section(jar, start, entry.file_size)

@@ -1,0 +1,155 @@
+"""Reads the files in a JAR that Spring takes its properties from."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Any
+from zipfile import ZipFile
+
+from roles.app.archive import read_entry
+from roles.app.classes import CLASSES
+from roles.app.limits import (
+    CONFIGURATION_SIZE,
+    MOST_CONFIGURATION_FILES,
+    Allowance,
+    LimitError,
+    check_size,
+    shown,
+)
+from roles.app.profile_expression import accepts
+from roles.app.properties_file import read_properties
+from roles.app.spring import canonical, flattened
+from roles.app.spring_yaml import read_yaml
+
+# The files that Spring Boot reads in a JAR (Externalized Configuration). Profiles override plain
+# files, config/ overrides the root, and .properties overrides YAML.
+FILE = re.compile(
+    r"(?P<config>config/)?application(-(?P<profile>[^/]+))?\.(?P<kind>properties|ya?ml)"
+)
+KINDS = (".properties", ".yml", ".yaml")
+ON_PROFILE = canonical("spring.config.activate.on-profile")
+IMPORT = canonical("spring.config.import")
+# Properties with lists and expressions, whose parts count as values.
+STEERING = (canonical("spring.profiles"), canonical("spring.config"))
+INDEX = re.compile(r"\[\d+\]$")
+LONE_SURROGATE = re.compile(r"[\ud800-\udfff]")
+Properties = tuple[tuple[str, Any], ...]
+
+
+@dataclass(frozen=True)
+class Document:
+    """A file in the JAR, or a part of one; `profile` is the one in its name, or "".
+
+    `malformed_line` is the number of a line that stops Spring if it reads the file.
+    """
+
+    file: str
+    profile: str
+    properties: Properties
+    imported_by: "Document | None" = None
+    malformed_line: int | None = None
+
+    def applies(self, profiles: frozenset[str]) -> bool:
+        """Return whether Spring uses it with these profiles."""
+        if self.imported_by is not None and not self.imported_by.applies(profiles):
+            return False
+        return (not self.profile or self.profile in profiles) and (
+            not self._conditions or any(accepts(each, profiles) for each in self._conditions)
+        )
+
+    @cached_property
+    def _conditions(self) -> list[str]:
+        return self.values(ON_PROFILE)
+
+    def values(self, name: str) -> list[str]:
+        """Return the elements of a list property, by its canonical name."""
+        return [
+            part.strip()
+            for key, value in self.properties
+            if canonical(INDEX.sub("", key)) == name
+            for element in (value if isinstance(value, list) else [value])
+            for part in str(element).split(",")
+        ]
+
+
+def read_documents(archive: ZipFile) -> tuple[Document, ...]:
+    """Read the configuration of a JAR or a WAR; later documents win. Raises LimitError.
+
+    Invalid YAML is ignored: Spring's parser may accept it, and otherwise reports it.
+    """
+    reader, found = _Reader(archive), []
+    for name in reader.names:
+        if match := FILE.fullmatch(name.split("/", 2)[2]):
+            rank = (bool(match["profile"]), bool(match["config"]), match["kind"] == "properties")
+            found.append((rank, name, match["profile"] or ""))
+    try:
+        return tuple(
+            each
+            for _, name, profile in sorted(found)
+            for document in reader.read(name, profile)
+            for each in (document, *reader.imports(document))
+        )
+    except LimitError as error:
+        raise LimitError(
+            f"{error} in its configuration, which {shown(reader.current)} exceeds"
+        ) from None
+
+
+class _Reader:
+    """Counts all files together, because all stay in memory."""
+
+    def __init__(self, archive: ZipFile) -> None:
+        self._archive, self._allowance = archive, Allowance(CONFIGURATION_SIZE)
+        self._files, self._size, self.current = 0, 0, ""
+        own = (name for name in archive.namelist() if name.startswith(CLASSES))
+        self.names = sorted((name for name in own if name.endswith(KINDS)), key=len)
+
+    def read(self, name: str, profile: str, importer: Document | None = None) -> list[Document]:
+        self.current = name
+        self._count(self._archive.getinfo(name).file_size)
+        content = read_entry(self._archive, name, CONFIGURATION_SIZE)
+        if name.endswith(".properties"):
+            parts, malformed = read_properties(content.decode("latin-1"), self._allowance)
+        else:
+            parts, malformed = read_yaml(content, self._allowance) or [], None
+        return [
+            Document(name, profile, self._properties(part), importer, malformed)
+            for part in parts
+            if isinstance(part, dict)
+        ]
+
+    def imports(self, document: Document) -> Iterator[Document]:
+        """Yield the files that a document imports from the JAR; their own imports are ignored."""
+        root = next(folder for folder in CLASSES if document.file.startswith(folder))
+        for location in document.values(IMPORT):
+            self.current = document.file
+            self._count(0)
+            location = location.removeprefix("optional:")
+            is_absolute = location.startswith("classpath:")
+            folder = root if is_absolute else f"{document.file.rpartition('/')[0]}/"
+            path = folder + location.removeprefix("classpath:").lstrip("/")
+            stem, _, kind = path.rpartition(".")
+            for name in (name for name in self.names if name.startswith(stem)):
+                found = re.fullmatch(r"(?:-([^/]+))?\.(\w+)", name.removeprefix(stem))
+                if found and found[2] == kind and name != document.file:
+                    yield from self.read(name, found[1] or "", document)
+
+    def _count(self, size: int) -> None:
+        self._files, self._size = self._files + 1, self._size + size
+        check_size(self._size, CONFIGURATION_SIZE)
+        if self._files > MOST_CONFIGURATION_FILES:
+            raise LimitError(f"at most {MOST_CONFIGURATION_FILES:,} files and imports")
+
+    def _properties(self, part: dict[str, Any]) -> Properties:
+        properties = tuple((_encodable(key), _encodable(value)) for key, value in flattened(part))
+        for key, value in properties:
+            if canonical(key).startswith(STEERING):
+                self._allowance.spend(sum(map(str(value).count, ",&|!(")))
+        return properties
+
+
+def _encodable(value: Any) -> Any:
+    if isinstance(value, list):
+        return list(map(_encodable, value))
+    return LONE_SURROGATE.sub("?", value) if isinstance(value, str) else value

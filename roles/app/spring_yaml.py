@@ -1,0 +1,84 @@
+"""Reads YAML into dictionaries, lists, strings and None: Spring converts types by its own rules.
+
+PyYAML only parses, because its loader has no limits, and fails for keys that Spring accepts.
+"""
+
+from collections.abc import Iterator
+from typing import Any
+
+import yaml
+
+from roles.app.limits import Allowance, check_depth
+
+# libyaml is ten times as fast, but refuses some of what Spring accepts, such as "\ud83d\ude00".
+PARSERS: tuple[Any, ...] = (*([yaml.CSafeLoader] if yaml.__with_libyaml__ else []), yaml.SafeLoader)
+NULLS = ("", "~", "null", "Null", "NULL")
+MERGE = "<<"
+
+
+def read_yaml(content: bytes | str, allowance: Allowance) -> list[Any] | None:
+    """Return a file's documents, or None if it is invalid; raises LimitError."""
+    for parser in PARSERS:
+        try:
+            return _Builder(yaml.parse(content, parser), allowance).documents()
+        except (yaml.YAMLError, ValueError, OverflowError):
+            continue
+    return None
+
+
+class _Builder:
+    def __init__(self, events: Iterator[yaml.Event], allowance: Allowance) -> None:
+        self._events, self._allowance = events, allowance
+        self._anchors: dict[str | None, Any] = {}
+
+    def documents(self) -> list[Any]:
+        nodes = (event for event in self._events if isinstance(event, yaml.NodeEvent))
+        return [self._value(event, 0, 0) for event in nodes]
+
+    def _children(self) -> Iterator[yaml.NodeEvent]:
+        while isinstance(event := next(self._events), yaml.NodeEvent):
+            yield event
+
+    def _value(self, event: yaml.NodeEvent, depth: int, name: int) -> Any:
+        """Return what starts with an event; `name` is the length of its full name."""
+        check_depth(depth)
+        if isinstance(event, yaml.AliasEvent):
+            if event.anchor not in self._anchors:
+                raise ValueError(event.anchor)
+            self._allowance.measure(self._anchors[event.anchor], depth, name)
+            return self._anchors[event.anchor]
+        if isinstance(event, yaml.ScalarEvent):
+            self._allowance.spend(1, name + len(event.value))
+            return self._scalar(event)
+        self._allowance.spend(1, name)
+        # An alias within its own anchor has no end.
+        self._anchors[event.anchor] = endless = list[Any]()
+        endless.append(endless)
+        value: Any
+        if isinstance(event, yaml.SequenceStartEvent):
+            value = [self._value(each, depth + 1, name) for each in self._children()]
+        else:
+            value = self._mapping(depth + 1, name)
+        self._anchors[event.anchor] = value
+        return value
+
+    def _scalar(self, event: yaml.ScalarEvent) -> str | None:
+        is_null = event.implicit[0] and event.value in NULLS
+        value = self._anchors[event.anchor] = None if is_null else event.value
+        return value
+
+    def _mapping(self, depth: int, name: int) -> dict[str, Any]:
+        merged: dict[str, Any] = {}
+        own = {}
+        for event in self._children():
+            if isinstance(event, yaml.ScalarEvent):
+                key = str(self._scalar(event))
+            else:
+                key = str(self._value(event, depth, name))
+            value = self._value(next(self._children()), depth, name + len(key))
+            if key != MERGE:
+                own[key] = value
+                continue
+            for source in reversed(value) if isinstance(value, list) else [value]:
+                merged |= source if isinstance(source, dict) else {}
+        return merged | own
