@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from roles.app.limits import Allowance, check_depth
+from roles.app.limits import MOST_LEVELS, Allowance, check_depth
 
 # libyaml is ten times as fast, but refuses some of what Spring accepts, such as "\ud83d\ude00".
 PARSERS: tuple[Any, ...] = (*([yaml.CSafeLoader] if yaml.__with_libyaml__ else []), yaml.SafeLoader)
@@ -21,8 +21,10 @@ def read_yaml(content: bytes | str, allowance: Allowance) -> list[Any] | None:
     for parser in PARSERS:
         try:
             return _Builder(yaml.parse(content, parser), allowance).documents()
-        except (yaml.YAMLError, ValueError, OverflowError):
-            continue
+        except (yaml.YAMLError, ValueError, OverflowError) as error:
+            # libyaml looks ahead, so it may reach its own, higher limit first.
+            if "maximum nesting depth" in str(error):
+                check_depth(MOST_LEVELS + 1)
     return None
 
 

@@ -33,8 +33,8 @@ from tests.unit.doubles.scripted_hosts import ScriptedHosts
 class StreamingChannel:
     """An SSH channel with a fixed output; it ignores its input."""
 
-    def __init__(self, said: bytes) -> None:
-        self.said = said
+    def __init__(self, said: bytes, status: int = 0) -> None:
+        self.said, self.status = said, status
 
     def makefile(self, mode: str) -> BytesIO | StringIO:
         return BytesIO(self.said) if "b" in mode else StringIO(self.said.decode())
@@ -46,7 +46,7 @@ class StreamingChannel:
         pass
 
     def recv_exit_status(self) -> int:
-        return 0
+        return self.status
 
 
 class AnsweringHosts(ScriptedHosts):
@@ -76,7 +76,7 @@ class AnsweringHosts(ScriptedHosts):
         self, host: Host, script: str, variables: Mapping[str, str]
     ) -> Iterator[StreamingChannel]:
         self.given[script] = variables
-        yield StreamingChannel(self.streamed)
+        yield StreamingChannel(self.streamed, int(script in self.failing))
 
     def run(self, work: Work = "deploy", **data: object) -> Run:
         """Return a run for the example site."""
