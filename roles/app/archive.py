@@ -10,7 +10,8 @@ from pathlib import Path
 from typing import IO, Any
 from zipfile import ZIP_DEFLATED, ZIP_STORED, BadZipFile, ZipFile, ZipInfo
 
-from roles.app.limits import LIST_SIZE, MB, MOST_FILES, LimitError, check_size, shown
+from roles.app.limits import LIST_SIZE, MB, MOST_FILES, LimitError, check_size
+from roles.engine.short_messages import shortened
 
 # What is raised for files that are not ZIP archives, are damaged, or beyond a limit.
 UNREADABLE = (
@@ -50,7 +51,7 @@ def read_archive(stream: Any) -> ZipFile:
         # Java refuses these too, and zipfile would unpack them without a limit.
         if entry.compress_type not in (ZIP_STORED, ZIP_DEFLATED) or entry.flag_bits & ENCRYPTED:
             raise LimitError(
-                f"only files that Java can unpack, unlike {shown(entry.filename)}, which is "
+                f"only files that Java can unpack, unlike {shortened(entry.filename)}, which is "
                 "encrypted or not compressed with Deflate"
             )
     return archive

@@ -10,8 +10,9 @@ from zipfile import ZipFile
 from roles.app.archive import UNREADABLE, open_archive, read_entry
 from roles.app.classes import RedisCode, read_code
 from roles.app.documents import Document, read_documents
-from roles.app.limits import CLASS_SIZE, JAR_SIZE, MB, UNPACKED_SIZE, LimitError, shown
+from roles.app.limits import CLASS_SIZE, JAR_SIZE, MB, UNPACKED_SIZE, LimitError
 from roles.engine.errors import RefusedError
+from roles.engine.short_messages import shortened
 
 MANIFEST = "META-INF/MANIFEST.MF"
 # Characters of the checksum in a release's name: enough to avoid collisions on one site.
@@ -129,7 +130,7 @@ def _check_entries(archive: ZipFile) -> None:
 
 def _check_size(what: str, size: int, limit: int) -> None:
     if size > limit:
-        raise LimitError(f"at most {limit // MB:,} MB for {shown(what)}, found {size:,} bytes")
+        raise LimitError(f"at most {limit // MB:,} MB for {shortened(what)}, found {size:,} bytes")
 
 
 def _advice(path: Path) -> str:

@@ -15,12 +15,12 @@ from roles.app.limits import (
     Allowance,
     LimitError,
     check_size,
-    shown,
 )
 from roles.app.profile_expression import accepts
 from roles.app.properties_file import read_properties
 from roles.app.spring import canonical, flattened
 from roles.app.spring_yaml import read_yaml
+from roles.engine.short_messages import shortened
 
 # The files that Spring Boot reads in a JAR (Externalized Configuration). Profiles override plain
 # files, config/ overrides the root, and .properties overrides YAML.
@@ -92,7 +92,7 @@ def read_documents(archive: ZipFile) -> tuple[Document, ...]:
         )
     except LimitError as error:
         raise LimitError(
-            f"{error} in its configuration, which {shown(reader.current)} exceeds"
+            f"{error} in its configuration, which {shortened(reader.current)} exceeds"
         ) from None
 
 

@@ -9,7 +9,7 @@ from roles.app.artifact import Artifact
 from roles.app.bytecode import Annotation, read_annotations
 from roles.app.classes import own_classes
 from roles.app.configuration import Configuration
-from roles.app.limits import shown
+from roles.engine.short_messages import shortened
 
 SCHEDULED = "org.springframework.scheduling.annotation.Scheduled"
 ENABLED = "org.springframework.scheduling.annotation.EnableScheduling"
@@ -67,7 +67,7 @@ def _jobs(name: str, found: Sequence[Annotation], configuration: Configuration) 
         schedules = (_schedule(each, configuration) for each in scheduled if each.member == method)
         # The compiler copies annotations to bridge methods.
         if schedule := " and ".join(dict.fromkeys(filter(None, schedules))):
-            yield Job(f"{name}.{method}", shown(schedule))
+            yield Job(f"{name}.{method}", shortened(schedule))
 
 
 def _schedule(annotation: Annotation, configuration: Configuration) -> str:

@@ -2,6 +2,8 @@
 
 from typing import Any
 
+from roles.engine.value_limits import MOST_LEVELS
+
 MB = 10**6
 JAR_SIZE, UNPACKED_SIZE = 2000 * MB, 4000 * MB
 # The list of a JAR's files stays in memory.
@@ -10,12 +12,10 @@ CLASS_SIZE = 16 * MB
 CONFIGURATION_SIZE, MOST_CONFIGURATION_FILES = 4 * MB, 1000
 MIGRATION_SIZE, ALL_MIGRATIONS_SIZE = 4 * MB, 32 * MB
 JOURNEY_SIZE, MOST_STEPS = 1 * MB, 1000
-# For the configuration, a changelog and the journey. Spring's own limit for YAML is 50 levels.
-MOST_VALUES, MOST_LEVELS = 100_000, 100
+# For the configuration, a changelog and the journey.
+MOST_VALUES = 100_000
 # The characters that placeholders may add to a property.
 MOST_REPLACED = 10_000
-# The characters of a name or a value in a message.
-SHOWN_LENGTH = 120
 
 
 class LimitError(Exception):
@@ -62,10 +62,3 @@ class Allowance:
 
 def _length(value: object) -> int:
     return len(value) if isinstance(value, str | bytes) else 0
-
-
-def shown(value: object) -> str:
-    """Return a name or a value for a message: short, and on one line."""
-    text = str(value)
-    start = "".join(each if each.isprintable() else "?" for each in text[:SHOWN_LENGTH])
-    return f"{start}…" if len(text) > SHOWN_LENGTH else start

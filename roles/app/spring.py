@@ -3,9 +3,12 @@
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Set
+from math import ceil
 from typing import Any
 
-from roles.app.limits import CONFIGURATION_SIZE, Allowance, LimitError, shown
+from roles.app.limits import CONFIGURATION_SIZE, Allowance, LimitError
+from roles.engine.durations import seconds_of
+from roles.engine.short_messages import shortened, shown
 
 # Spring Boot 3 and 4 name these classes differently, and ignore unknown ones.
 SESSION_AUTO_CONFIGURATIONS = (
@@ -60,7 +63,8 @@ SHUTDOWN_SECONDS = 20
 SHUTDOWN_PHASES = 3
 # Extra time for the JVM to exit.
 SPARE_SECONDS = 10
-SECONDS = re.compile(r"([0-9]+)s")
+# The times that Spring itself reads. It would take a plain number for milliseconds.
+SPRING_TIME = re.compile(r"(?i)[0-9]+([num]?s|[mhd])|P([0-9]+D)?(T[0-9.HMS]+)?")
 
 
 def canonical(name: str) -> str:
@@ -106,7 +110,7 @@ def owned_property(properties: Mapping[str, Any], setting: str) -> str | None:
     for name, _ in flattened(properties):
         reason = _REASONS.get(canonical(name)) or (_REDIS if overrides_redis_host(name) else None)
         if reason:
-            return f"{setting} has {shown(name)}, which the kit sets itself: {reason}."
+            return f"{setting} has {shortened(name)}, which the kit sets itself: {reason}."
     return None
 
 
@@ -134,7 +138,7 @@ def _type_error(value: object, path: str) -> str | None:
     if type(value) is dict:
         for key, inner in value.items():
             if type(key) is not str:
-                return f"{shown(path)} has the key {shown(repr(key))}: expected a string."
+                return f"{shortened(path)} has the key {shown(key)}: expected a string."
             if error := _type_error(inner, f"{path}[{key!r}]"):
                 return error
     elif type(value) is list:
@@ -142,17 +146,17 @@ def _type_error(value: object, path: str) -> str | None:
             if error := _type_error(inner, f"{path}[{number}]"):
                 return error
     elif type(value) not in PLAIN:
-        return f"{shown(path)} is {shown(repr(value))}: expected {ACCEPTED}."
+        return f"{shortened(path)} is {shown(value)}: expected {ACCEPTED}."
     return None
 
 
 def shutdown_error(*settings: Mapping[str, Any]) -> str | None:
     """Report a shutdown time limit that is not in seconds; None if all are."""
     for value in configured_values(SHUTDOWN_PHASE, *settings):
-        if not SECONDS.fullmatch(str(value)):
+        if _spring_seconds(value) is None:
             return (
-                f"spring.lifecycle.timeout-per-shutdown-phase is {shown(repr(value))}: expected "
-                "a number of seconds, such as 45s, because systemd must wait as long."
+                f"spring.lifecycle.timeout-per-shutdown-phase is {shown(value)}: expected a time "
+                "as Spring reads it, such as 45s, 2m or PT1M, because systemd must wait as long."
             )
     return None
 
@@ -160,7 +164,14 @@ def shutdown_error(*settings: Mapping[str, Any]) -> str | None:
 def shutdown_seconds(*settings: Mapping[str, Any]) -> int:
     """Return the time limit of a shutdown phase: the operator's, or else the kit's."""
     values = configured_values(SHUTDOWN_PHASE, *settings)
-    return int(str(values[-1]).removesuffix("s")) if values else SHUTDOWN_SECONDS
+    return (_spring_seconds(values[-1]) or 0) if values else SHUTDOWN_SECONDS
+
+
+def _spring_seconds(value: object) -> int | None:
+    try:
+        return ceil(seconds_of(value)) if SPRING_TIME.fullmatch(str(value)) else None
+    except ValueError:
+        return None
 
 
 def stop_seconds(*settings: Mapping[str, Any]) -> int:

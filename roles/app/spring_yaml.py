@@ -8,7 +8,8 @@ from typing import Any
 
 import yaml
 
-from roles.app.limits import MOST_LEVELS, Allowance, check_depth
+from roles.app.limits import Allowance, check_depth
+from roles.engine.value_limits import MOST_LEVELS
 
 # libyaml is ten times as fast, but refuses some of what Spring accepts, such as "\ud83d\ude00".
 PARSERS: tuple[Any, ...] = (*([yaml.CSafeLoader] if yaml.__with_libyaml__ else []), yaml.SafeLoader)

@@ -3,7 +3,8 @@
 import re
 from collections.abc import Mapping
 
-MOST_LEVELS = 50
+# Spring's own limit for YAML is 50.
+MOST_LEVELS = 100
 MOST_VALUES = 1_000_000
 MOST_DIGITS = 1000
 TOO_LARGE = 10**MOST_DIGITS

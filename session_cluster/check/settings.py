@@ -6,7 +6,7 @@ from os.path import expanduser
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from roles.app.artifact import read_artifact
+from roles.app.artifact import Artifact, read_artifact
 from roles.app.settings import second_port_of
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
@@ -38,13 +38,17 @@ def own_inventory() -> str:
     return "".join(found)
 
 
+def _artifact(jar: str) -> Artifact:
+    return read_artifact(Path(expanduser(jar)).absolute())
+
+
 def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
     """Read the site as a deploy does; raises RefusedError."""
     if jar:
-        data = [*data, f"app_jar={Path(expanduser(jar)).absolute()}"]
+        data = [*data, f"app_jar={_artifact(jar).path}"]
     if inventory:
         return build_cluster(read_inventory(inventory, data))
-    artifact = read_artifact(Path(expanduser(jar or "")).absolute())
+    artifact = _artifact(jar or "")
     profiles = own_profiles(artifact)
     places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
     own = {

@@ -9,8 +9,8 @@ from zipfile import ZipFile
 from roles.app.archive import UNREADABLE, open_archive
 from roles.app.artifact import MANIFEST, WAR, Artifact
 from roles.app.dependencies import boot_is_before, boot_version
-from roles.app.limits import shown
 from roles.engine.errors import RefusedError
+from roles.engine.short_messages import shortened
 from session_cluster.check.processes import program
 
 PROBE = "sessioncluster.probe.Probe"
@@ -27,7 +27,7 @@ def unpack_with_probe(artifact: Artifact, folder: Path) -> list[str]:
             names = [name for name in archive.namelist() if re.match(r"\w+-INF/lib.*\.jar$", name)]
     except (OSError, *UNREADABLE) as error:
         raise RefusedError(
-            f"{artifact.path} can't be unpacked to {folder}: {shown(error)}."
+            f"{artifact.path} can't be unpacked to {folder}: {shortened(error)}."
         ) from None
     manifest = (app / MANIFEST).read_text("utf-8", errors="replace").replace("\n ", "")
     main = re.search(r"^Start-Class: *(\S+)", manifest, re.MULTILINE)

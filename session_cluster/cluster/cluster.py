@@ -7,6 +7,7 @@ from itertools import compress
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import InventoryHost, Member, host_address, refuse_shared_addresses
+from roles.engine.short_messages import short_refusals
 from roles.lb.contradictions import challenges_error
 from roles.redis.group import RedisGroup
 from roles.redis.settings import redis_hosts_error
@@ -14,7 +15,6 @@ from roles.virtual_ip.settings import virtual_ip_error
 from session_cluster.cluster.contradictions import left_behind_error, shared_port_error
 from session_cluster.cluster.host_data import data_error
 from session_cluster.cluster.settings import Settings
-from session_cluster.cluster.short_messages import short_refusals
 from session_cluster.cluster.validation import (
     build_settings,
     check_login,

@@ -6,11 +6,11 @@ from typing import Any
 
 from roles.engine.local_paths import path_of_known_user
 from roles.engine.pyinfra_data import PLAIN_DATA, SSH_FILES, SSH_NAMES, SSH_PASSWORDS
+from roles.engine.short_messages import shown
 from roles.engine.spelling import spelled
 from roles.engine.text_files import is_one_line
 from roles.engine.value_limits import beyond_limits
 from session_cluster.cluster.path_settings import PATHS
-from session_cluster.cluster.short_messages import shown
 
 # A file name may have any bytes, and YAML escapes them.
 ANY_TEXT = {*PATHS, "spring_properties"}

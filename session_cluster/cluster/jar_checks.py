@@ -10,9 +10,9 @@ from roles.app.jar_properties import (
     effective,
     list_elements,
 )
-from roles.app.limits import shown
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, overrides_redis_host
 from roles.engine.errors import RefusedError
+from roles.engine.short_messages import shortened
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.settings import Settings
 
@@ -40,13 +40,13 @@ def _refuse_malformed_file(artifact: Artifact, profiles: frozenset[str]) -> None
             # The line itself may have a password.
             raise RefusedError(
                 f"app_jar has \\u without four hexadecimal digits in line "
-                f"{document.malformed_line} of {shown(document.file)}, so Spring would not start. "
-                "Write each backslash twice, or use / in paths."
+                f"{document.malformed_line} of {shortened(document.file)}, so Spring would not "
+                "start. Write each backslash twice, or use / in paths."
             )
 
 
 def _assignment(found: Property) -> str:
-    return f"{shown(found.name)}={shown(found.value)} in {shown(found.document.file)}"
+    return f"{shortened(found.name)}={shortened(found.value)} in {shortened(found.document.file)}"
 
 
 def _refuse_another_cookie(properties: list[Property], settings: Settings) -> None:
@@ -73,7 +73,7 @@ def _refuse_another_store(properties: list[Property], settings: Settings, is_boo
         name = found.name.replace("spring.redis", "spring.data.redis") if is_boot2 else found.name
         if overrides_redis_host(name):
             raise RefusedError(
-                f"app_jar has {shown(found.name)} in {shown(found.document.file)}, which "
+                f"app_jar has {shortened(found.name)} in {shortened(found.document.file)}, which "
                 f"overrides the Redis host and port that the kit sets. {advice}"
             )
     for store in effective(properties, "spring.session.store-type") if is_boot2 else []:
@@ -87,8 +87,8 @@ def _refuse_another_store(properties: list[Property], settings: Settings, is_boo
     if excluded and settings.session_profile == "clustered":
         raise RefusedError(
             f"app_jar excludes {min(excluded)} ({EXCLUDE} in "
-            f"{shown(exclusions[0].document.file)}), so its sessions would not be stored in Redis. "
-            f"{advice}"
+            f"{shortened(exclusions[0].document.file)}), so its sessions would not be stored in "
+            f"Redis. {advice}"
         )
 
 
@@ -98,7 +98,7 @@ def other_profiles(artifact: Artifact, settings: Settings) -> list[str]:
         return []
     profiles = list_elements(effective(active_properties(artifact.documents, ""), ACTIVE))
     others = [name for name in profiles if name not in settings.active_profiles.split(",")]
-    return list(map(shown, others[:MOST_SHOWN]))
+    return list(map(shortened, others[:MOST_SHOWN]))
 
 
 def actuator_warnings(artifact: Artifact, settings: Settings) -> list[str]:

@@ -4,7 +4,6 @@ import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, Any, Literal, Self
-from urllib.parse import quote
 
 from pydantic import (
     AfterValidator,
@@ -17,11 +16,12 @@ from pydantic import (
     model_validator,
 )
 
-from roles.app.limits import JOURNEY_SIZE, MOST_STEPS, Allowance, LimitError, shown
+from roles.app.limits import JOURNEY_SIZE, MOST_STEPS, Allowance, LimitError
+from roles.engine.short_messages import shortened, shown
+from roles.engine.spelling import percent_encoded
 
 METHODS = ("get", "post", "put", "patch", "delete")
 UNIQUE = "{unique}"
-ASCII = "".join(map(chr, range(128)))
 # A placeholder in a step's texts. Other braces are literal.
 TOKEN = re.compile(r"\{(env:)?([A-Za-z_][A-Za-z0-9_]*)\}")
 FIELDS = "form, login, file, json, status, shows, gives, attribute and takes"
@@ -55,12 +55,7 @@ def _json(body: Any) -> Any:
     return body
 
 
-def _encoded(path: Any) -> Any:
-    """Return a path with its non-ASCII characters percent-encoded."""
-    return quote(path, safe=ASCII) if isinstance(path, str) else path
-
-
-Path = Annotated[str, BeforeValidator(_encoded), StringConstraints(pattern=r"^/[!-~]*$")]
+Path = Annotated[str, BeforeValidator(percent_encoded), StringConstraints(pattern=r"^/[!-~]*$")]
 Text = Annotated[str, StringConstraints(min_length=1)]
 FieldName = Annotated[str, StringConstraints(pattern=r"^[^\x00-\x1f\x7f\"]+$")]
 Taken = Annotated[str, StringConstraints(pattern=r"^[a-z][a-z0-9_]*$")]
@@ -190,7 +185,7 @@ def _check(steps: list[Step]) -> list[Step]:
                 if token[0] not in known and not token[1]:
                     raise ValueError(
                         f"{UNIQUE}, {{env:NAME}} or a value that an earlier step takes, "
-                        f"not {shown(token[0])} (step {number})"
+                        f"not {shortened(token[0])} (step {number})"
                     )
         known |= {f"{{{name}}}" for name in step.takes}
     if steps[-1].method != "GET":
@@ -226,17 +221,9 @@ def journey_sentence(error: Mapping[str, Any]) -> str:
     where = f"journey's step {number + 1}"
     if not inside:
         expected = error.get("ctx", {}).get("error", f"a step with one of {', '.join(METHODS)}")
-        return f"{where} is {_shown(error['input'])}: expected {expected}."
+        return f"{where} is {shown(error['input'])}: expected {expected}."
     field = str(inside[0])
     if error["type"] in ("extra_forbidden", "invalid_key"):
-        return f"{where} has {_shown(field)}: besides its method, a step can have {FIELDS}."
+        return f"{where} has {shown(field)}: besides its method, a step can have {FIELDS}."
     expected = ACCEPTED.get(field, "a string")
-    return f"{where} has {field} {_shown(error['input'])}: expected {expected}."
-
-
-def _shown(value: object) -> str:
-    try:
-        return shown(repr(value))
-    except ValueError:
-        # Python doesn't print numbers with thousands of digits.
-        return "a huge number"
+    return f"{where} has {field} {shown(error['input'])}: expected {expected}."

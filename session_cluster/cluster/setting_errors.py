@@ -4,10 +4,10 @@ from collections.abc import Mapping, Sequence
 from difflib import get_close_matches
 from typing import Any
 
+from roles.engine.short_messages import may_be_secret, shown
 from roles.firewall.settings import ACCEPTED_PORTS
 from roles.redis.settings import ACCEPTED_ADDRESS
 from session_cluster.cluster.journey import journey_sentence
-from session_cluster.cluster.short_messages import may_be_secret, shown
 
 # Accepted values, for which pydantic would show a regular expression or a Python error.
 ACCEPTED = {

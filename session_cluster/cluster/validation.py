@@ -8,13 +8,13 @@ from pydantic import ValidationError
 from roles.app.artifact import is_sample
 from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_data import CONNECTION_KEYS, STEERING_KEYS, shell_error, steering_sentence
+from roles.engine.short_messages import may_be_secret, short_refusals, shown
 from roles.engine.version import refuse_newer_inventory
 from session_cluster.cluster.contradictions import contradiction
 from session_cluster.cluster.host_data import data_error
 from session_cluster.cluster.journey import Journey, StartPage, read_journey
 from session_cluster.cluster.setting_errors import setting_sentence, unknown_setting_sentence
 from session_cluster.cluster.settings import Settings
-from session_cluster.cluster.short_messages import may_be_secret, short_refusals, shown
 
 # Data of single hosts, not of the cluster.
 HOST_KEYS = ("address", "sudo_password_from", "visitor_addresses")

@@ -8,7 +8,7 @@ from roles.app.actuator import BASE_PATH, CONTEXT_PATH, OWN_CONTEXT_PATH, PORT, 
 from roles.app.artifact import Artifact
 from roles.app.dependencies import boot_version, build_lines
 from roles.app.jar_properties import active_properties, effective, list_elements
-from roles.app.limits import shown
+from roles.engine.short_messages import shortened
 from session_cluster.cluster.jar_checks import ACTIVE
 
 # Properties in the JAR that move the health checks. The kit only reads them in its settings.
@@ -44,7 +44,7 @@ def open_properties(artifact: Artifact) -> Iterator[str]:
     for name, value in {ACTIVE: own_profiles(artifact), **own_places(artifact)}.items():
         if not is_fixed(value):
             setting = "spring_profiles" if name == ACTIVE else f"{name} in spring_properties"
-            yield f"The JAR has {name}={shown(value)}: set {setting} in group_data/."
+            yield f"The JAR has {name}={shortened(value)}: set {setting} in group_data/."
 
 
 def missing_libraries(artifact: Artifact, wanted: Sequence[str]) -> Iterator[str]:

@@ -13,12 +13,14 @@ import click
 from pyinfra.api import Inventory
 from pyinfra.context import ctx_inventory, state
 
+from roles.app.artifact import read_artifact
 from roles.engine.errors import RefusedError
 from roles.engine.folders import KIT
 from roles.engine.pyinfra_internals import replace_readers
 from roles.engine.ssh.known_hosts import known_hosts
 from roles.engine.ssh.route import read_configuration
 from session_cluster.run.hosts import cluster_of
+from session_cluster.startup.invocation import deploys_a_jar
 from session_cluster.startup.local_files import (
     KNOWN_HOSTS,
     group_with_files_of,
@@ -62,6 +64,9 @@ def validate_cluster(inventory: Inventory) -> None:
                 f"{file} has {name}, but settings only have an effect in group_data/: move it "
                 f"to group_data/{Path(file).stem}.py."
             )
+    if deploys_a_jar():
+        # A refusal shouldn't wait for the hosts.
+        read_artifact(settings.jar)
 
 
 def _group_data(folder: str) -> dict[str, dict[str, Any]]:

@@ -77,6 +77,10 @@ def runs_own_code() -> bool:
     return not _scripts() <= {*SCRIPTS, "exec"}
 
 
+def deploys_a_jar() -> bool:
+    return "deploy.py" in _scripts()
+
+
 def needs_all_hosts() -> bool:
     return bool(_scripts() & SCRIPTS - ON_SINGLE_HOSTS)
 

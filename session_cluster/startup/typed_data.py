@@ -7,9 +7,9 @@ from typing import Any
 
 from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_data import SSH_FILES, SSH_NAMES, SSH_PASSWORDS
+from roles.engine.short_messages import short_refusals
 from roles.engine.value_limits import TOO_DEEP
 from session_cluster.cluster.settings import Settings
-from session_cluster.cluster.short_messages import short_refusals
 
 # These may also be null or a list, but no number.
 NAMES = {"spring_profiles", "without", *SSH_FILES, *SSH_NAMES, *SSH_PASSWORDS}

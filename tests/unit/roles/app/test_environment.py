@@ -106,8 +106,9 @@ def test_operators_exclusions_are_added_to_the_kits() -> None:
 
 def test_stop_timeout_follows_configured_shutdown_timeout() -> None:
     name = "spring.lifecycle.timeout-per-shutdown-phase"
-    settings = app_settings(spring_properties={name: "45s"})
-    assert "TimeoutStopSec=145" in render_unit(settings, "/usr/bin/java", "r1", "app.jar")
+    for time in ("45s", "PT45S", "44500ms"):
+        settings = app_settings(spring_properties={name: time})
+        assert "TimeoutStopSec=145" in render_unit(settings, "/usr/bin/java", "r1", "app.jar")
 
 
 def test_operator_can_override_cookie_attributes() -> None:

@@ -145,7 +145,7 @@ def test_arbitrary_values(key: str, value: object, text: str) -> None:
 @pytest.mark.parametrize(
     ("key", "text", "message"),
     [
-        ("spring_properties", DEEP_JSON, "spring_properties has more than 50 levels"),
+        ("spring_properties", DEEP_JSON, "spring_properties has more than 100 levels"),
         ("app_java_opts", "\udcff", "app_java_opts has text that is not UTF-8"),
         ("app_port", "9" * 5000, "9…9"),
         ("ssh_port", "ssh", "ssh_port is 'ssh': expected a port from 1 to 65535."),

@@ -53,8 +53,8 @@ def test_supported_values_are_unchanged_after_reading_yaml(properties: dict[str,
 
 
 def test_unusable_shutdown_timeout_and_actuator_port_are_refused() -> None:
-    timeout = {"spring.lifecycle.timeout-per-shutdown-phase": "PT1M"}
-    assert "expected a number of seconds, such as 45s" in refusal(timeout)
+    timeout = {"spring.lifecycle.timeout-per-shutdown-phase": "1min"}
+    assert "expected a time as Spring reads it" in refusal(timeout)
     assert refusal({"management.server.port": 80}).startswith("management.server.port is 80: ")
 
 

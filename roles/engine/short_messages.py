@@ -1,4 +1,4 @@
-"""Keeps messages about settings short, on one line, and free of passwords."""
+"""Keeps messages about settings and files short, on one line, and free of passwords."""
 
 import re
 from collections.abc import Iterator
@@ -18,10 +18,21 @@ def may_be_secret(key: str) -> bool:
 
 
 def shown(value: object) -> str:
-    return _shortened(LOGIN_IN_URL.sub("…@", repr(value)), LONGEST_VALUE)
+    """Return a value as it is written in Python."""
+    try:
+        return shortened(LOGIN_IN_URL.sub("…@", repr(value)))
+    except ValueError:
+        # Python doesn't print numbers with thousands of digits.
+        return "a huge number"
 
 
-def _shortened(text: str, most: int) -> str:
+def shortened(text: object, most: int = LONGEST_VALUE) -> str:
+    """Return a text on one line, without its middle if it is long."""
+    start = _cut(str(text), most)
+    return _cut("".join(each if each.isprintable() else repr(each)[1:-1] for each in start), most)
+
+
+def _cut(text: str, most: int) -> str:
     # A message starts with the setting, and ends with what to do.
     return text if len(text) <= most else f"{text[: most // 2]}…{text[-most // 2 :]}"
 
@@ -32,6 +43,4 @@ def short_refusals() -> Iterator[None]:
     try:
         yield
     except RefusedError as error:
-        start = _shortened(str(error), LONGEST_MESSAGE)
-        line = "".join(each if each.isprintable() else repr(each)[1:-1] for each in start)
-        raise RefusedError(_shortened(line, LONGEST_MESSAGE)) from None
+        raise RefusedError(shortened(error, LONGEST_MESSAGE)) from None
