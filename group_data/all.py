@@ -80,8 +80,8 @@ scratch_database_password_from = ""
 # new VM updates itself at its first boot.
 apt_lock_timeout = 300
 
-# How long a deploy or a rollback waits for another run that holds the deploy lock, in seconds (3600
-# at most); 0 fails at once. Useful for pipelines that may start two runs at a time.
+# How long a run waits for another one that holds the deploy lock, in seconds (3600 at most); 0 fails
+# at once, as `restore` and `retire` always do. Useful for pipelines that may start two at a time.
 lock_wait = 0
 
 # Hosts that are down, for the command line: --data without=app3, or --data without=app3,lb2. The
@@ -90,7 +90,7 @@ lock_wait = 0
 without = ""
 
 # Shell commands that run on this machine; "" is none. before_roll runs right before the first
-# server leaves the rotation, and its failure stops the run (a database migration). after_deploy
+# app server changes, and its failure stops the run (a database migration). after_deploy
 # runs at the end of a run that changed something or failed (a notification). Both get the release,
 # the profile, the hosts and the outcome as SESSION_CLUSTER_* variables, and may take hook_timeout
 # seconds each: docs/releases.md.

@@ -30,7 +30,7 @@ spring_properties: dict[str, object] = {}
 
 # Environment variables for the app, {"SHOP_CURRENCY": "KRW"}, and the names of secret ones, such as
 # ["DB_PASSWORD"], whose values are read from this machine's environment. They are stored only on
-# the app servers, in a file that root can read. A changed value restarts the servers one by one.
+# the app servers, in a file that root can read. A changed value restarts the app.
 app_environment: dict[str, str] = {}
 app_secrets: list[str] = []
 
