@@ -1,9 +1,10 @@
-"""Facts about a host's updates, which scripts/parts/updates.sh prints."""
+"""Facts about a host's updates, which scripts/find_updates.sh prints."""
 
 import re
-from dataclasses import dataclass
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
 
-from roles.engine.facts import all_of, flag, text
+from roles.engine.facts import all_of, facts_in, flag, read_facts, text
 
 # Installing these restarts a role's service, or replaces files that it loads later.
 PACKAGES = {
@@ -25,17 +26,44 @@ class Updates:
     outdated: tuple[str, ...] = all_of()
     # A run has begun with this host, and hasn't seen it healthy again.
     unfinished: bool = flag()
+    half_installed: tuple[str, ...] = all_of()
+    lacks_needrestart: bool = flag()
+
+    # Updates that apt leaves out, by its reason.
+    on_hold: tuple[str, ...] = all_of()
+    pinned: tuple[str, ...] = all_of()
+    phased: tuple[str, ...] = all_of()
+    kept_back: tuple[str, ...] = all_of()
+    # Services without a role that use files that have been replaced.
+    other_services: tuple[str, ...] = all_of("other_service")
+
+    source_errors: tuple[str, ...] = all_of("source_error")
+    lacks_security_source: bool = flag()
+    install_errors: tuple[str, ...] = all_of("install_error")
+    unsafe_to_reboot: bool = flag()
+    # Whether all of this could be read, and otherwise why not.
+    complete: bool = flag()
+    errors: tuple[str, ...] = all_of("error")
 
     @property
     def is_due(self) -> bool:
-        return self != Updates()
+        installs = self.packages or self.half_installed or self.lacks_needrestart
+        return bool(installs or self.needs_reboot or self.outdated or self.unfinished)
+
+    @property
+    def is_up_to_date(self) -> bool:
+        return replace(self, other_services=()) == Updates(complete=True)
 
     @property
     def will_reboot(self) -> bool:
-        return self.needs_reboot or any(name.startswith("linux-image") for name in self.packages)
+        return self.needs_reboot or any(name.startswith("linux-image") for name in self._installs)
+
+    @property
+    def _installs(self) -> tuple[str, ...]:
+        return self.packages + self.half_installed
 
     def replaces(self, role: str) -> bool:
-        return any(map(PACKAGES[role].search, self.packages))
+        return any(map(PACKAGES[role].search, self._installs))
 
     def restarts(self, role: str) -> bool:
         return self.needs_reboot or role in self.outdated
@@ -43,3 +71,12 @@ class Updates:
     def interrupts(self, role: str) -> bool:
         """Return whether a role is known to restart; a new library only shows after the update."""
         return self.will_reboot or self.restarts(role) or self.replaces(role)
+
+
+def read_updates(lines: Sequence[str]) -> Updates:
+    """Read the output of find_updates.sh; if it broke off, no part of it leads to new work."""
+    found = read_facts(Updates, facts_in(lines))
+    if found.complete:
+        return found
+    errors = [line for line in lines if line.startswith("E: ")] or found.source_errors or lines[-2:]
+    return Updates(unfinished=found.unfinished, errors=tuple(errors))

@@ -15,7 +15,7 @@ from roles.engine.ssh.sudo import reconnect
 from roles.engine.steps.changes import command, required
 from roles.system.steps import FETCH_TIMEOUT
 from roles.virtual_ip.moving import move_address
-from session_cluster.patch.facts import Updates
+from session_cluster.patch.facts import Updates, read_updates
 from session_cluster.patch.plan import is_primary, restart_error, shares_address
 from session_cluster.rollout.observing import goal_of
 from session_cluster.rollout.runner import Runner, StepError, read_again
@@ -26,20 +26,16 @@ from session_cluster.status.health import lasting_problems, peers
 BEFORE_REBOOT = "/run/session-cluster-rebooting"
 
 
-def find_updates(run: Run, member: Member) -> Updates:
+def find_updates(run: Run, member: Member, refreshes: bool = True) -> Updates:
     settings = run.settings
     variables = {
         "patch_updates": settings.patch_updates,
+        "refreshes": "yes" if refreshes else "no",
         "lock_timeout": str(settings.apt_lock_timeout),
         "roles": " ".join(run.cluster.roles(member)),
     }
     result = run.ask(member, "find_updates", variables, settings.apt_lock_timeout + FETCH_TIMEOUT)
-    if not result.succeeded:
-        raise RefusedError(
-            f"{member.name}: can't find its updates ({' / '.join(result.lines)}). Check "
-            "`apt-get update` there."
-        )
-    return read_facts(Updates, facts_in(result.lines))
+    return read_updates(result.lines)
 
 
 class HostPatch:
@@ -51,8 +47,10 @@ class HostPatch:
         # Redis before the app, and the app before nginx.
         self.roles = run.cluster.roles(member)[::-1]
         self._left = set[str]()
+        self._errors: tuple[str, ...] = ()
 
-    def patch(self) -> None:
+    def patch(self) -> Updates:
+        """Patch the host, and return what it reports afterwards."""
         run, member = self.run, self.member
         try:
             if self.updates.is_due:
@@ -68,6 +66,13 @@ class HostPatch:
             service = archive_service(run, facts.release, run.decision.java(member))
             required(run, member, "background", service)
             self.host.log("makes a new class archive in the background")
+        # The same lists, so that an update that appears meanwhile is no failure.
+        after = find_updates(run, member, refreshes=not self.updates.complete)
+        after = replace(after, source_errors=after.source_errors or self.updates.source_errors)
+        # apt may have listed nothing while dpkg was interrupted.
+        if self.updates.unfinished and not self.updates.packages and after.packages:
+            return HostPatch(run, member, after).patch()
+        return replace(after, install_errors=self._errors)
 
     def _update_and_return(self) -> None:
         run, member, is_resumed = self.run, self.member, self.updates.unfinished
@@ -82,13 +87,6 @@ class HostPatch:
         if self._left:
             self._require_health(peers(run, member), "has affected other hosts")
         command(run, member, f"rm {run.paths.state}/patching")
-        # apt may have listed nothing while dpkg was interrupted.
-        if (
-            is_resumed
-            and not self.updates.packages
-            and (more := find_updates(run, member)).packages
-        ):
-            HostPatch(run, member, more).patch()
 
     def _update(self, updates: Updates) -> None:
         self._leave(filter(updates.replaces, self.roles))
@@ -99,6 +97,9 @@ class HostPatch:
         }
         lines = required(self.run, self.member, "install_updates", variables)
         needs = read_facts(Updates, facts_in(lines))
+        self._errors = needs.install_errors
+        if needs.unsafe_to_reboot:
+            needs = replace(needs, needs_reboot=False)
         self._leave(filter(needs.restarts, self.roles))
         if needs.needs_reboot:
             self._reboot()

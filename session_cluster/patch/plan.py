@@ -89,6 +89,8 @@ def sentences(
     work = {
         "completes the last patch": updates.unfinished,
         f"updates {len(updates.packages)} of its packages ({names})": updates.packages,
+        "completes an interrupted installation": updates.half_installed,
+        "installs needrestart, to find services that need a restart": updates.lacks_needrestart,
         "reboots" if updates.will_reboot else f"restarts {' and '.join(restarts)}": restarts,
         "makes a new class archive": facts.wants_archive,
     }

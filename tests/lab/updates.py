@@ -2,29 +2,38 @@
 
 from tests.lab.rig import Rig
 
-# Containers boot no kernel of their own, so a small package stands in for Debian's.
-KERNEL = """set -e; mkdir -p /srv/updates/kernel/DEBIAN /srv/updates/kernel/boot; cd /srv/updates
+# `build NAME VERSION [FIELD]` makes a package from the folder NAME_VERSION, and `offer SOURCE LABEL
+# FILE...` publishes packages.
+TOOLS = """set -e; mkdir -p /srv/updates; cd /srv/updates
 build() {
-    printf '%s\\n' 'Package: linux-image-lab' "Version: $1" 'Architecture: all' \
-        'Maintainer: lab' 'Description: kernel' >kernel/DEBIAN/control
-    dpkg-deb --build kernel kernel.deb
+    mkdir -p $1_$2/DEBIAN
+    printf '%s\\n' "Package: $1" "Version: $2" 'Architecture: all' 'Maintainer: lab' \
+        'Description: test' ${3:+"$3"} >$1_$2/DEBIAN/control
+    dpkg-deb --build $1_$2 $1_$2.deb
 }
-rm -f kernel/boot/*; build 1; dpkg -i kernel.deb
-touch kernel/boot/vmlinuz-2; build 2
 sum() { sha256sum $1 | cut -d' ' -f1; }
-{
-    cat kernel/DEBIAN/control; echo 'Filename: ./kernel.deb'
-    echo "Size: $(wc -c <kernel.deb)"; echo "SHA256: $(sum kernel.deb)"
-} >Packages
-printf '%s\\n' 'Label: Debian-Security' "Date: $(date -Ru)" SHA256: \
-    " $(sum Packages) $(wc -c <Packages) Packages" >Release
-echo 'deb [trusted=yes] file:/srv/updates ./' >/etc/apt/sources.list.d/updates.list"""
+offer() (
+    source=$1 label=$2; shift 2; mkdir -p $source; cp "$@" $source; cd $source
+    for file; do
+        dpkg-deb -f $file
+        printf '%s\\n' "Filename: ./$file" "Size: $(wc -c <$file)" "SHA256: $(sum $file)" ''
+    done >Packages
+    printf '%s\\n' "Label: $label" "Date: $(date -Ru)" SHA256: \
+        " $(sum Packages) $(wc -c <Packages) Packages" >Release
+    echo "deb [trusted=yes] file:$PWD ./" >/etc/apt/sources.list.d/lab-$source.list
+)
+"""
+# Containers boot no kernel of their own, so small packages stand in for Debian's.
+KERNEL = """build linux-image-lab 1; dpkg -i linux-image-lab_1.deb
+mkdir -p linux-image-lab-2_2/boot; touch linux-image-lab-2_2/boot/vmlinuz-2
+build linux-image-lab-2 2; build linux-image-lab 2 'Depends: linux-image-lab-2'
+offer kernel Debian-Security linux-image-*_2.deb"""
 
 
 def offer_kernel(rig: Rig, *hosts: str) -> None:
     """Offer a new kernel as a security update."""
     for host in hosts:
-        rig.run(host, KERNEL)
+        rig.run(host, TOOLS + KERNEL)
 
 
 def outdate(rig: Rig, group: str, package: str) -> None:

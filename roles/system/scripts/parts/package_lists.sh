@@ -23,8 +23,11 @@ holder() {
     done
 }
 
+# The URL of a source may contain a password, and servers and packages print in any encoding.
+printable() { LC_ALL=C tr -cd '\n -~' | sed 's|//[^/ ]*@|//|g'; }
+
 fetch() {
-    LC_ALL=C apt-get update -qq -o APT::Update::Error-Mode=any >"$work/said" 2>&1
+    said=$(LC_ALL=C apt-get update -qq -o APT::Update::Error-Mode=any 2>&1)
 }
 
 # If a lock is still held after SECONDS, prints `held COMMAND (process PID), which holds LOCK` and returns
@@ -36,9 +39,9 @@ refresh_package_lists() { # refresh_package_lists SECONDS
         found=$(holder)
         if [ -z "$found" ]; then
             ! fetch || return 0
-            if ! grep -q 'Could not get lock' "$work/said"; then
-                # The URL of a source may contain a password.
-                grep '^[EW]:' "$work/said" | tail -n 4 | sed 's|//[^/@ ]*@|//|g' || true
+            said=$(say "$said" | printable)
+            if ! say "$said" | grep -q 'Could not get lock'; then
+                { say "$said" | grep '^[EW]:' || say "apt-get update failed"; } | tail -n 8
                 return 0
             fi
             # Another process has locked the lists since the check.

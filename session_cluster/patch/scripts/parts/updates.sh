@@ -1,44 +1,83 @@
-# shellcheck shell=sh disable=SC2154
-# Finds a host's updates, and what earlier ones still need. The kit needn't have installed those.
+# shellcheck shell=sh disable=SC2154,SC2086
+# Asks apt which updates a host has, and why it leaves some out.
+unpinned="-o Dir::Etc::Preferences=/dev/null -o Dir::Etc::PreferencesParts=/dev/null -o APT::Default-Release="
+with_phased="-o APT::Get::Always-Include-Phased-Updates=true"
+# With --mark-auto, a package that is already installed keeps its mark, whether automatic or manual.
+updating="install --only-upgrade --mark-auto --no-remove --no-install-recommends"
 
-# A new kernel is a new package that an installed one depends on. Packages on hold stay as they are.
-list_updates() { # writes the packages to $work/updates
-    LC_ALL=C apt-get --simulate --with-new-pkgs upgrade >"$work/simulated" 2>&1 || {
-        say "$(tail -n 3 "$work/simulated")"
-        exit 1
-    }
-    awk '$1 == "Inst" && $3 ~ /^\[/ && (only == "all" || /\([^)]*-[Ss]ecurity/) { print $2 }' \
-        only="$patch_updates" "$work/simulated" >"$work/updates"
+half_installed() {
+    dpkg-query -W -f '${Package} ${Status}\n' | awk '$4 ~ /^(half-|unpacked|triggers-)/ { print $1 }'
 }
 
-# dpkg keeps a file's modification time, so only the time of its last status change tells.
-changed_since_start() { # changed_since_start PROCESS FILE...
-    started=$(LC_ALL=C ps -o lstart= -p "$1") || return 1
+# Unlike `apt list`, apt-mark prints plain names, with the architecture if it is a foreign one.
+upgradable() { # upgradable OPTION...
+    apt-mark "$@" showauto '?upgradable' && apt-mark "$@" showmanual '?upgradable'
+}
+
+# A package has a fix if it is upgradable from the security sources alone, whichever source has its newest version.
+# apt's search patterns can neither match a label nor compare versions.
+with_security_fix() {
+    lists=$(apt-get indextargets --format '$(FILENAME) $(LABEL) $(SUITE) $(CODENAME)' 'Created-By: Packages') || return
+    lists=$(say "$lists" | awk '/ .*-[Ss]ecurity/ { print $1 }')
+    [ -n "$lists" ] || return 0
+    mkdir "$work/lists" && ln -s $lists "$work/lists" &&
+        upgradable $unpinned -o Dir::State::Lists="$work/lists" -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache=
+}
+
+simulate() { # simulate ARGUMENT...: sets `simulated` to apt's steps, and `possible` to the packages that it updates
+    simulated=$(apt-get --simulate --allow-change-held-packages --allow-downgrades "$@")
+    possible=$(say "$simulated" | awk '$1 == "Inst" && $3 ~ /^\[/ { print $2 }')
+}
+
+take() { # take NAMES: moves those that are in `left` to `taken`
+    taken=$(say "$left" | grep -Fx -e "$1") || true
+    left=$(say "$left" | grep -Fxv -e "$1") || true
+}
+
+print_each() { # print_each FACT NAMES
+    for name in $2; do say "$1 $name"; done
+}
+
+# A new kernel is a new package that an installed one depends on.
+try_upgrade() { # try_upgrade OPTION...
+    simulate --with-new-pkgs --no-install-recommends "$@" upgrade
+    take "$possible"
+}
+
+blame() { # blame REASON OPTION...: the updates that are left, but possible with these options
+    reason=$1
     shift
-    [ -n "$(find "$@" -maxdepth 0 -newerct "$started 2 seconds" 2>/dev/null)" ]
+    [ -n "$left" ] || return 0
+    try_upgrade "$@"
+    print_each "$reason" "$taken"
 }
 
-units_of() { # units_of ROLE
-    case "$1" in
-    lb) echo nginx keepalived ;;
-    app) echo "$app_name@blue $app_name@green"; [ -e "$slots" ] || echo "$unit" ;;
-    redis) echo "$redis_server $sentinel_service" ;;
-    esac
-}
+print_updates() {
+    candidates=$(upgradable)
+    if [ "$patch_updates" = all ]; then
+        left=$(upgradable $unpinned)
+        left=$(printf '%s\n' $left $candidates | sort -u)
+        try_upgrade
+        # Without the downgrades that a pin asks for.
+        possible=$taken
+    else
+        left=$(with_security_fix)
+        [ -d "$work/lists" ] || say "lacks_security_source yes"
+        # A fix doesn't wait for the phasing of a later version.
+        try_upgrade $with_phased
+        # The fixes may need newer versions of other packages, which can restart a service too.
+        simulate $with_phased $updating $taken
+    fi
+    print_each update "$possible"
+    say "$simulated" | sed -nE "s/^Inst $redis_server [^(]*\(([0-9]+:)?([0-9]+\.[0-9]+).*/redis_version \2/p"
 
-is_outdated() { # is_outdated UNIT
-    process=$(systemctl show -p MainPID --value "$1")
-    grep -s ' r-xp .* /\(usr\|lib\|opt\)/' "/proc/$process/maps" >"$work/maps" || return 1
-    # shellcheck disable=SC2046
-    grep -q '(deleted)$' "$work/maps" || changed_since_start "$process" $(awk '{ print $6 }' "$work/maps")
-}
-
-print_needs() {
-    # Debian only writes the first file if unattended-upgrades is installed.
-    if [ -e /run/reboot-required ] || changed_since_start 1 /boot/vmlinu?-*; then say "needs_reboot yes"; fi
-    for role in $roles; do
-        for each in $(units_of "$role"); do
-            ! is_outdated "$each" || say "outdated $role"
-        done
-    done
+    # Each option also frees the packages that wait for one that is phased, held or pinned.
+    take "$(apt-mark showhold)"
+    print_each on_hold "$taken"
+    blame phased $with_phased
+    blame on_hold $with_phased --ignore-hold
+    blame pinned $with_phased --ignore-hold $unpinned
+    take "$candidates"
+    print_each kept_back "$taken"
+    print_each pinned "$left"
 }
