@@ -44,7 +44,9 @@ def _plan(run: Run) -> dict[Member, Updates]:
             if error := restart_error(cluster, all_facts, each, role, updates[each]):
                 raise RefusedError(error)
         lines += sentences(cluster, each, all_facts[each], updates[each])
-    if not order and all(each.is_up_to_date for each in updates.values()):
+    if cluster.without:
+        lines.append(f"Not checked (without): {', '.join(sorted(cluster.without))}.")
+    elif not order and all(each.is_up_to_date for each in updates.values()):
         lines.append(f"All hosts are {_up_to_date(run)}.")
     for each, found in updates.items():
         lines += notes(each.name, found)

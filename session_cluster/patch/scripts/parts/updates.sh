@@ -17,6 +17,7 @@ upgradable() { # upgradable OPTION...
 # A package has a fix if it is upgradable from the security sources alone, whichever source has its newest version.
 # apt's search patterns can neither match a label nor compare versions.
 with_security_fix() {
+    # shellcheck disable=SC2016
     lists=$(apt-get indextargets --format '$(FILENAME) $(LABEL) $(SUITE) $(CODENAME)' 'Created-By: Packages') || return
     lists=$(say "$lists" | awk '/ .*-[Ss]ecurity/ { print $1 }')
     [ -n "$lists" ] || return 0

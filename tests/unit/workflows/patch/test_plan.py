@@ -6,6 +6,7 @@ import pytest
 
 from roles.engine.errors import RefusedError
 from session_cluster.cluster.facts import parse_facts
+from session_cluster.patch import steps
 from session_cluster.patch.facts import Updates
 from session_cluster.patch.plan import patch_order, restart_error, sentences
 from session_cluster.status.health import refuse_unhealthy
@@ -64,6 +65,18 @@ def test_plan_names_the_cost_of_a_reboot_without_a_spare():
 def test_window_is_in_utc_and_may_include_midnight(window, time, is_open):
     now = datetime.fromisoformat(f"2026-12-24T{time}")
     assert (cluster(patch_window=window).settings.window_error(now) is None) == is_open
+
+
+@pytest.mark.parametrize(
+    ("without", "plan"),
+    [("", "All hosts are up to date."), ("app2", "Not checked (without): app2.")],
+)
+def test_host_that_is_left_out_is_not_called_up_to_date(hosts, monkeypatch, caplog, without, plan):
+    monkeypatch.setattr(steps, "refuse_unhealthy", lambda run, members: None)
+    hosts.answers["find_updates"] = ["complete yes"]
+    with caplog.at_level("INFO", logger="pyinfra"):
+        steps._plan(hosts.run("patch", without=without))
+    assert [line.strip() for line in caplog.messages] == [plan]
 
 
 def test_release_of_an_interrupted_deploy_is_not_started(hosts):
