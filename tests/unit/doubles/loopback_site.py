@@ -1,64 +1,133 @@
-"""A site whose hosts are SSH servers on loopback, or closed ports."""
+"""Run the kit's nginx site in a real nginx on loopback, with fake app servers."""
 
-import subprocess
-from collections.abc import Callable, Iterator
+import json
+import socket
+import ssl
+from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass, field
 from pathlib import Path
+from threading import Thread
+from typing import Any
 
-from paramiko import ECDSAKey
+import httpx
+from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 
-from session_cluster.check.processes import unused_port
-from tests.unit.doubles.loopback_deploy import Groups, run
-from tests.unit.doubles.ssh_server import LOOPBACK, Shell, ssh_server
+from roles.lb.backends import Balancing
+from roles.lb.nginx_features import HostNginx
+from roles.lb.settings import LbSettings
+from roles.lb.site import ERROR_PAGES, error_page, render_default
+from tests.unit.doubles.edge_app import EdgeApp
+from tests.unit.doubles.lb import SERVERS, lb_settings, nginx, site_text, upstream_text
+from tests.unit.doubles.loopback_nginx import reload_nginx, running_nginx, unused_port
 
-KEY = ECDSAKey.generate()
-HOSTS = {"lb1": "lb", "app1": "app", "app2": "app", "redis1": "redis"}
+LOGS_WITHIN_SECONDS = 10
+# The features of this machine's nginx, which is Debian 12's.
+HERE = nginx(ipv6=False, buffers_answers=False, says_http2=False)
 
 
-class Site:
-    """A cluster in which only some hosts respond, each on its own loopback port."""
+@dataclass
+class Edge:
+    """A load balancer on loopback and its app servers."""
 
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        for name, text in {"config": "", "known_hosts": ""}.items():
-            (folder / name).write_text(text)
-        KEY.write_private_key_file(str(folder / "id"))
-        self.closed_port = unused_port()
-        self.host_data: dict[str, object] = {}
-
-    @contextmanager
-    def groups(self, **shells: Callable[[], Shell]) -> Iterator[Groups]:
-        """Start SSH servers for the hosts with a shell; the others refuse connections."""
-        with ExitStack() as stack:
-            ports = {
-                name: stack.enter_context(ssh_server(KEY, shell)) for name, shell in shells.items()
-            }
-            groups: dict[str, dict[str, dict[str, object]]] = {"lb": {}, "app": {}, "redis": {}}
-            for number, (name, group) in enumerate(HOSTS.items(), 1):
-                port = ports.get(name, self.closed_port)
-                groups[group][name] = {"address": f"192.0.2.{number}", "ssh_port": port}
-                groups[group][name] |= self.ssh_options | self.host_data
-            yield groups
-
-    def run(
-        self, *arguments: str, **shells: Callable[[], Shell]
-    ) -> subprocess.CompletedProcess[str]:
-        """Run pyinfra and return its result."""
-        with self.groups(**shells) as groups:
-            result = run(self.folder, groups, *arguments)
-        assert "Traceback" not in result.stdout + result.stderr
-        return result
+    settings: LbSettings
+    port: int
+    apps: tuple[EdgeApp, ...]
+    folder: Path
+    _stack: ExitStack = field(default_factory=ExitStack)
 
     @property
-    def ssh_options(self) -> dict[str, object]:
-        return {
-            "ssh_hostname": LOOPBACK,
-            "ssh_key": str(self.folder / "id"),
-            "ssh_config_file": str(self.folder / "config"),
-            "ssh_known_hosts_file": str(self.folder / "known_hosts"),
-            "ssh_strict_host_key_checking": "no",
-        }
+    def url(self) -> str:
+        return f"http://127.0.0.1:{self.port}"
 
-    @property
-    def advice(self) -> str:
-        return f"does not answer at {LOOPBACK}, port {self.closed_port}: check that it runs"
+    def begun(self, request: str) -> int:
+        """Return how many times the apps began to handle a request, such as "GET /vanish"."""
+        return sum(app.begun[request] for app in self.apps)
+
+    def say(self, text: str) -> str:
+        """Send text that httpx wouldn't send, unchanged, and return the whole response."""
+        with socket.create_connection(("127.0.0.1", self.port), timeout=10) as connection:
+            connection.sendall(text.encode())
+            with connection.makefile("rb") as answer:
+                return answer.read().decode()
+
+    def stop(self, number: int) -> None:
+        """Stop an app, so that its port refuses connections."""
+        self.apps[number].shutdown()
+        self.apps[number].server_close()
+
+    def mark_down(self, name: str) -> None:
+        """Take a server out of rotation, as before a restart."""
+        upstream = self.folder / "upstream.conf"
+        number = list(SERVERS).index(name)
+        there = f"server 127.0.0.1:{self.apps[number].server_port} "
+        lines = upstream.read_text().splitlines()
+        marked = [f"{line[:-1]} down;" if there in line else line for line in lines]
+        upstream.write_text("\n".join(marked))
+        reload_nginx(self.folder)
+
+    def log(self, count: int) -> list[dict[str, str]]:
+        """Return the access log once it has `count` entries.
+
+        nginx writes an entry only after the response.
+        """
+        name = Path(f"{self.settings.app_name}.access.json.log")
+
+        @retry(
+            stop=stop_after_delay(LOGS_WITHIN_SECONDS),
+            wait=wait_fixed(0.02),
+            retry=retry_if_result(lambda lines: len(lines) < count),
+        )
+        def lines() -> list[str]:
+            return (self.folder / name).read_text().splitlines()
+
+        return [json.loads(line) for line in lines()]
+
+
+@contextmanager
+def edge(
+    folder: Path,
+    balancing: Balancing = "round_robin",
+    on: HostNginx = HERE,
+    down: tuple[str, ...] = (),
+    maintenance: bool = False,
+    **changes: Any,
+) -> Iterator[Edge]:
+    """Start nginx and the app servers of a site with these settings."""
+    port = unused_port()
+    folder.mkdir(exist_ok=True)
+    settings = lb_settings(http_port=port, **changes)
+    with ExitStack() as stack:
+        apps = tuple(map(EdgeApp, SERVERS))
+        for app in apps:
+            stack.callback(app.let_go.set)
+            Thread(target=app.serve_forever, args=[0.01], daemon=True).start()
+            stack.callback(app.server_close)
+            stack.callback(app.shutdown)
+        servers = {app.name: f"127.0.0.1:{app.server_port}" for app in apps}
+        upstream = upstream_text(settings, balancing, down, servers)
+        site = site_text(settings, on, maintenance, ["/actuator"])
+        if settings.server_names:
+            site += "".join(render_default(settings, on, at) for at in settings.listen_ports)
+        site = site.replace(settings.paths.nginx_secrets, str(folder))
+        site = site.replace(settings.paths.hold_socket, f"{folder}/hold")
+        site = site.replace(settings.paths.error_pages, f"{folder}/errors")
+        (folder / "errors").mkdir()
+        for status in ERROR_PAGES:
+            page = error_page(status, settings.error_pages)
+            (folder / f"errors/{status}.html").write_text(page)
+        stack.enter_context(running_nginx(folder, upstream, site))
+        yield Edge(settings, port, apps, folder)
+
+
+@contextmanager
+def visitor(site: Edge, source: str | None = None, cookies: Any = None) -> Iterator[httpx.Client]:
+    """Open an HTTP client for the load balancer; `source` is the client's address, if given."""
+    # By default httpx loads all CAs for each client, which is slow.
+    transport = httpx.HTTPTransport(
+        verify=ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), local_address=source
+    )
+    with httpx.Client(
+        base_url=site.url, timeout=10, transport=transport, cookies=cookies
+    ) as client:
+        yield client

@@ -6,7 +6,7 @@ from functools import partial
 import pytest
 
 from lab.commands import BIN
-from tests.unit.doubles.loopback_site import HOSTS, Site
+from tests.unit.doubles.ssh_site import HOSTS, Site
 from tests.unit.doubles.ssh_server import Shell
 
 pytestmark = pytest.mark.thorough

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from tests.unit.doubles.loopback_deploy import run
-from tests.unit.doubles.loopback_site import HOSTS, Site
+from tests.unit.doubles.ssh_site import HOSTS, Site
 from tests.unit.doubles.role import FRESH_HOST
 from tests.unit.doubles.ssh_server import Shell
 
