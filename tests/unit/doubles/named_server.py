@@ -52,9 +52,11 @@ class _Visit(StreamRequestHandler):
         self.server.context.set_servername_callback(keep)
         try:
             with self.server.context.wrap_socket(self.request, server_side=True) as line:
-                while not (received := b"".join(said.head)).endswith(b"\r\n\r\n"):
-                    said.head.append(line.recv(4096))
-                assert received
+                while not b"".join(said.head).endswith(b"\r\n\r\n"):
+                    if not (received := line.recv(4096)):
+                        # The client only wanted the certificate.
+                        return
+                    said.head.append(received)
                 line.sendall(ANSWER)
         except ssl.SSLError:
             # The client doesn't trust the certificate, and has closed the connection.
