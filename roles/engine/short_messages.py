@@ -19,11 +19,7 @@ def may_be_secret(key: str) -> bool:
 
 def shown(value: object) -> str:
     """Return a value as it is written in Python."""
-    try:
-        return shortened(LOGIN_IN_URL.sub("…@", repr(value)))
-    except ValueError:
-        # Python doesn't print numbers with thousands of digits.
-        return "a huge number"
+    return shortened(LOGIN_IN_URL.sub("…@", repr(value)))
 
 
 def shortened(text: object, most: int = LONGEST_VALUE) -> str:

@@ -6,8 +6,8 @@ from functools import partial
 import pytest
 
 from lab.commands import BIN
-from tests.unit.doubles.ssh_site import HOSTS, Site
 from tests.unit.doubles.ssh_server import Shell
+from tests.unit.doubles.ssh_site import HOSTS, Site
 
 pytestmark = pytest.mark.thorough
 

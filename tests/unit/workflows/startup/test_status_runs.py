@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 from tests.unit.doubles.loopback_deploy import run
-from tests.unit.doubles.ssh_site import HOSTS, Site
 from tests.unit.doubles.role import FRESH_HOST
 from tests.unit.doubles.ssh_server import Shell
+from tests.unit.doubles.ssh_site import HOSTS, Site
 
 pytestmark = pytest.mark.thorough
 

@@ -71,6 +71,4 @@ def test_state_is_critical_only_if_visitors_are_affected(facts, data, expected):
 def test_wrong_command_line_is_unknown():
     command = [BIN / "session-cluster", "status", "--check", "none.py"]
     ended = subprocess.run(command, capture_output=True, text=True, check=False)
-    assert ended.returncode == 3 and ended.stdout.startswith(
-        "UNKNOWN: Error: The inventory none.py"
-    )
+    assert ended.returncode == 3 and ended.stdout.startswith("UNKNOWN: The inventory none.py")

@@ -39,9 +39,9 @@ from tests.unit.doubles.examples import defaults
         ([{"get": "/{order}"}], "not {order}"),
         ([{"get": "/{o}", "takes": {"o": "(.)"}}], "not {o}"),
         ([{"get": "/", "takes": {"a": "(a{99999999999999})"}}], "expected names"),
-        ([{"get": "/", "takes": {"a": "(" * 2000}}], "(((…: expected names"),
+        ([{"get": "/", "takes": {"a": "(" * 2000}}], "(((': expected names"),
         ([{"post": "/", "json": {1}}, {"get": "/"}], "step 1 has json {1}: expected strings"),
-        ([{"get": "/", "status": 10**5000}], "step 1 has status a huge number"),
+        ([{"get": "/", "status": 10**5000}], "more than 1000 digits"),
     ],
 )
 def test_invalid_journey_is_refused_with_the_reason(steps: Any, message: str) -> None:
