@@ -80,7 +80,7 @@ scratch_database_password_from = ""
 # new VM updates itself at its first boot.
 apt_lock_timeout = 300
 
-# How long a run waits for another one that holds the deploy lock, in seconds (3600 at most); 0 fails
+# How long a run waits for another that holds the deploy lock, in seconds (3600 at most); 0 fails
 # at once, as `restore` and `retire` always do. Useful for pipelines that may start two at a time.
 lock_wait = 0
 
