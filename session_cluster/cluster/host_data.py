@@ -10,6 +10,7 @@ from roles.engine.short_messages import shown
 from roles.engine.spelling import spelled
 from roles.engine.text_files import is_one_line
 from roles.engine.value_limits import beyond_limits
+from session_cluster.cluster.journey import size_error
 from session_cluster.cluster.path_settings import PATHS
 
 # A file name may have any bytes, and YAML escapes them.
@@ -20,6 +21,8 @@ NUMBERS = ("ssh_connect_retries", "ssh_connect_retry_min_delay", "ssh_connect_re
 def data_error(data: Mapping[str, Any]) -> str | None:
     """Report the first value that is beyond the limits or no use for a login; None if none is."""
     for key, value in data.items():
+        if key == "journey" and (error := size_error(value)):
+            return error
         if problem := beyond_limits(value, allows_any_text=key in ANY_TEXT):
             return f"{key} {problem}: correct its value."
         # pyinfra takes every empty value for one that is not set.

@@ -194,15 +194,20 @@ def _check(steps: list[Step]) -> list[Step]:
 
 
 def _steps(supplied: Any) -> Any:
-    """Accept a single step as a journey, and check the limits before anything walks through it."""
-    steps = [supplied] if isinstance(supplied, dict) else supplied
+    """Accept a single step as a journey."""
+    return [supplied] if isinstance(supplied, dict) else supplied
+
+
+def size_error(supplied: Any) -> str | None:
+    """Report a journey beyond the limits; call it before anything else walks through one."""
+    steps = _steps(supplied)
     if isinstance(steps, list | tuple) and len(steps) > MOST_STEPS:
-        raise ValueError(f"at most {MOST_STEPS:,} steps, not {len(steps):,}")
+        return f"journey is too large: expected at most {MOST_STEPS:,} steps, not {len(steps):,}."
     try:
         Allowance(JOURNEY_SIZE).measure(steps)
     except LimitError as error:
-        raise ValueError(error) from None
-    return steps
+        return f"journey is too large: expected {error}."
+    return None
 
 
 Journey = Annotated[list[Step], BeforeValidator(_steps), AfterValidator(_check)]

@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 from pydantic import ValidationError
 
 from roles.app.limits import MB
+from session_cluster.cluster.host_data import data_error
 from session_cluster.cluster.journey import METHODS, journey_sentence, read_journey, substitute
 
 TEXTS = st.text(max_size=5) | st.sampled_from(
@@ -32,6 +33,8 @@ JOURNEYS = VALUES | STEPS | st.lists(STEPS, max_size=2).map(lambda steps: [*step
 
 
 def refusal(journey: Any) -> str | None:
+    if error := data_error({"journey": journey}):
+        return error
     try:
         steps = read_journey(journey)
     except ValidationError as refused:
@@ -73,7 +76,7 @@ def nested(levels: int, width: int) -> Any:
     ],
 )
 def test_journey_beyond_a_limit_is_refused(journey: Any, expected: str) -> None:
-    assert refusal(journey) == f"Value error, at most {expected}"
+    assert data_error({"journey": journey}) == f"journey is too large: expected at most {expected}."
 
 
 def test_journey_may_have_a_thousand_steps() -> None:
