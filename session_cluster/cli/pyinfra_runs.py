@@ -102,6 +102,8 @@ def journal_command(app_name: str, follows: bool, lines: int | None, since: str 
         *(f"_SYSTEMD_UNIT={unit}" for unit in slots),
         *("+", *(f"UNIT={unit}" for unit in slots)),
         *("+", f"_SYSTEMD_UNIT={app_name}.service", "_COMM=java"),
+        # What other services log about the app, which `journalctl -u` shows too.
+        *("+", f"OBJECT_SYSTEMD_UNIT={app_name}.service", "_UID=0"),
     ]
     options = [*([f"--since={since}"] if since else []), *(["--follow"] if follows else [])]
     journal = shlex.join(["journalctl", "--no-pager", *options, *matches])
