@@ -39,8 +39,10 @@ def add(found: Sequence[HostKey]) -> None:
     for host in found:
         first = host.files[0]
         first.parent.mkdir(parents=True, exist_ok=True)
+        known = first.read_bytes() if first.exists() else b""
         with first.open("a", encoding="utf-8") as file:
-            file.write(host.line)
+            # Editors may leave the last line open.
+            file.write(host.line if known[-1:] in (b"", b"\n") else f"\n{host.line}")
 
 
 def compare(inventory: str, adds_keys: bool) -> bool:

@@ -82,11 +82,12 @@ def test_new_keys_are_shown_and_only_added_with_add_option(site: HostKeyServers)
         (row,) = (line for line in shown.stdout.splitlines() if name in line.split())
         assert key.fingerprint in row and "new" in row.split()
     assert "Compare each new fingerprint with the host's own" in shown.stdout
+    site.known_hosts.write_text("# An open line")
     with site.started() as ports:
         added = site.run(ports, "--add")
     assert added.returncode == 0, added.stdout + added.stderr
     expected = {site.known_hosts_line(name, port) for name, port in ports.items()}
-    assert set(site.known_hosts.read_text().splitlines(keepends=True)) == expected
+    assert set(site.known_hosts.read_text().splitlines(keepends=True)[1:]) == expected
 
 
 def test_changed_key_is_reported_and_not_added(site: HostKeyServers) -> None:

@@ -1,10 +1,13 @@
 """Logs in to the hosts of an inventory with OpenSSH."""
 
 import os
+import re
 import shlex
 import subprocess
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
+from hashlib import sha256
 from os.path import expanduser
 from pathlib import Path
 from tempfile import TemporaryDirectory, TemporaryFile
@@ -26,6 +29,8 @@ SSH_OPTIONS = {
 PASSWORDS = ("ssh_password", "ssh_key_password")
 # More than the time-outs of the connections to the host and to a jump host.
 LIMIT_SECONDS = 30
+# What ssh reads as a quote, an escape, a token, a variable or a pattern in a path.
+SPECIAL = re.compile(r'["\\%$*?\[\n]')
 
 
 def ssh_folder() -> "TemporaryDirectory[str]":
@@ -37,7 +42,7 @@ def ssh_folder() -> "TemporaryDirectory[str]":
 
 
 def render_ssh_config(host: InventoryHost, route: Route, folder: Path) -> str:
-    """Return OpenSSH's configuration for a host, with a shared connection in `folder`.
+    """Return OpenSSH's configuration for a host, with a shared connection and links in `folder`.
 
     Raises RefusedError for a host that needs a password: there is no one to type it.
     """
@@ -49,7 +54,7 @@ def render_ssh_config(host: InventoryHost, route: Route, folder: Path) -> str:
     lines = [
         # The name that pyinfra looks up, so that the same blocks of the configuration apply.
         f'Host "{route.end.name}"',
-        *_options(host.data),
+        *_options(host.data, folder),
         # Not for jump hosts: one host would be reached over the connection of another, which may
         # end first.
         "    ControlMaster auto",
@@ -58,24 +63,35 @@ def render_ssh_config(host: InventoryHost, route: Route, folder: Path) -> str:
         "    BatchMode yes",
         "    LogLevel ERROR",
         "    ConnectTimeout 5",
-        f'    Include "{route.configuration}"',
+        f'    Include "{_in_plain_folder(route.configuration, folder)}"',
         *([] if host.data.get("ssh_config_file") else ["    Include /etc/ssh/ssh_config"]),
     ]
     return "\n".join(lines) + "\n"
 
 
-def _options(data: Mapping[str, Any]) -> list[str]:
+def _options(data: Mapping[str, Any], folder: Path) -> list[str]:
     return [
-        f'    {option} "{_absolute(key, data[key])}"'
+        f'    {option} "{_value(key, data[key], folder)}"'
         for key, option in SSH_OPTIONS.items()
         if data.get(key)
     ]
 
 
-def _absolute(key: str, value: Any) -> str:
-    is_file = key in ("ssh_key", "ssh_known_hosts_file")
+def _value(key: str, value: Any, folder: Path) -> str:
+    if key not in ("ssh_key", "ssh_known_hosts_file"):
+        return str(value)
     # In paths, ssh expands tokens such as %h.
-    return str(BASE / expanduser(value)).replace("%", "%%") if is_file else str(value)
+    return _in_plain_folder(BASE / expanduser(value), folder).replace("%", "%%")
+
+
+def _in_plain_folder(file: Path, folder: Path) -> str:
+    """Return a file's path, through a link if its folder's name has what ssh can't escape."""
+    if not SPECIAL.search(str(file.parent)):
+        return str(file)
+    link = folder / sha256(bytes(file.parent)).hexdigest()[:16]
+    with suppress(FileExistsError):
+        link.symlink_to(file.parent)
+    return str(link / file.name)
 
 
 @dataclass(frozen=True)

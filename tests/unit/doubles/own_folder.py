@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from lab.commands import BIN
+from tests.unit.doubles.jars import write_jar
 
 # SSH runs this instead of opening a connection.
 NO_CONNECTION = "ProxyCommand false\n"
@@ -33,6 +34,7 @@ class OwnFolder:
         self.write("ssh_config", NO_CONNECTION)
         self.write("known_hosts", "")
         self.write("production.py", 'lb = app = redis = [("one", {"address": "192.0.2.1"})]\n')
+        write_jar(self.path / "a.jar")
         self.configure("")
 
     def write(self, name: str, text: str) -> None:
@@ -40,7 +42,7 @@ class OwnFolder:
 
     def configure(self, lines: str) -> None:
         self.write("group_data/all.py", 'ssh_config_file = "ssh_config"\n')
-        self.write("group_data/production.py", f'app_name = "shop"\n{lines}\n')
+        self.write("group_data/production.py", f'app_name = "shop"\napp_jar = "a.jar"\n{lines}\n')
 
     def run(self, *arguments: str, **variables: str) -> tuple[int, str]:
         """Return the exit code and the output of `session-cluster`."""

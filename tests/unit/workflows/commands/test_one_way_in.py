@@ -1,14 +1,22 @@
 """All commands find the same site, in any folder, and whatever else is in that folder."""
 
 import sys
+from functools import partial
 from importlib.metadata import packages_distributions
+from pathlib import Path
 
 import pytest
 
+from roles.engine.member import InventoryHost
+from roles.engine.ssh.login import ssh_folder
+from session_cluster.verify.target import write_logins
 from tests.unit.doubles.own_folder import UNREACHED, OwnFolder
+from tests.unit.doubles.ssh_server import LOOPBACK, Shell
+from tests.unit.doubles.ssh_site import KEY, Site
 
 pytestmark = pytest.mark.thorough
 
+AWKWARD_NAME = """it's "100%" $HOME, [a]@\\\\%*#"""
 # Libraries try to import these, and work without them.
 OPTIONAL = ("brotli", "brotlicffi", "gssapi", "h2", "invoke", "lxml", "winreg", "zstandard")
 # One command for each way of reading an inventory, and what it says about the unreachable host.
@@ -30,7 +38,7 @@ def reach_the_host(site, inventory="production.py"):
     assert site.run("schedule", inventory, "off")[0] == 0 and site.jobs() == []
 
 
-@pytest.mark.parametrize("name", ["""it's "100%" $HOME, [a]@\\\\%*#""", "-장바구니 caf\udce9"])
+@pytest.mark.parametrize("name", [AWKWARD_NAME, "-장바구니 caf\udce9"])
 def test_any_name_of_a_folder_works(tmp_path, name):
     reach_the_host(OwnFolder(tmp_path, name), f"~/{name}/production.py")
 
@@ -74,3 +82,21 @@ def test_link_to_an_inventory_has_its_own_settings(tmp_path, command):
 def test_options_that_select_nothing_are_refused(tmp_path, arguments, message):
     code, output = OwnFolder(tmp_path).run(arguments[0], "production.py", *arguments[1:])
     assert code == 1 and message in output
+
+
+def test_openssh_finds_its_files_in_any_folder(tmp_path):
+    folder = tmp_path / f"{AWKWARD_NAME} ${{HOME}}"
+    folder.mkdir()
+    site = Site(folder)
+    with site.groups(lb1=partial(Shell, "")) as groups:
+        port = groups["lb"]["lb1"]["ssh_port"]
+        host = InventoryHost(
+            "lb1", (), groups["lb"]["lb1"] | {"ssh_strict_host_key_checking": "yes"}
+        )
+        (folder / "known_hosts").write_text(
+            f"[{LOOPBACK}]:{port} {KEY.get_name()} {KEY.get_base64()}"
+        )
+        (folder / "id").chmod(0o600)
+        with ssh_folder() as private:
+            (login,) = write_logins([host], Path(private), {}).values()
+            assert login.run("-o", "ControlPath=none", "-o", "RemoteCommand=true", "-T") is None
