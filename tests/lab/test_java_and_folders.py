@@ -130,3 +130,5 @@ def test_app_starts_by_itself_as_soon_as_its_dependency_is_available(cluster: Ri
         wait_until_command_succeeds(cluster, check_readiness(cluster))
     finally:
         cluster.run("app1", f"rm -f {DROP_IN} {NEEDED_FILE} && systemctl daemon-reload")
+        # A later test's verification would report these crashes for ten minutes.
+        cluster.run("app1", "journalctl --rotate && journalctl --quiet --vacuum-size=1")
