@@ -53,7 +53,7 @@ class RedisCode:
 
 @dataclass(frozen=True)
 class OwnCode:
-    """What the app's own classes tell; `java` is None if none has a version.
+    """Facts from the app's own classes; `java` is None if no class has a version.
 
     `sets_up_redis`: Spring Session does so because of an annotation. Properties can't prevent that;
     only a ConfigureRedisAction bean of the app can.

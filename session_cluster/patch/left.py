@@ -1,4 +1,4 @@
-"""What a patch leaves on a host, in words."""
+"""Messages about the updates and restarts that `patch` has skipped."""
 
 from collections.abc import Iterator, Sequence
 

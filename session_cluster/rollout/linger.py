@@ -1,4 +1,4 @@
-"""How long a draining slot keeps its release: `linger`, or longer if the rollout needs that."""
+"""Calculates the draining time: `linger`, or the minimum that the rollout needs."""
 
 from session_cluster.cluster.settings import Settings
 from session_cluster.rollout.site import Plan, Step

@@ -102,9 +102,9 @@ def test_example_inventory_deploys_to_hardened_hosts_in_use(
     # This version of systemd can run the JAR's code in the sandbox too.
     trixie.wait_for_archive("app1")
     unpacked = trixie.run("app1", "cd /opt/shop/current && ls . lib && cat java.options")
-    has_archive = "app.jsa" in unpacked.split() and "SharedArchiveFile=/opt/shop/" in unpacked
-    # The archive has the lowest priority, so other labs on this machine can use up its time.
-    assert has_archive or "the host was too busy" in unpacked, unpacked
+    # java.options has the reason for a missing archive.
+    assert "app.jsa" in unpacked.split(), unpacked
+    assert "-XX:SharedArchiveFile=/opt/shop/releases/" in unpacked
     again = trixie.deploy_well(inventory=inventory, flags=["-y", "--diff", "-vvv", "--debug"])
     assert again.changed == {}
     outputs.append(again.output)

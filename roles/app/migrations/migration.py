@@ -35,7 +35,7 @@ class Migration:
 
     @property
     def is_outside(self) -> bool:
-        """Whether this is a location outside the JAR, such as filesystem:/srv/sql."""
+        """True for a location outside the JAR, such as filesystem:/srv/sql."""
         return self.is_opaque and ":" in self.file
 
 

@@ -1,4 +1,4 @@
-"""What a real Redis keeps of a snapshot before its sessions are restored."""
+"""A restore skips the copies of a rehearsal; tested with a real Redis."""
 
 from roles.engine.scripts import script_file
 from session_cluster.check.redis import local_redis

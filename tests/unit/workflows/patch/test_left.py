@@ -1,4 +1,4 @@
-"""What a patch says about the things that it leaves."""
+"""`patch` names what it has skipped."""
 
 import pytest
 
