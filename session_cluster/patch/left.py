@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
+from roles.engine.short_messages import shortened
 from session_cluster.patch.facts import Updates
 
 MOST_NAMES = 30
@@ -15,7 +16,7 @@ def _names(names: Sequence[str]) -> str:
 
 def _quoted(lines: Sequence[str]) -> str:
     text = " / ".join(dict.fromkeys(line.removeprefix("E: ").rstrip(".") for line in lines))
-    return text if len(text) <= MOST_CHARACTERS else f"{text[:MOST_CHARACTERS]} …"
+    return shortened(text, MOST_CHARACTERS)
 
 
 def notes(host: str, found: Updates) -> Iterator[str]:
