@@ -83,6 +83,13 @@ class Watch:
             return Verdict(self._crash, stays="the previous release has kept crashing too")
         return self.judge.of_crash(self._crash)
 
+    def _with_cause(self, found: Verdict) -> Verdict:
+        """Look once more, because a crash since the last look shows first by its errors."""
+        if self._crash:
+            return found
+        Group().map(self._find_crash, self.new)
+        return self._of_crash() or found
+
     def verdict(self, seconds: int) -> Verdict | None:
         """Watch for so long, or until the release is clearly worse; None if nothing is wrong."""
         addresses = {each.address for each in self.previous or self.new}
@@ -97,12 +104,12 @@ class Watch:
                 Group().map(self._find_crash, self.new)
                 counting.get()
                 if found := self._of_crash() or self.judge.of_errors():
-                    return found
+                    return self._with_cause(found)
                 if not journey.ready():
                     continue
                 error, left = journey.get(), end - monotonic()
                 if error and (found := self.judge.of_journey(error)):
-                    return found
+                    return self._with_cause(found)
                 # A journey that has failed without an excuse is repeated, even after the end.
                 if left <= 0 and (not error or self.judge.excused):
                     return self._last_word(error)

@@ -1,0 +1,66 @@
+"""The watch names a crash as the cause, even if it sees the crash's errors first."""
+
+from dataclasses import dataclass, field
+from time import time
+from types import SimpleNamespace
+from unittest.mock import Mock
+
+import pytest
+
+from session_cluster.reports.record import record_of
+from session_cluster.watch import watching
+from session_cluster.watch.witness import Look, Watched
+from tests.unit.doubles.access_logs import requests
+
+SERVER = Mock(url_address="192.0.2.11")
+SERVER.name = "app1"
+NEW, OLD = Watched(SERVER, "green", 18080), Watched(SERVER, "blue", 8080)
+
+
+@dataclass
+class FailingRelease:
+    """Its process is alive at each look, until the watch has seen the symptom."""
+
+    symptom: str
+    crashes: bool
+    suspicions: int = 0
+    at_first: Look = field(default_factory=Look)
+
+    def look(self, run, instance):
+        # A failed journey counts only the second time.
+        is_seen = self.suspicions >= {"errors": 1, "journey": 2}[self.symptom]
+        return Look(0) if self.crashes and is_seen else Look(4711, sessions=7)
+
+    def read(self, back, since):
+        if back or self.symptom != "errors":
+            return []
+        return [requests(9, 502, client=each, time=time(), to=NEW.address) for each in "abc"]
+
+    def visits(self, instance):
+        return SimpleNamespace(failed_journey=lambda: "refused" * (self.symptom == "journey"))
+
+    def outage(self):
+        self.suspicions += 1
+
+    def fails(self, path):
+        return True, False
+
+
+@pytest.mark.parametrize("crashes", [True, False])
+@pytest.mark.parametrize(
+    ("symptom", "fault"), [("errors", "27 of 27 requests failed"), ("journey", "the journey fails")]
+)
+def test_crash_between_two_looks_is_named_and_its_sessions_count(
+    monkeypatch, symptom, fault, crashes
+):
+    release = FailingRelease(symptom, crashes)
+    monkeypatch.setattr(watching, "look_at", release.look)
+    monkeypatch.setattr(watching, "Slots", lambda *_: release)
+    monkeypatch.setattr(watching, "AccessLog", lambda _, lb, end: Mock(lb=lb, read=release.read))
+    monkeypatch.setattr(watching, "LOOK_SECONDS", 0)
+    run = Mock(first_facts={}, cluster=Mock(lb=["lb1"]), lease=Mock(lost_on=None))
+
+    verdict = watching.Watch(run, [NEW], [OLD]).verdict(0)
+
+    assert verdict.fault.startswith("app1 (green) has crashed" if crashes else fault)
+    assert record_of(run).lost_sessions == [7] * crashes
