@@ -1,6 +1,7 @@
 """Forty visitors from several addresses, who request a page every second and note its status."""
 
-from contextlib import contextmanager, suppress
+from collections import Counter
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from itertools import cycle, islice
 from threading import Event, Thread
@@ -14,6 +15,7 @@ from session_cluster.visits.walk import StepFailedError
 from tests.lab.regulars import PATIENCE_SECONDS
 
 VISITORS = 40
+CUT_OFF = "cut off after a good status"
 
 
 @dataclass
@@ -21,6 +23,8 @@ class Noted:
     # When each request that failed has ended, and each that had to wait for a restart.
     errors: list = field(default_factory=list)
     waits: list = field(default_factory=list)
+    # What went wrong each time: a status, CUT_OFF, or the error of a request without a response.
+    faults: list = field(default_factory=list)
     requests: int = 0
     sessions_lost: int = 0
 
@@ -29,10 +33,23 @@ class Noted:
         last = max(self.errors, default=0)
         held = max((each for each in self.waits if each > last > 0), default=last)
         return (
-            f"{VISITORS} visitors, {self.requests} requests, {len(self.errors)} failed, "
+            f"{VISITORS} visitors, {self.requests} requests, failed: {dict(Counter(self.faults))}, "
             f"{self.sessions_lost} sessions lost; after the first error, the last came at "
             f"{last - first:.1f} s, and the last held request ended at {held - first:.1f} s"
         )
+
+
+def _fault_of(client, page):
+    response = None
+    try:
+        with client.stream("GET", page) as response:
+            response.read()
+    except httpx.HTTPError as error:
+        if response is None:
+            return repr(error)
+        if not response.is_server_error:
+            return CUT_OFF
+    return response.status_code if response.is_server_error else None
 
 
 def _browse(visitor, pages, noted, is_over, number):
@@ -42,12 +59,13 @@ def _browse(visitor, pages, noted, is_over, number):
         # In `sticky`, only new visitors meet a new release.
         if number % 2 and page == pages[-1]:
             visitor.client.cookies.clear()
-        began, has_failed = monotonic(), True
-        with suppress(httpx.HTTPError):
-            has_failed = visitor.client.get(page).is_server_error
+        began = monotonic()
+        if fault := _fault_of(visitor.client, page):
+            noted.faults.append(fault)
+            noted.errors.append(monotonic())
+        elif monotonic() - began > 3:
+            noted.waits.append(monotonic())
         noted.requests += 1
-        if has_failed or monotonic() - began > 3:
-            (noted.errors if has_failed else noted.waits).append(monotonic())
         if is_over.wait(1):
             return
 

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from tests.lab import releases
-from tests.lab.browsers import browsing
+from tests.lab.browsers import CUT_OFF, browsing
 
 PAGES = ["/image", "/compose", "/image/raw", "/image"]
 EXCEPTION = "root cause: java.lang.IllegalStateException: the release is faulty"
@@ -29,7 +29,10 @@ def test_faulty_release_is_rolled_back(settled, target, tmp_path, profile, fault
     assert all(text in outcome.output for text in SAID[fault]), outcome.output
     assert (rig.releases(), rig.started(), noted.sessions_lost) == (before, processes, 0)
     report = json.loads(next(tmp_path.glob("*-deploy.json")).read_text())
-    assert report["requests"][0]["failed"] == len(noted.errors) > 0
+    # nginx logs the status that it has sent, even if the rest of the response never comes.
+    cut_off = noted.faults.count(CUT_OFF)
+    assert report["requests"][0]["failed"] == len(noted.errors) - cut_off > 0, noted.faults
+    assert bool(cut_off) == (fault == "crash")
     assert sum(report["timeline"]["releases"][before["app1"]]["failed"]) == 0
     rig.verify_well(*data)
 
