@@ -96,11 +96,12 @@ def test_example_inventory_deploys_to_hardened_hosts_in_use(
     with polling(f"{trixie.url}:{HTTP_PORT}", BLOG_NAME) as responses:
         outputs.append(trixie.deploy_well(inventory=inventory).output)
     assert set(responses) == {PAGE}, responses
+    # Before the verification, whose visitors would take the processor from the archive.
+    trixie.wait_for_archive("app1")
     evidence = trixie.verify_well(inventory=inventory).output
     assert "served by app1 and app2; the journey's last step always correct" in evidence
     assert "shop:sessions:sessions:" in evidence
     # This version of systemd can run the JAR's code in the sandbox too.
-    trixie.wait_for_archive("app1")
     unpacked = trixie.run("app1", "cd /opt/shop/current && ls . lib && cat java.options")
     # java.options has the reason for a missing archive.
     assert "app.jsa" in unpacked.split(), unpacked
