@@ -4,6 +4,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
 from bench.figures import Aim, Figure, Round
+from bench.floors import wait_for_archives
 from bench.measure import Measured
 from bench.playbook import Model, playbook, read_model
 from bench.repeating import repeat
@@ -17,6 +18,8 @@ FOUR = Topology("session-bench-ansible", SUITES[0], {"lb": 1, "app": 2, "redis":
 TWELVE = replace(FOUR, counts={"lb": 2, "app": 9, "redis": 1}, light=True)
 NO_OPS = 4
 ANSIBLE = "ansible-core, tuned"
+# Like the playbook, which has no second slot.
+IN_PLACE = "--data=restarts=in_place"
 
 Models = dict[Profile, Model]
 Swap = Callable[[Profile], Measured]
@@ -38,6 +41,7 @@ def _figures(phases: Phases, topology: Topology, hosts: str) -> list[Figure]:
         with fresh_hosts(topology) as site:
             with phases.phase("First deploy by the kit"):
                 deploys = [site.deploy()[0].seconds]
+                wait_for_archives(site)
             swaps = _swaps(phases, site, models)
             no_ops = _no_ops(phases, site, models)
         for tool, deploy in (
@@ -89,7 +93,7 @@ def _swaps(phases: Phases, site: Site, models: Models) -> Mapping[Profile, Seque
                 measurements.append(swap(profile).seconds)
 
     def swap_and_read(profile: Profile) -> Measured:
-        measured = site.swap(profile)
+        measured = site.swap(profile, IN_PLACE)
         models[profile] = read_model(site)
         return measured
 
@@ -97,7 +101,7 @@ def _swaps(phases: Phases, site: Site, models: Models) -> Mapping[Profile, Seque
     with playbook(site, models) as ansible:
         swap_there_and_back("Ansible", ansible.play)
         swap_there_and_back("Ansible", ansible.play)
-    swap_there_and_back("the kit", site.swap)
+    swap_there_and_back("the kit", lambda profile: site.swap(profile, IN_PLACE))
     return seconds
 
 

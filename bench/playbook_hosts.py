@@ -8,6 +8,7 @@ from bench.end_state import EndState
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
 from roles.engine.member import Member
 from roles.lb.files import lb_paths
+from roles.redis.cache_eviction import eviction_files
 from roles.site import Profile
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.packages import packages
@@ -22,8 +23,7 @@ def placed_paths(cluster: Cluster, member: Member) -> list[str]:
     result += [_folder(_folder(paths.needrestart_file)), _folder(paths.needrestart_file)]
     result += [paths.needrestart_file]
     if member in cluster.lb:
-        wants = "/etc/systemd/system/nginx.service.wants"
-        result += [wants, f"{wants}/{PurePosixPath(paths.hold_unit_file).name}"]
+        result += _wanted_by("nginx", paths.hold_unit_file)
         result += [_folder(paths.error_pages), paths.error_pages, _folder(Paths.nginx_unit_options)]
         result += [
             *lb_paths(cluster.settings),
@@ -48,7 +48,14 @@ def placed_paths(cluster: Cluster, member: Member) -> list[str]:
             Paths.redis_admin_password_file,
             paths.redis_password_file,
         ]
+        result += [*eviction_files(paths), *_wanted_by("redis-server", Paths.redis_room_unit_file)]
     return result
+
+
+def _wanted_by(service: str, unit_file: str) -> list[str]:
+    """Return the folder and the link that enable a unit for a service."""
+    wants = f"/etc/systemd/system/{service}.service.wants"
+    return [wants, f"{wants}/{PurePosixPath(unit_file).name}"]
 
 
 def _slot_paths(paths: Paths) -> list[str]:
@@ -59,7 +66,12 @@ def _slot_paths(paths: Paths) -> list[str]:
         *(_folder(systemd), systemd, *map(_folder, drop_ins), *drop_ins),
         *(unit, f"{paths.slot_unit_file('')}.d", paths.supervisor_unit_file, paths.slot_beans),
         *(f"{paths.configuration}/blue{end}" for end in (".env", ".yml", "-slot.env")),
+        _slot_record(paths),
     ]
+
+
+def _slot_record(paths: Paths) -> str:
+    return f"{paths.slots}/blue/checked/record"
 
 
 def host_variables(
@@ -76,9 +88,13 @@ def host_variables(
     if member in cluster.lb:
         wanted["link"].append({"path": Paths.default_site_link, "waits": False})
     if member in cluster.app:
-        # A slot starts only if this exists.
-        checked = f"{cluster.settings.paths.slots}/blue/checked"
-        wanted["folder"].append({"path": checked, "mode": "700", "owner": "root", "group": "root"})
+        # A slot starts only if it has a record, and the verification finds it through the link.
+        paths = cluster.settings.paths
+        record = _slot_record(paths)
+        own: Variables = {"owner": "root", "group": "root", "waits": False}
+        wanted["folder"].append(own | {"path": _folder(record), "mode": "700"})
+        wanted["file"].append(own | {"path": record, "mode": "600", "source": f"{sources}{record}"})
+        wanted["link"].append(own | {"path": f"{paths.slots}/active", "target": "blue"})
     return {
         "packages": packages(cluster, member, set()),
         "folders": wanted["folder"],

@@ -35,9 +35,9 @@ class Kit:
             raise MeasurementError(f"A repeated deploy made {changes} changes:\n{measured.output}")
         return measured
 
-    def swap(self, profile: Profile) -> Measured:
+    def swap(self, profile: Profile, *arguments: str) -> Measured:
         """Deploy another session profile; raises MeasurementError if that changes nothing."""
-        measured, changes = self.deploy("--data", f"session_profile={profile}")
+        measured, changes = self.deploy("--data", f"session_profile={profile}", *arguments)
         if not changes:
             raise MeasurementError(f"The swap to {profile} changed nothing.")
         return measured

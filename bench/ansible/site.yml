@@ -145,7 +145,7 @@
         path: "{{ item.path }}"
         src: "{{ item.target }}"
         state: link
-      loop: "{{ links }}"
+      loop: "{{ links | selectattr('waits') | list }}"
       loop_control: { label: "{{ item.path }}" }
 
     - name: Restart the app

@@ -27,6 +27,8 @@ if as_app -XX:ArchiveClassesAtExit="$work/app.jsa" -Dspring.context.exit=onRefre
     -jar "$release_folder/app.jar" && [ -s "$work/app.jsa" ]; then
     install -m 0644 "$work/app.jsa" "$release_folder/app.jsa"
     echo "-XX:SharedArchiveFile=$release_folder/app.jsa" >"$release_folder/java.options"
+else
+    echo "# no class archive: the app does not start without network and settings" >"$release_folder/java.options"
 fi
 cd "$release_folder"
 find . -name '*.jar' -exec sha256sum {} + >"$work/sums"
