@@ -36,12 +36,13 @@ def measure(phases: Phases) -> Findings:
         story.look("local")
         story.deploy("sticky")
         story.look("sticky")
-        story.kill_a_server("sticky")
         story.release("sticky")
+        story.kill_a_server("sticky")
+        story.settle("sticky")
         story.swap("clustered")
         story.look("clustered")
-        story.kill_a_server("clustered")
         story.release("clustered")
+        story.kill_a_server("clustered")
         story.swap("sticky")
         return Findings(made, describe(site.target), "make evidence", story.visits, story.sizes)
 
@@ -59,6 +60,13 @@ class Story:
     def deploy(self, profile: Profile) -> None:
         """Deploy a profile without traffic."""
         self._deploy(profile, f"{profile}: deploy")
+
+    def settle(self, profile: Profile) -> None:
+        """End the draining, so that earlier events don't count towards the next one.
+
+        That reloads nginx, which then also forgets the failures of a killed server.
+        """
+        self._deploy(profile, f"{profile}: end the draining", script="drain.py")
 
     def look(self, profile: Profile) -> None:
         """Measure a site without a disturbance."""
@@ -105,16 +113,20 @@ class Story:
         self._keep(profile, event, traffic, *read_batches(output))
 
     def _deploy(
-        self, profile: Profile, title: str, on_line: Callable[[str], None] = lambda line: None
+        self,
+        profile: Profile,
+        title: str,
+        on_line: Callable[[str], None] = lambda line: None,
+        script: str = "deploy.py",
     ) -> None:
         # The same JAR with another label counts as a new release.
         data = {
             "session_profile": profile,
-            "allow_session_loss": str(profile == "local").lower(),
+            "allow_session_loss": str(profile == "local" or script == "drain.py").lower(),
             "release_label": f"evidence-{self.releases}",
         }
         overrides = [part for item in data.items() for part in ("--data", "=".join(item))]
-        command = [str(BIN / "pyinfra"), "-y", "-v", str(LAB_INVENTORY), "deploy.py", *overrides]
+        command = [str(BIN / "pyinfra"), "-y", "-v", str(LAB_INVENTORY), script, *overrides]
         self.phases.run(title, command, lab_environment(self.site.topology), on_line)
 
     def _keep(self, profile: Profile, event: Event, traffic: Traffic, *phases: Phase) -> None:

@@ -95,13 +95,13 @@ def test_profiles_are_measured_with_their_events_in_order(
     assert [(visit.profile, visit.event) for visit in findings.visits] == [
         *(("local", Event.NETWORKS), ("local", Event.OFFICE)),
         *(("sticky", Event.NETWORKS), ("sticky", Event.OFFICE)),
-        *(("sticky", Event.KILL), ("sticky", Event.RELEASE)),
+        *(("sticky", Event.RELEASE), ("sticky", Event.KILL)),
         ("clustered", Event.SWAP),
         *(("clustered", Event.NETWORKS), ("clustered", Event.OFFICE)),
-        *(("clustered", Event.KILL), ("clustered", Event.RELEASE)),
+        *(("clustered", Event.RELEASE), ("clustered", Event.KILL)),
         ("sticky", Event.SWAP),
     ]
-    assert findings.visits[5].phases == (Phase("app1", 1, 2),)
+    assert findings.visits[4].phases == (Phase("app1", 1, 2),)
     assert [traffic.sources for traffic in STARTED[:2]] == [SOURCES, SOURCES[:1]]
 
 
@@ -110,4 +110,13 @@ def test_release_label_changes_only_for_release_events(
 ) -> None:
     measuring.measure(Phases(Console(file=StringIO())))
     labels = [command[-1].rpartition("-")[2] for command in deploy_commands]
-    assert labels == ["1", "1", "2", "2", "3", "3"]
+    assert labels == ["1", "1", "2", "2", "2", "3", "3"]
+
+
+def test_only_the_draining_before_the_swap_may_end_sessions(
+    deploy_commands: list[Sequence[str]],
+) -> None:
+    measuring.measure(Phases(Console(file=StringIO())))
+    _, _, release, settle, swap, *later = deploy_commands
+    assert "drain.py" in settle and "allow_session_loss=true" in settle
+    assert all("allow_session_loss=false" in command for command in (release, swap, *later))
