@@ -1,22 +1,27 @@
 """Creates sessions that contain a picture."""
 
+from collections.abc import Mapping
+
 import httpx
 
 from bench.measure import MeasurementError
 from session_cluster.visits.walk import new_picture
 
 
-def cookie_with_picture(base: str, size: int) -> str:
+def cookies_with_picture(base: str, size: int) -> dict[str, str]:
     """Upload a picture of `size` bytes to a site, and return the visitor's cookies.
 
-    Raises MeasurementError if the site doesn't return the picture.
+    Raises MeasurementError if the upload fails.
     """
-    with httpx.Client(base_url=base) as visitor:
+    with httpx.Client(base_url=base, timeout=30) as visitor:
         upload = visitor.post("/image", files={"image": ("picture.png", new_picture(size))})
-        download = visitor.get("/image/raw")
-        if not upload.is_redirect or len(download.content) != size:
+        if not upload.is_redirect:
             raise MeasurementError(
-                f"Uploading a picture of {size} bytes returned {upload.status_code}, and "
-                f"downloading it {download.status_code} with {len(download.content)} bytes."
+                f"The upload of a picture of {size} bytes failed with status {upload.status_code}."
             )
-        return "; ".join(f"{name}={value}" for name, value in visitor.cookies.items())
+        return dict(visitor.cookies)
+
+
+def cookie_header(cookies: Mapping[str, str]) -> str:
+    """Return cookies as the value of a `Cookie` header."""
+    return "; ".join(f"{name}={value}" for name, value in cookies.items())

@@ -12,6 +12,7 @@ from bench.growth import growth_figures
 from bench.many_servers import many_servers_figures
 from bench.new_release import release_figures
 from bench.profiles import profile_figures
+from bench.rehearsal import rehearsal_figures
 from bench.repeating import repeat, round_title
 from bench.site import Site, bare_site
 from bench.slots import slot_figures
@@ -97,6 +98,7 @@ PARTS: Mapping[str, Callable[[Phases], list[Figure]]] = {
     "site": site_figures,
     "requests": request_figures,
     "release": release_figures,
+    "rehearsal": rehearsal_figures,
     "slots": slot_figures,
     "watch": watch_figures,
     "growth": growth_figures,

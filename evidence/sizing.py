@@ -4,16 +4,13 @@ import re
 from collections.abc import Iterable
 from statistics import median
 
-import httpx
-
 from bench.load import Loaded, load
-from bench.measure import MeasurementError
+from bench.pictures import cookie_header, cookies_with_picture
 from bench.site import Site
 from evidence.sizes import Sized
 from lab.lab import Lab
 from lab.story import ask_redis
 from session_cluster.visits.sessions import session_keys
-from session_cluster.visits.walk import new_picture
 
 SIZES = (1000, 100_000, 1_000_000, 5_000_000)
 # Each round measures every size, so that a temporarily busy machine affects all of them.
@@ -26,13 +23,13 @@ def measure_sizes(site: Site, profile: str) -> list[Sized]:
     """Measure a page with sessions of each size."""
     lab, settings = Lab(site.topology), site.target.cluster.settings
     in_redis = profile == "clustered"
-    visitors = {size: _visitor(lab.url, size) for size in SIZES}
+    visitors = {size: cookies_with_picture(lab.url, size) for size in SIZES}
     loads: dict[int, list[Loaded]] = {size: [] for size in SIZES}
     network = dict.fromkeys(SIZES, 0)
     for _ in range(ROUNDS):
         for size, cookies in visitors.items():
             before = _traffic(lab) if in_redis else 0
-            cookie = "; ".join(f"{name}={value}" for name, value in cookies.items())
+            cookie = cookie_header(cookies)
             loads[size].append(load(f"{lab.url}{PAGE}", cookie, connections=1, seconds=SECONDS))
             network[size] += _traffic(lab) - before if in_redis else 0
     return [
@@ -48,17 +45,6 @@ def measure_sizes(site: Site, profile: str) -> list[Sized]:
         )
         for size, cookies in visitors.items()
     ]
-
-
-def _visitor(url: str, size: int) -> dict[str, str]:
-    """Upload a picture of that size, and return the visitor's cookies."""
-    with httpx.Client(base_url=url, timeout=30) as visitor:
-        answer = visitor.post(PAGE, files={"image": ("picture.png", new_picture(size))})
-        if not answer.is_redirect:
-            raise MeasurementError(
-                f"The upload of a picture of {size} bytes failed with status {answer.status_code}."
-            )
-        return dict(visitor.cookies)
 
 
 def _traffic(lab: Lab) -> int:
