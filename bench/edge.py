@@ -5,7 +5,7 @@ from bench.edge_sites import Edge, additional_sites
 from bench.edge_threads import free_threads
 from bench.figures import Aim, Figure
 from bench.load import load
-from bench.pictures import cookie_header, cookies_with_picture
+from bench.pictures import cookie_with_picture
 from bench.repeating import alternating, alternating_each, repeat
 from bench.site import Site
 from lab.phases import Phases
@@ -22,9 +22,7 @@ def edge_figures(site: Site, phases: Phases) -> list[Figure]:
     """Measure on a site deployed as `clustered`; the additional sites are removed afterwards."""
     with additional_sites(site) as edge:
         sizes = (SMALL_PICTURE, PICTURE, LARGE_PICTURE)
-        small, usual, large = (
-            cookie_header(cookies_with_picture(edge.kit, size)) for size in sizes
-        )
+        small, usual, large = (cookie_with_picture(edge.kit, size) for size in sizes)
         with phases.phase("Warm up the app"):
             load(f"{edge.tutorials}/image", small, MANY_CONNECTIONS, WARM_UP_SECONDS)
         return [

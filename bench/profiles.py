@@ -2,7 +2,7 @@
 
 from bench.figures import Figure
 from bench.load import load
-from bench.pictures import cookie_header, cookies_with_picture
+from bench.pictures import cookie_with_picture
 from bench.repeating import alternating_each, repeat
 from bench.site import Site
 from lab.phases import Phases
@@ -26,9 +26,7 @@ def profile_figures(site: Site, phases: Phases) -> list[Figure]:
     host = site.target.visible_address(site.target.cluster.lb[0])
     clustered = f"http://{host}:{site.target.cluster.settings.http_port}"
     sticky = f"http://{host}:{HTTP_PORT}"
-    cookies = {
-        base: cookie_header(cookies_with_picture(base, PICTURE)) for base in (clustered, sticky)
-    }
+    cookies = {base: cookie_with_picture(base, PICTURE) for base in (clustered, sticky)}
 
     def measured(base: str) -> tuple[float, float, float]:
         url, cookie = f"{base}/image/raw", cookies[base]

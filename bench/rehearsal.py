@@ -7,7 +7,7 @@ from uuid import uuid4
 from bench.figures import Figure, Round
 from bench.floors import wait_for_archives
 from bench.measure import MeasurementError
-from bench.pictures import cookies_with_picture
+from bench.pictures import upload_picture
 from bench.repeating import alternating_each, repeat
 from bench.site import Site, bare_site
 from lab.lab import Lab
@@ -50,7 +50,7 @@ def rehearsal_figures(phases: Phases) -> list[Figure]:
 
 def _fill(site: Site, lab: Lab) -> None:
     for size, count in SESSIONS.items():
-        keys = session_keys(site.target.cluster.settings, cookies_with_picture(lab.url, size))
+        keys = session_keys(site.target.cluster.settings, upload_picture(lab.url, size))
         ask_redis(lab, f"EVAL '{MULTIPLY}' {len(keys)} {' '.join(keys)} {count}")
     found, expected = int(ask_redis(lab, "DBSIZE").split()[-1]), sum(SESSIONS.values())
     if found < expected:

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from statistics import median
 
 from bench.load import Loaded, load
-from bench.pictures import cookie_header, cookies_with_picture
+from bench.pictures import cookie_header, upload_picture
 from bench.site import Site
 from evidence.sizes import Sized
 from lab.lab import Lab
@@ -23,7 +23,7 @@ def measure_sizes(site: Site, profile: str) -> list[Sized]:
     """Measure a page with sessions of each size."""
     lab, settings = Lab(site.topology), site.target.cluster.settings
     in_redis = profile == "clustered"
-    visitors = {size: cookies_with_picture(lab.url, size) for size in SIZES}
+    visitors = {size: upload_picture(lab.url, size) for size in SIZES}
     loads: dict[int, list[Loaded]] = {size: [] for size in SIZES}
     network = dict.fromkeys(SIZES, 0)
     for _ in range(ROUNDS):
