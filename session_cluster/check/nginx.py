@@ -53,11 +53,11 @@ def write_configuration(folder: Path, upstream: str, site: str) -> Path:
     return folder / "nginx.conf"
 
 
-def running_nginx(configuration: Path, port: int) -> AbstractContextManager[None]:
-    """Run nginx with a configuration that makes it listen on `port`."""
+def running_nginx(configuration: Path) -> AbstractContextManager[None]:
     folder = configuration.parent
     arguments = ["-p", str(folder), "-c", str(configuration), "-g", "daemon off;"]
-    return serving("nginx", arguments, folder, port)
+    # nginx writes this file once it has all its ports. Until then, it may listen on some of them.
+    return serving("nginx", arguments, folder, (folder / "nginx.pid").exists)
 
 
 def load_balancer(cluster: Cluster, folder: Path) -> AbstractContextManager[None]:
@@ -81,7 +81,7 @@ def load_balancer(cluster: Cluster, folder: Path) -> AbstractContextManager[None
         (folder / f"errors/{status}.html").write_text(error_page(status, {}), encoding="utf-8")
     (folder / Path(paths.ticket_key).name).write_bytes(token_bytes(TICKET_KEY_BYTES))
     (folder / Path(paths.certificate_file).name).write_bytes(_key_and_certificate())
-    return running_nginx(write_configuration(folder, upstream, site), settings.visitor_port)
+    return running_nginx(write_configuration(folder, upstream, site))
 
 
 def _key_and_certificate() -> bytes:

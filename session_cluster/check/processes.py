@@ -17,8 +17,12 @@ from roles.engine.errors import RefusedError
 LOOPBACK = "127.0.0.1"
 # Below the ports that the kernel assigns by itself, which another program could get in between.
 PORTS = range(20_000, 32_000)
+# More than one check needs, and far below the limit of open files.
+MOST_MARKS = 64
 START_SECONDS = 20
 PROGRAMS = ("java", "javac", "nginx", "redis-server", "redis-cli")
+
+_marks: list[int] = []
 
 
 def find_program(name: str) -> str | None:
@@ -38,14 +42,26 @@ def program(name: str) -> str:
     )
 
 
-def is_unused(port: int) -> bool:
-    with suppress(OSError), socket.create_server((LOOPBACK, port)):
+def reserve(port: int) -> bool:
+    """Return whether a TCP port is free; if so, no check on this machine gets it again for now."""
+    # A program listens on the port much later. Until then, the UDP port of that number marks it.
+    with suppress(OSError), socket.socket(type=socket.SOCK_DGRAM) as mark:
+        mark.bind((LOOPBACK, port))
+        socket.create_server((LOOPBACK, port)).close()
+        _marks.append(mark.detach())
+        if len(_marks) > MOST_MARKS:
+            os.close(_marks.pop(0))
         return True
     return False
 
 
 def unused_port() -> int:
-    return next(filter(is_unused, random.sample(PORTS, len(PORTS))))
+    return next(filter(reserve, random.sample(PORTS, len(PORTS))))
+
+
+def listens(port: int) -> bool:
+    with socket.socket() as connection:
+        return connection.connect_ex((LOOPBACK, port)) == 0
 
 
 def wait_until(condition: Callable[[], object], seconds: float) -> None:
@@ -81,17 +97,14 @@ def running(
 
 
 @contextmanager
-def serving(name: str, arguments: Sequence[str], folder: Path, port: int) -> Iterator[None]:
-    """Run a server; raises RefusedError unless it listens on the port."""
-
-    def listens() -> bool:
-        with socket.socket() as connection:
-            return connection.connect_ex((LOOPBACK, port)) == 0
-
+def serving(
+    name: str, arguments: Sequence[str], folder: Path, has_started: Callable[[], bool]
+) -> Iterator[None]:
+    """Run a server; raises RefusedError unless it starts."""
     log = folder / f"{name}.out"
     with running([program(name), *arguments], folder, log) as process:
-        wait_until(lambda: process.poll() is not None or listens(), START_SECONDS)
-        if not listens():
+        wait_until(lambda: process.poll() is not None or has_started(), START_SECONDS)
+        if not has_started():
             end = " ".join(log.read_text(errors="replace").splitlines()[-2:])
             raise RefusedError(f"{name} did not start on this machine: {end}")
         yield

@@ -10,7 +10,7 @@ from secrets import token_hex
 
 from roles.redis.files import redis_rights
 from roles.redis.paths import RedisPaths
-from session_cluster.check.processes import LOOPBACK, program, serving, unused_port
+from session_cluster.check.processes import LOOPBACK, listens, program, serving, unused_port
 from session_cluster.check.report import Finding
 from session_cluster.cluster.settings import Settings
 
@@ -70,5 +70,5 @@ def local_redis(settings: Settings, folder: Path, sets_up: bool = False) -> Iter
         f"user {settings.app_name} on >{redis.password} {rights}",
     ]
     (folder / "redis.conf").write_text("\n".join(lines))
-    with serving(RedisPaths.redis_server, ["./redis.conf"], folder, redis.port):
+    with serving(RedisPaths.redis_server, ["./redis.conf"], folder, lambda: listens(redis.port)):
         yield redis

@@ -12,7 +12,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from roles.engine.member import Member
 from roles.site import Profile
-from session_cluster.check.processes import LOOPBACK, is_unused, unused_port
+from session_cluster.check.processes import LOOPBACK, reserve, unused_port
 from session_cluster.check.scratch import safe_settings
 from session_cluster.cluster.cluster import GROUPS, Cluster, build_cluster
 from session_cluster.cluster.settings import Settings
@@ -86,7 +86,7 @@ def local_cluster(settings: Settings, profile: Profile, redis_port: int) -> Clus
     uses_tls = settings.uses_tls or settings.trusted_proxies
     local = {
         "session_profile": profile,
-        "app_port": next(port for port in iter(unused_port, 0) if is_unused(second_port_of(port))),
+        "app_port": next(port for port in iter(unused_port, 0) if reserve(second_port_of(port))),
         "http_port": unused_port(),
         "https_port": unused_port(),
         "tls": "self_signed" if uses_tls else "off",

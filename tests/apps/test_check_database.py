@@ -7,7 +7,7 @@ from zipfile import ZipFile
 import pytest
 
 from lab.commands import BIN
-from session_cluster.check.processes import LOOPBACK, serving, unused_port
+from session_cluster.check.processes import LOOPBACK, listens, serving, unused_port
 from tests.apps.library_releases import ERROR_PAGE, JAR, JOURNEY, WEAK_JOURNEY, library
 
 pytestmark = pytest.mark.thorough
@@ -37,7 +37,8 @@ def site(tmp_path):
         h2 = jar.extract(next(name for name in jar.namelist() if "/h2-" in name), tmp_path)
     port = unused_port()
     server = ["org.h2.tools.Server", "-tcp", "-tcpPort", str(port), "-ifNotExists"]
-    with serving("java", [f"-Dh2.bindAddress={LOOPBACK}", "-cp", h2, *server], tmp_path, port):
+    arguments = [f"-Dh2.bindAddress={LOOPBACK}", "-cp", h2, *server]
+    with serving("java", arguments, tmp_path, lambda: listens(port)):
         write_site(tmp_path, port)
         yield tmp_path
     assert not list(tmp_path.glob("live.*"))
