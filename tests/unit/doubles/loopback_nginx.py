@@ -1,7 +1,9 @@
 """Start and reload an nginx on loopback."""
 
 import os
+import random
 import signal
+import socket
 import subprocess
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -33,6 +35,14 @@ def wait_until(condition) -> None:
     Retrying(retry=retry_if_not_result(bool), stop=stop_after_delay(20), wait=wait_fixed(0.02))(
         condition
     )
+
+
+def unused_port() -> int:
+    """Return a port below those that the kernel assigns by itself."""
+    while True:
+        port = random.randrange(20_000, 32_000)
+        with suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            return port
 
 
 @contextmanager

@@ -17,10 +17,9 @@ from roles.lb.backends import Balancing
 from roles.lb.nginx_features import HostNginx
 from roles.lb.settings import LbSettings
 from roles.lb.site import ERROR_PAGES, error_page, render_default
-from session_cluster.check.processes import unused_port
 from tests.unit.doubles.edge_app import EdgeApp
 from tests.unit.doubles.lb import SERVERS, lb_settings, nginx, site_text, upstream_text
-from tests.unit.doubles.loopback_nginx import reload_nginx, running_nginx
+from tests.unit.doubles.loopback_nginx import reload_nginx, running_nginx, unused_port
 
 LOGS_WITHIN_SECONDS = 10
 # The features of this machine's nginx, which is Debian 12's.

@@ -8,8 +8,8 @@ from paramiko import ECDSAKey
 from roles.engine.errors import RefusedError
 from roles.engine.ssh.advice import ADVICE
 from roles.engine.steps.failures import stop_run
-from session_cluster.check.processes import unused_port
 from tests.unit.doubles.loopback_deploy import deploy
+from tests.unit.doubles.loopback_nginx import unused_port
 from tests.unit.doubles.ssh_server import LOOPBACK
 
 pytestmark = pytest.mark.thorough

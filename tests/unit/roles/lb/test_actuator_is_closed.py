@@ -7,10 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from session_cluster.check.processes import unused_port
 from tests.unit.doubles.answering_app import answering
 from tests.unit.doubles.lb import SERVERS, lb_settings, nginx, site_text, upstream_text
-from tests.unit.doubles.loopback_nginx import running_nginx
+from tests.unit.doubles.loopback_nginx import running_nginx, unused_port
 
 BLOCKED_SUFFIXES = [
     *("", "/", "/env", ";a=b/env", ";/env", "/env;x", "%2fenv", "/%65nv"),

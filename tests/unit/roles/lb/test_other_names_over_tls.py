@@ -11,7 +11,7 @@ import pytest
 import trustme
 
 from roles.lb.paths import LbPaths
-from session_cluster.check.processes import unused_port
+from tests.unit.doubles.loopback_nginx import unused_port
 from tests.unit.doubles.loopback_site import Edge, edge
 
 NAME = "shop.example"

@@ -13,7 +13,7 @@ from pyinfra.api.state import State
 
 from roles.engine.ssh.advice import ADVICE, ConnectionErrors, connection_advice
 from roles.engine.ssh.route import Route, Stop
-from session_cluster.check.processes import unused_port
+from tests.unit.doubles.loopback_nginx import unused_port
 from tests.unit.doubles.ssh_server import LOOPBACK, answering, ssh_server
 
 LOGIN = {

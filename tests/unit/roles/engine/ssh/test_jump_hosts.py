@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 from paramiko import ECDSAKey, PKey
 
-from session_cluster.check.processes import unused_port
 from tests.unit.doubles.loopback_deploy import deploy
+from tests.unit.doubles.loopback_nginx import unused_port
 from tests.unit.doubles.ssh_server import LOOPBACK, RejectsForwarding, RejectsLogins, ssh_server
 
 pytestmark = pytest.mark.thorough
