@@ -29,12 +29,13 @@ demo: ## Start a cluster on this machine and verify it
 SET_UP := packages python -- engine lint
 CORE := site full-site core-unit upgrade
 REST := rest-two-lbs rest-spring rest-light rest-own rest-local
+REST_NEEDS := browser jars
 
 test: ## The most important tests of each feature: 15 minutes, including the set-up
 	@PART=core setup/timed.sh $(SET_UP) core-jars -- $(CORE)
 
 test-all: ## All tests except the sweep
-	@PART=core setup/timed.sh $(SET_UP) jars -- $(CORE) $(REST)
+	@PART=core setup/timed.sh $(SET_UP) $(REST_NEEDS) -- $(CORE) $(REST)
 
 test-rest: ## The tests that `make test` leaves out; QUARTER=1 to 4 runs a quarter of them
 	@setup/timed.sh rest-set-up -- $(REST)
@@ -85,7 +86,7 @@ full-site: set-up engine core-jars ## Test Debian 13 with TLS, a firewall and se
 upgrade: engine core-jars ## Test the upgrade from the last release, with visitors
 	@$(PYTEST) -q --part=core $(REPORT) tests/lab/test_upgrade.py
 
-rest-set-up: browser engine jars
+rest-set-up: engine $(REST_NEEDS)
 
 $(REST_LABS):
 	@LABS_OF=$(@:rest-%=%) $(PYTEST) -q -m "not sweep" --part=rest$(QUARTER:%=/%) --lab=$(@:rest-%=%) $(REPORT) tests/lab
