@@ -84,7 +84,7 @@ def _by_ansible(site: Site, models: Models) -> float:
 
 
 def _swaps(phases: Phases, site: Site, models: Models) -> Mapping[Profile, Sequence[float]]:
-    """Measure swaps to sticky and back; the kit's first ones provide the models for Ansible."""
+    """Measure swaps to sticky and back; the kit's swaps provide the models for Ansible."""
     seconds: dict[Profile, list[float]] = {"sticky": [], "clustered": []}
 
     def swap_there_and_back(tool: str, swap: Swap) -> None:
@@ -101,7 +101,8 @@ def _swaps(phases: Phases, site: Site, models: Models) -> Mapping[Profile, Seque
     with playbook(site, models) as ansible:
         swap_there_and_back("Ansible", ansible.play)
         swap_there_and_back("Ansible", ansible.play)
-    swap_there_and_back("the kit", lambda profile: site.swap(profile, IN_PLACE))
+    # Each swap writes new slot records, so the no-op deploys need the last ones.
+    swap_there_and_back("the kit", swap_and_read)
     return seconds
 
 
