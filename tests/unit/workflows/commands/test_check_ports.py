@@ -9,12 +9,19 @@ import pytest
 from roles.engine.errors import RefusedError
 from session_cluster.check import processes
 from session_cluster.check.nginx import running_nginx, write_configuration
-from session_cluster.check.processes import LOOPBACK, unused_port
+from session_cluster.check.processes import LOOPBACK, MOST_MARKS, reserve, unused_port
 
 
 def test_port_is_chosen_only_once(monkeypatch):
     monkeypatch.setattr(processes, "PORTS", range(19_000, 19_030))
     assert len({unused_port() for _ in range(25)}) == 25
+
+
+def test_oldest_reservation_ends_so_that_open_files_stay_few():
+    oldest = unused_port()
+    later = [unused_port() for _ in range(MOST_MARKS)]
+    assert not reserve(later[0])
+    assert reserve(oldest)
 
 
 def test_another_check_cannot_have_a_chosen_port():
