@@ -13,7 +13,7 @@ OLD_BOOT_JARS := $(foreach boot,2.7.18 3.1.12,tests/apps/notes/target/$(boot)/no
 # Let Python cache its bytecode: compiling takes half of a short run.
 unexport PYTHONDONTWRITEBYTECODE
 # The tests of each lab run in one process, so that its hosts are created only once.
-REST_LABS := rest-spring rest-two-lbs rest-light rest-own
+REST_LABS := rest-two-lbs rest-spring rest-light rest-own
 # The test report that setup/timed.sh reads.
 REPORT = $(if $(REPORTS),--junitxml=$(REPORTS)/$@.xml -o junit_family=xunit1)
 
@@ -28,17 +28,18 @@ demo: ## Start a cluster on this machine and verify it
 # The longest targets come first, so that all end at about the same time.
 SET_UP := packages python -- engine lint
 CORE := site full-site core-unit upgrade
-REST := rest-two-lbs rest-spring rest-light rest-own rest-local
 REST_NEEDS := browser jars
 
 test: ## The most important tests of each feature: 15 minutes, including the set-up
 	@PART=core setup/timed.sh $(SET_UP) core-jars -- $(CORE)
 
+# rest-local runs alone. Linux can give one of its processes as much processor time as all lab hosts together,
+# and next to its JVMs an app server needed two minutes to start.
 test-all: ## All tests except the sweep
-	@PART=core setup/timed.sh $(SET_UP) $(REST_NEEDS) -- $(CORE) $(REST)
+	@PART=core setup/timed.sh $(SET_UP) $(REST_NEEDS) -- rest-local -- $(CORE) $(REST_LABS)
 
 test-rest: ## The tests that `make test` leaves out; QUARTER=1 to 4 runs a quarter of them
-	@setup/timed.sh rest-set-up -- $(REST)
+	@setup/timed.sh rest-set-up -- rest-local -- $(REST_LABS)
 
 lint: set-up ## Check style, types, shell scripts and licences
 	@.venv/bin/ruff format --check --quiet
