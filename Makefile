@@ -13,7 +13,7 @@ OLD_BOOT_JARS := $(foreach boot,2.7.18 3.1.12,tests/apps/notes/target/$(boot)/no
 # Let Python cache its bytecode: compiling takes half of a short run.
 unexport PYTHONDONTWRITEBYTECODE
 # The tests of each lab run in one process, so that its hosts are created only once.
-REST_LABS := rest-two-lbs rest-spring rest-light rest-own
+REST_LABS := rest-own rest-two-lbs rest-spring rest-light
 # The test report that setup/timed.sh reads.
 REPORT = $(if $(REPORTS),--junitxml=$(REPORTS)/$@.xml -o junit_family=xunit1)
 
