@@ -72,7 +72,7 @@ def delayed_files(profile: Profile) -> set[str]:
         variables = host_variables(
             site, member, EndState(state, frozenset()), profile, Path("/own")
         )
-        files: list[Variables] = variables["files"]  # type: ignore[assignment]
+        files: list[Variables] = variables["files"]
         assert all(file["source"] == f"/own{file['path']}" for file in files)
         paths |= {str(file["path"]) for file in files if file["waits"]}
     return paths

@@ -33,7 +33,7 @@ class Hooked:
     def run(self, command: str | None = None, **data: object) -> Run:
         jar = str(write_jar(self.folder / "site.jar"))
         default = f"env -0 >{shlex.quote(str(self.folder / 'env'))}; echo ran >>{self.runs}"
-        run = self.hosts.run(app_jar=jar, before_roll=command or default, **data)  # type: ignore[arg-type]
+        run = self.hosts.run(app_jar=jar, before_roll=command or default, **data)
         run.inventory.state.current_stage = StateStage.Execute
         return run
 
