@@ -9,7 +9,7 @@ parse_request='
         s/^"|"$//g, s/\\u00(..)|\\(.)/$1 ? chr hex $1 : $2/ge for values %r;
         $r{uri} =~ s/[?;].*//s;
         # Only the last upstream has answered.
-        $r{upstream} =~ s/.* //;
+        $r{was_retried} = $r{upstream} =~ s/.* //;
         ($r{group} = $r{path} = $r{uri}) =~ s{(?<=/)(\d+|(?=[^/]*\d)[\w.=+-]{16,})(?=/|$)}{*}ga;
         $_ = substr($_, 0, 200) || "-", s/([^!-\$&-~])/sprintf "%%%02X", ord $1/ge for @r{qw(path group client method upstream)};
         # A WebSocket has not waited.

@@ -30,7 +30,9 @@ print_recent_errors() {
             $requests++;
             push @failed, $requests if $r->{status} >= 500;
             my $page = "$r->{method} $r->{group}";
-            $streak{$page} = $r->{status} >= 500 && $page !~ m{ /_errors/} ? $streak{$page} + 1 : 0;
+            # Unreachable servers are not the fault of a page. Earlier kits logged the error page instead.
+            next if $r->{status} >= 502 && ($r->{was_retried} || $r->{upstream} eq "-" || $page =~ m{ /_errors/});
+            $streak{$page} = $r->{status} >= 500 ? $streak{$page} + 1 : 0;
         }
         # Errors are over once ten more would have been expected at their rate.
         my $expected = @failed ? ($requests - $failed[-1]) * @failed / ($failed[-1] - $failed[0] + 1) : 0;

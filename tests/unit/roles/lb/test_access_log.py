@@ -96,11 +96,13 @@ def test_times_follow_this_machines_clock(tmp_path):
         (([()] * 19 + [(500,)]) * 4 + [()] * 20, "errors 4 100"),
         ([(502,)] * 50, "errors 50 50|page 50 GET /"),
         ([(502, "/_errors/502.html")] * 50 + [()] * 10, ""),
+        ([(502, "/pay", "a:1 : b:1")] * 50 + [()] * 10, ""),
+        ([(503, "/pay", "")] * 50 + [()] * 10, ""),
         (([()] * 99 + [(500, "/pay/7")]) * 5, "page 5 GET /pay/*"),
         ([()] * 500 + [(500,), ()] * 5, "errors 5 10"),
         ([(500, "/", "-", time() - 600)] * 50, ""),
     ],
-    ids=["1 %", "5 %", "all", "over", "one page", "just begun", "long ago"],
+    ids=["1 %", "5 %", "all", "over", "refused", "held", "one page", "just begun", "long ago"],
 )
 def test_recent_errors_are_a_symptom(tmp_path, parts, symptoms):
     (tmp_path / "log").write_text("".join(line(*each) for each in parts))

@@ -81,6 +81,7 @@ def test_hold_that_takes_too_long_ends_with_503(site):
     route(site, {"held_by": "run"})
     response = post(site, "")
     assert (response.status_code, response.headers["Retry-After"]) == (503, "60")
+    assert [(each["method"], each["uri"]) for each in site.log(1)] == [("POST", "/")]
 
 
 def test_upload_that_outlasts_its_slot_reaches_the_next_one(site):
