@@ -12,6 +12,8 @@ from roles.engine.steps.run import Hosts
 READ_SECONDS = 15
 # nginx's status for a request that the visitor gave up.
 ABANDONED = 499
+# Earlier kits logged this page instead of a request that no server has answered.
+UNKNOWN_PAGE = "GET /_errors/502.html"
 
 
 @dataclass(frozen=True)

@@ -1,11 +1,11 @@
 """Decides from two releases' requests whether the new one has clearly more server errors."""
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from math import exp, lgamma
 
-from roles.lb.access_log import Requests
+from roles.lb.access_log import UNKNOWN_PAGE, Requests
 
 # The most probability that equally good releases give such a result, at one of many looks.
 SIGNIFICANCE = 1e-4
@@ -13,6 +13,10 @@ SIGNIFICANCE = 1e-4
 FACTOR, LEAST_SHARE = 2, 0.01
 # Added to the previous release's numbers. If little is known about it, 2 % of errors are normal.
 ASSUMED_ERRORS, ASSUMED_REQUESTS = 2, 100
+# That assumption is wrong for some pages, so a page's real numbers must also be this unlikely.
+PAGE_SIGNIFICANCE = 0.005
+# With fewer errors, a page may only have had bad luck.
+ERRORS_OF_BROKEN_PAGE = 3
 
 
 @dataclass
@@ -50,31 +54,50 @@ def chance(errors: int, requests: int, old_errors: int, old_requests: int) -> fl
 
 
 def _is_worse(errors: int, requests: int, old_errors: int, old_requests: int) -> bool:
-    old_errors, old_requests = old_errors + ASSUMED_ERRORS, old_requests + ASSUMED_REQUESTS
+    # The assumption must not make the previous release look better than it was.
+    old_errors += max(ASSUMED_ERRORS, ASSUMED_REQUESTS * old_errors // max(old_requests, 1))
+    old_requests += ASSUMED_REQUESTS
     least = max(FACTOR * old_errors / old_requests, LEAST_SHARE) * requests
     return errors > least and chance(errors, requests, old_errors, old_requests) < SIGNIFICANCE
 
 
-def failing_pages(new: Tally, old: Tally) -> list[str]:
+def _failing_together(errors: Counter[str], new: Tally, old: Tally) -> list[str]:
+    """Return the pages with errors if all together make the new release worse."""
+    old_errors = old.errors_by_page()
+    # Visitors may ask more often now for a page that has always failed.
+    failed = {page for page in old_errors if 2 * old_errors[page] > old.requests[page]}
+    failed.discard(UNKNOWN_PAGE)
+    broken = {page for page in failed if old_errors[page] >= ERRORS_OF_BROKEN_PAGE}
+    pairs = (errors, failed), (new.requests, failed), (old_errors, broken), (old.requests, broken)
+    totals = (each.total() - sum(each[page] for page in left_out) for each, left_out in pairs)
+    return [p for p, _ in errors.most_common() if p not in failed] if _is_worse(*totals) else []
+
+
+def failing_pages(new: Tally, old: Tally, untried: Collection[str] = ()) -> list[str]:
     """Return the pages that make the new release clearly worse, those with the most errors first.
 
-    The client with the most errors doesn't count: anyone can provoke some.
+    The client with the most errors doesn't count: anyone can provoke some. `untried` pages need
+    less evidence, because the previous release can still be asked for them.
     """
     clients = Counter[str]()
     for (_, client), count in new.errors.items():
         clients[client] += count
     errors = new.errors_by_page(max(clients, key=clients.__getitem__, default=None))
     old_errors = old.errors_by_page()
-    pages = [page for page, _ in errors.most_common()]
-    worse = [
-        page
-        for page in pages
-        if _is_worse(errors[page], new.requests[page], old_errors[page], old.requests[page])
-    ]
-    # Visitors may ask more often now for a page that has always failed.
-    broken = {page for page in old_errors if 2 * old_errors[page] > old.requests[page]}
-    totals = (
-        sum(count for page, count in each.items() if page not in broken)
-        for each in (errors, new.requests, old_errors, old.requests)
-    )
-    return worse or ([page for page in pages if page not in broken] if _is_worse(*totals) else [])
+    # Each of these may have been a request for any page.
+    unknown = old_errors[UNKNOWN_PAGE]
+    new_total, old_total = new.requests.total(), old.requests.total()
+
+    def is_worse(page: str) -> bool:
+        numbers = (
+            errors[page],
+            new.requests[page],
+            old_errors[page] + unknown,
+            old.requests[page] + unknown,
+        )
+        # If nobody has requested it before, it is either new or rare.
+        evidence = numbers if old.requests[page] else (errors[page], new_total, unknown, old_total)
+        return _is_worse(*numbers) and (page in untried or chance(*evidence) < PAGE_SIGNIFICANCE)
+
+    worse = [page for page, _ in errors.most_common() if page != UNKNOWN_PAGE and is_worse(page)]
+    return worse or _failing_together(errors, new, old)

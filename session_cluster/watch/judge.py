@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
-from roles.lb.access_log import Requests
+from roles.lb.access_log import UNKNOWN_PAGE, Requests
 from session_cluster.watch.error_rates import Tally, failing_pages
 
 # With fewer requests, even a page that always fails would go unnoticed.
@@ -39,7 +39,9 @@ class Judge:
         self.witness, self.old = witness, old
         # All requests of the new release, and those since the last suspicion.
         self.new, self._fresh = Tally(), Tally()
+        # A real path for each page that can be tried.
         self._examples: dict[str, str] = {}
+        self._tried = set[str]()
         # Pages that the previous release fails too.
         self.shared = set[str]()
         self._is_suspected = False
@@ -50,7 +52,7 @@ class Judge:
         self.new.add(requests)
         self._fresh.add(each for each in requests if each.page not in self.shared)
         failed = (each for each in requests if each.has_failed and each.method == "GET")
-        self._examples |= {each.page: each.example for each in failed}
+        self._examples |= {each.page: each.example for each in failed if each.page != UNKNOWN_PAGE}
 
     def of_crash(self, fault: str) -> Verdict | None:
         return None if self._excuses(Verdict(fault)) else Verdict(fault, self._failed_pages())
@@ -60,7 +62,8 @@ class Judge:
         return None if self._excuses(verdict) else self._repeated(verdict)
 
     def of_errors(self) -> Verdict | None:
-        pages, fresh = failing_pages(self._fresh, self.old), self._fresh
+        untried = self._examples.keys() - self._tried - self.old.requests.keys()
+        pages, fresh = failing_pages(self._fresh, self.old, untried), self._fresh
         if not pages:
             return None
         self._fresh = Tally()
@@ -71,6 +74,7 @@ class Judge:
         # A few say enough, and visitors are waiting.
         tried = [page for page in pages[:3] if page in self._examples]
         results = {page: self.witness.fails(self._examples[page]) for page in tried}
+        self._tried.update(tried)
         if (True, False) in results.values():
             return verdict
         shared = {page for page, (_, also_before) in results.items() if also_before}
