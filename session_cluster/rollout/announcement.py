@@ -2,12 +2,12 @@
 
 from collections.abc import Iterable, Iterator
 
-from roles.engine.member import Member
-from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.database import ddl_warnings
 from session_cluster.migrations.comparison import changes_of
 from session_cluster.migrations.wording import planned
+from session_cluster.rollout.absent_hosts import announced_departures, announced_left_behind
 from session_cluster.rollout.linger import longest_linger
+from session_cluster.rollout.observing import reason_to_stay
 from session_cluster.rollout.overlap import announced_jobs
 from session_cluster.rollout.site import Plan, Site, Slot, Step
 from session_cluster.run.run import Run
@@ -35,6 +35,10 @@ STEP = "- "
 
 def _listed(slots: Iterable[Slot]) -> str:
     return ", ".join(map(str, slots))
+
+
+def _names(servers: list[str]) -> str:
+    return " and ".join(servers)
 
 
 def step_title(step: Step) -> str:
@@ -113,7 +117,14 @@ def _servers(run: Run, site: Site, plan: Plan) -> Iterator[str]:
     if rehearsed_slots(run, site, plan):
         yield f"Rehearses with copies of up to {settings.rehearsal_sessions} live sessions first."
     if plan.slots("watch"):
-        yield f"Watches the release for {settings.watch_seconds} s, and goes back if it is worse."
+        yield _watch(run)
+
+
+def _watch(run: Run) -> str:
+    watches = f"Watches the release for {run.settings.watch_seconds} s"
+    if reason := reason_to_stay(run):
+        return f"{watches}. If it is worse, the run fails, but the release stays: {reason}."
+    return f"{watches}, and goes back if it is worse."
 
 
 def _visitors(run: Run, plan: Plan) -> Iterator[str]:
@@ -127,7 +138,13 @@ def _visitors(run: Run, plan: Plan) -> Iterator[str]:
         yield f"Requests for {_listed(plan.held)} wait once, for up to {starts} starts in a row."
     elif plan.held:
         yield f"Requests for {_listed(plan.held)} wait for one restart, or two if it fails."
-    draining = [slot for slot in plan.slots("drain") if str(slot) not in map(str, moving)]
+    if plan.standby:
+        yield (
+            f"Visitors of {_listed(plan.standby)} move to the new release at the cutover, with "
+            "their sessions. The previous release keeps running until the watch ends, for a "
+            "rollback."
+        )
+    draining = [slot for slot in plan.lingering if str(slot) not in map(str, moving)]
     if saved := [slot for slot in draining if slot.unsaveable == 0]:
         linger = longest_linger(run.settings, plan)
         yield (
@@ -149,54 +166,3 @@ def _database(run: Run, plan: Plan) -> Iterator[str]:
 def sentences(run: Run, site: Site, plan: Plan) -> list[str]:
     absent = [*announced_departures(run), *announced_left_behind(run.cluster)]
     return [*_servers(run, site, plan), *_database(run, plan), *_visitors(run, plan), *absent]
-
-
-def announced_left_behind(cluster: Cluster) -> list[str]:
-    """Report the hosts that the run skips because of `without`, and the consequences."""
-    servers, lbs = _left(cluster, cluster.every_app), _left(cluster, cluster.every_lb)
-    redis = _left(cluster, cluster.every_redis) if cluster.redis_group.replicates else []
-    said = []
-    if servers:
-        said.append(
-            f"Skips {_names(servers)}: no requests go there until a deploy without `without`. "
-            f"App servers left: {len(cluster.app)} of {len(cluster.every_app)}."
-        )
-    if servers and cluster.settings.session_profile != "clustered":
-        said.append(f"Sessions in the memory of {_names(servers)} are lost.")
-    if lbs:
-        said.append(
-            f"Skips {_names(lbs)}: if nginx still runs there, it also sends requests to servers "
-            "that are restarting. Keep visitors away from it (DNS, or the load balancer in front)."
-        )
-    if redis:
-        spare = len(cluster.redis) - cluster.redis_group.majority
-        more = f"{spare} more may fail" if spare else "if one more fails, Redis rejects writes"
-        said.append(
-            f"Skips {_names(redis)}. Redis hosts left: {len(cluster.redis)} of "
-            f"{len(cluster.every_redis)}, required: {cluster.redis_group.majority}; {more}."
-        )
-    return said
-
-
-def _left(cluster: Cluster, members: tuple[Member, ...]) -> list[str]:
-    return [member.name for member in members if member.name in cluster.without]
-
-
-def _names(servers: list[str]) -> str:
-    return " and ".join(servers)
-
-
-def announced_departures(run: Run) -> list[str]:
-    """Report servers that are no longer in the inventory, and how to clean them up."""
-    members = {server.url_address for server in run.cluster.every_app}
-    known = dict.fromkeys(
-        server.address for lb in run.cluster.lb for server in run.facts(lb).upstream
-    )
-    removed = [address for address in known if address.rpartition(":")[0] not in members]
-    if not removed:
-        return []
-    return [
-        f"No longer in the inventory, and without new visitors: {_names(removed)}. The app "
-        "and its secrets stay there until you remove them: session-cluster retire -y HOST --data "
-        f"app_name={run.settings.app_name}."
-    ]

@@ -12,6 +12,7 @@ from roles.engine.member import Member
 from roles.engine.shares import part_of
 from roles.lb.upstream import ProxiedApp
 from session_cluster.cluster.facts import HostFacts
+from session_cluster.cluster.journey import proves_sessions
 from session_cluster.cluster.settings import Settings
 from session_cluster.migrations.comparison import changes_of
 from session_cluster.rollout.site import Goal, Server, Site, Slot
@@ -137,6 +138,13 @@ def goal_of(run: Run) -> Goal:
         watches, migrates = bool(settings.watch_seconds), changes_of(run).method
         return replace(goal, revisions=revisions, watches=watches, migrates=migrates)
     return replace(goal, revisions=revisions, draining="move")
+
+
+def reason_to_stay(run: Run) -> str | None:
+    """Return why a release that fails after its cutover won't be rolled back, if that is known."""
+    if changes_of(run).method == "breaking" and not proves_sessions(run.settings.journey):
+        return "the journey proves too little to tell whether the previous one fits the database"
+    return None
 
 
 def recovery_goal(run: Run, goes_back: bool) -> Goal:

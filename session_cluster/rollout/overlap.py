@@ -16,7 +16,7 @@ def _overlap(settings: Settings, plan: Plan) -> str:
     """Return when the previous release ends; "" if it does before the new one starts."""
     previous = {str(slot) for slot in plan.replaced if slot.runs}
     restarted = set(map(str, plan.slots("start")))
-    if (previous - restarted) & set(map(str, plan.slots("drain"))):
+    if (previous - restarted) & set(map(str, plan.lingering)):
         linger = longest_linger(settings, plan)
         return (
             f"at most {linger} after the cutover. Then they run twice in the new release, until "

@@ -10,12 +10,10 @@ from session_cluster.migrations.comparison import changes_of
 from session_cluster.migrations.log import FAILED, RAN, UNFINISHED
 from session_cluster.migrations.wording import names
 from session_cluster.reports.record import record_of
-from session_cluster.rollout.observing import recovery_goal
+from session_cluster.rollout.observing import reason_to_stay, recovery_goal
 from session_cluster.rollout.runner import Runner, StepError, read_again
 from session_cluster.run.run import Run
 from session_cluster.visits.in_redis import fresh_caches
-
-WEAK_JOURNEY = "the journey proves too little to tell whether the previous one fits the database"
 
 
 def _has_migrated(run: Run) -> bool:
@@ -92,8 +90,8 @@ def recover(run: Run, error: StepError) -> Iterator[str]:
         action != "route" and run.settings.rollback_on_failure == "fleet"
     )
     has_cut_over = bool(record_of(run).releases)
-    if has_cut_over and changes.method == "breaking" and not proves_sessions(run.settings.journey):
-        stays = stays or WEAK_JOURNEY
+    if has_cut_over:
+        stays = stays or reason_to_stay(run)
     try:
         with fresh_caches(run) if record_of(run).started else nullcontext():
             yield _restore(run, goes_back, stays)

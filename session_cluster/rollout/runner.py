@@ -148,7 +148,7 @@ class Runner:
 
     def _carry_out(self, step: Step) -> list[Problem]:
         if step.action == "route":
-            seconds = linger_after(step, self.run.settings, self.goal.watches)
+            seconds = linger_after(step, self.run.settings, bool(self.plan.slots("watch")))
             self.linger_ends = int(time()) + seconds
             return _each(lambda member: self._load(member, step), self._outdated(step))
         if step.action == "watch":

@@ -124,5 +124,17 @@ class Plan:
         methods = {(slot.server, name) for name, slots in self.methods.items() for slot in slots}
         return methods, set(map(str, self.held)), set(self.losses)
 
+    @property
+    def standby(self) -> list[Slot]:
+        """The slots that run without visitors until the watch ends."""
+        stopped = set(map(str, self.slots("stop")))
+        return [slot for slot in self.slots("drain") if str(slot) in stopped]
+
+    @property
+    def lingering(self) -> list[Slot]:
+        """The slots that begin to drain, and keep their visitors."""
+        standby = self.standby
+        return [slot for slot in self.slots("drain") if slot not in standby]
+
     def slots(self, action: Action) -> list[Slot]:
         return [slot for step in self.steps if step.action == action for slot in step.slots]

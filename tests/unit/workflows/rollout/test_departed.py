@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from session_cluster.rollout.announcement import announced_departures
+from session_cluster.rollout.absent_hosts import announced_departures
 from session_cluster.rollout.steps import announce
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import SENDING

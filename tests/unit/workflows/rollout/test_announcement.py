@@ -1,0 +1,75 @@
+"""The plan says what happens to visitors, with the default watch and without it."""
+
+import pytest
+
+from roles.app.jobs import Job
+from session_cluster.rollout import overlap
+from session_cluster.rollout.announcement import sentences
+from session_cluster.rollout.observing import goal_of
+from session_cluster.rollout.runner import Runner
+from tests.unit.doubles.examples import RUNNING
+from tests.unit.doubles.jars import write_app
+from tests.unit.doubles.role import FRESH_HOST
+
+BOTH = "app1 (blue), app2 (blue)"
+MOVE = f"Visitors of {BOTH} move to the new release at the cutover, with their sessions."
+STANDBY = "The previous release keeps running until the watch ends, for a rollback."
+KEEP = f"Visitors with a session on {BOTH} keep their release for up to"
+WATCH = "Watches the release for 60 s"
+
+
+@pytest.fixture
+def plan(hosts, tmp_path, monkeypatch):
+    monkeypatch.setattr(overlap, "unlocked_jobs", lambda *_: [Job("Loans.remind", "every 1 h")])
+
+    def text(before, after, **data):
+        running = [line.replace("sticky", before) for line in RUNNING]
+        running += [
+            "revision 0ld.1",
+            "history 0ld.1",
+            "installed 0ld",
+            f"kept 0ld.1 0ld sum1 {before}",
+        ]
+        for server in ("app1", "app2"):
+            hosts.all_facts[server] = ["available_mb 9000", *FRESH_HOST.splitlines(), *running]
+        jar = write_app(tmp_path / "app.jar")
+        run = hosts.run(app_jar=str(jar), session_profile=after, **data)
+        runner = Runner(run, goal_of(run))
+        return " ".join(sentences(run, runner.site, runner.plan))
+
+    return text
+
+
+def test_watched_release_in_clustered_moves_everybody_at_the_cutover(plan):
+    said = plan("clustered", "clustered")
+    assert "keep their release" not in said and "30m" not in said
+    assert f"{MOVE} {STANDBY}" in said and f"{WATCH}, and goes back" in said
+    assert "from the first start until 60 s after the cutover." in said
+
+
+@pytest.mark.parametrize(
+    "data", [{"watch_seconds": 0}, {"restarts": "in_place"}, {"migrations": "breaking"}], ids=str
+)
+def test_no_release_is_said_to_keep_running_if_it_stops(plan, data):
+    said = plan("clustered", "clustered", **data)
+    assert "keep their release" not in said and STANDBY not in said
+    assert "after the cutover" not in said
+
+
+@pytest.mark.parametrize(
+    "profiles", [("sticky", "sticky"), ("sticky", "clustered"), ("clustered", "sticky")], ids=str
+)
+@pytest.mark.parametrize(
+    ("data", "linger"),
+    [({}, "30m"), ({"linger": "0s"}, "135s"), ({"linger": "0s", "watch_seconds": 0}, "15s")],
+)
+def test_visitors_of_a_draining_slot_keep_their_release(plan, profiles, data, linger):
+    said = plan(*profiles, **data)
+    assert f"{KEEP} {linger}," in said and f"until at most {linger} after the cutover" in said
+    assert MOVE not in said
+
+
+@pytest.mark.parametrize(("step", "goes_back"), [({}, False), ({"shows": "Cart"}, True)])
+def test_watch_promises_a_rollback_only_if_it_would_make_one(plan, step, goes_back):
+    said = plan("clustered", "clustered", migrations="breaking", journey=[{"get": "/", **step}])
+    assert WATCH in said and ("goes back" in said) == goes_back
