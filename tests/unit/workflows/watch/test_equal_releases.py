@@ -64,7 +64,7 @@ def test_equal_release_with_many_errors_and_a_short_log_stays():
 
 
 def test_time_outs_on_pages_that_are_requested_once_are_compared():
-    release = failing(1, "/article-{}", "GET", of=0.02)
+    release = failing(1, "/article-{}", "GET", of=0.05)
     assert rollbacks(release, release, earlier=1000, per_second=5) == 0
 
 
