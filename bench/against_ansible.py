@@ -13,7 +13,9 @@ from lab.phases import Phases
 from lab.topology import SUITES, Topology
 from roles.site import Profile
 
-FOUR = Topology("session-bench-ansible", SUITES[0], {"lb": 1, "app": 2, "redis": 1}, python=True)
+FOUR = Topology(
+    "session-bench-ansible", SUITES[0], {"lb": 1, "app": 2, "redis": 1}, python=True, bare=True
+)
 # One Redis host: the playbook doesn't support Sentinel.
 TWELVE = replace(FOUR, counts={"lb": 2, "app": 9, "redis": 1}, light=True)
 NO_OPS = 4

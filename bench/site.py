@@ -116,7 +116,7 @@ def fresh_hosts(topology: Topology) -> Iterator[Site]:
 
 def light_kit(name: str, counts: Mapping[str, int]) -> Kit:
     """Start the missing hosts of a lab with light app servers, and deploy."""
-    topology = Topology(name, SUITES[0], counts, light=True)
+    topology = Topology(name, SUITES[0], counts, light=True, bare=True)
     _start(topology)
     kit = Kit(topology)
     # Without visitors, all servers can be updated at once.

@@ -8,7 +8,8 @@ from lab.errors import LabError
 from lab.image import ensure_image
 from lab.lifecycle import bring_down, bring_up
 from lab.network import host_addresses
-from lab.topology import SUITES, read_topology
+from lab.packages import ensure_image_of_group
+from lab.topology import GROUPS, SUITES, read_topology
 
 
 @click.group()
@@ -49,9 +50,10 @@ def status() -> None:
 
 @cli.command()
 def images() -> None:
-    """Build the missing images of bare hosts, for every suite."""
+    """Build the missing images for every suite: bare, and with the packages of each role."""
     for suite in SUITES:
-        ensure_image(suite)
+        for group in GROUPS:
+            ensure_image_of_group(ensure_image(suite), suite, group)
 
 
 if __name__ == "__main__":

@@ -11,8 +11,9 @@ from docker.models.networks import Network
 
 from lab.engine import engine
 from lab.errors import LabError
-from lab.image import ensure_image, ensure_image_upon, installing
+from lab.image import ensure_image
 from lab.network import bridge_name, host_addresses, public_address
+from lab.packages import ensure_common_image
 from lab.topology import SUITES, Cloud, Topology
 
 NEW_CONNECTION = "tcp flags syn / syn,ack"
@@ -64,7 +65,7 @@ def apply_cloud(topology: Topology, cloud: Cloud) -> None:
     marker.touch()
     rules = _rules(topology, engine().networks.get(topology.name), cloud)
     # A container on this machine's network needs no root access here.
-    image = ensure_image_upon(ensure_image(SUITES[0]), "nftables", installing("nftables"))
+    image = ensure_common_image(ensure_image(SUITES[0]), SUITES[0])
     try:
         engine().containers.run(
             image,

@@ -56,8 +56,10 @@ def _tag(name: str, recipe: str) -> str:
 
 def installing(*packages: str) -> str:
     """Return the command that adds packages to an image."""
-    install = f"apt-get install -qq --no-install-recommends {' '.join(packages)} >/dev/null"
-    return f"apt-get update -qq && {install} && apt-get clean"
+    options = "-qq --no-install-recommends -o Dpkg::Options::=--force-unsafe-io"
+    install = f"apt-get install {options} {' '.join(packages)} >/dev/null"
+    # The image's package lists will do unless they are outdated or missing.
+    return f"{{ {install} || {{ apt-get update -qq && {install}; }}; }} && apt-get clean"
 
 
 def ensure_image(suite: str) -> str:

@@ -12,6 +12,7 @@ from lab.image import PYTHON, ensure_image, ensure_image_upon
 from lab.keys import make_key, write_known_hosts
 from lab.light import ensure_light_image, light_jar, write_light_jar
 from lab.network import add_visitor_addresses, ensure_network
+from lab.packages import ensure_common_image, ensure_image_of_group
 from lab.topology import Cloud, LabHost, Topology
 from lab.ubuntu import ensure_ubuntu_image
 
@@ -19,11 +20,17 @@ from lab.ubuntu import ensure_ubuntu_image
 def _image(topology: Topology, host: LabHost) -> str:
     suite = topology.suite_of(host)
     image = ensure_image(suite)
+    is_light = topology.light and host.group == "app"
+    if not topology.bare:
+        image = ensure_image_of_group(image, suite, host.group)
+    elif is_light:
+        # Installing them on fifty hosts at once would take minutes.
+        image = ensure_common_image(image, suite)
     if topology.python:
         image = ensure_image_upon(image, f"{suite}-python", PYTHON)
     if topology.like_ubuntu:
         image = ensure_ubuntu_image(image)
-    return ensure_light_image(image, suite) if topology.light and host.group == "app" else image
+    return ensure_light_image(image, suite) if is_light else image
 
 
 def bring_up(topology: Topology) -> int:

@@ -7,7 +7,6 @@ from zipfile import ZipFile, ZipInfo
 
 from lab.image import ensure_image_upon
 from lab.topology import Topology
-from session_cluster.cluster.packages import APP_PACKAGES, REDIS_CLIENT_PACKAGES, TIME_PACKAGES
 
 STAND_IN = Path(__file__).parent / "light_app" / "java"
 # Outside the search path, so that a host does not mistake it for its own `java`.
@@ -23,17 +22,10 @@ JOURNEY = [
 
 
 def ensure_light_image(base: str, suite: str) -> str:
-    """Return the tag of the image for light app servers, and build it if it is missing.
-
-    The image already has the packages that a deploy installs, because installing them on fifty
-    hosts at once would take minutes. Raises LabError if the build fails.
-    """
-    packages = " ".join([*APP_PACKAGES, *REDIS_CLIENT_PACKAGES, TIME_PACKAGES[0]])
+    """Return the image's tag, and build it if it is missing. Raises LabError."""
     program = b64encode(STAND_IN.read_bytes()).decode()
     recipe = (
-        f"apt-get update -qq && apt-get install -qq --no-install-recommends {packages} >/dev/null"
-        f" && mkdir -p {Path(JAVA).parent} && echo {program} | base64 -d >{JAVA}"
-        f" && chmod 0755 {JAVA} && apt-get clean"
+        f"mkdir -p {Path(JAVA).parent} && echo {program} | base64 -d >{JAVA} && chmod 0755 {JAVA}"
     )
     return ensure_image_upon(base, f"{suite}-light", recipe)
 

@@ -50,6 +50,7 @@ class Topology:
     With `light`, app servers run a small process instead of a JVM (lab/light.py). With `python`,
     Python is installed on the hosts, as in cloud images; the kit does not need it. `newer` has the
     names of hosts that already run the newest suite. lab/ubuntu.py explains `like_ubuntu`.
+    Hosts already have the packages of their role (lab/packages.py), unless they are `bare`.
     """
 
     name: str
@@ -62,6 +63,7 @@ class Topology:
     cloud: Cloud = Cloud()
     memory_gb: int | None = None
     like_ubuntu: bool = False
+    bare: bool = False
 
     @property
     def hosts(self) -> list[LabHost]:
@@ -119,6 +121,7 @@ def read_topology(environment: Mapping[str, str] = os.environ) -> Topology:
         cloud=Cloud(bool(environment.get("NAT")), *ports),
         memory_gb=int(memory) if memory else None,
         like_ubuntu=like_ubuntu,
+        bare=True,
     )
 
 

@@ -65,17 +65,17 @@ def _restarts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -
         monkeypatch.setattr(exchange, "TIMEOUT", httpx.Timeout(PATIENCE_SECONDS, connect=10))
 
 
-def _lab(suite: str, lbs: int = 1, light: bool = False) -> Iterator[Rig]:
+def _lab(suite: str, lbs: int = 1, light: bool = False, bare: bool = False) -> Iterator[Rig]:
     name = f"session-test-{suite}-{lbs}{'light' * light}{WORKER}"
-    rig = Rig.of(name, suite, lbs, light)
+    rig = Rig.of(name, suite, lbs, light, bare)
     with rig.running():
         yield rig
 
 
 @pytest.fixture(scope="session")
-def bookworm() -> Iterator[Rig]:
-    """Provide hosts with Debian 12, bare until a test deploys."""
-    yield from _lab("bookworm")
+def bookworm(request: pytest.FixtureRequest) -> Iterator[Rig]:
+    """Provide hosts with Debian 12, without packages if a test of the first deploy runs."""
+    yield from _lab("bookworm", bare=any(map(needs_bare_hosts, request.session.items)))
 
 
 @pytest.fixture(scope="session")

@@ -29,11 +29,14 @@ def three_redis_hosts(
     suite: str = "trixie",
     newer: frozenset[str] = frozenset(),
     memory_gb: int | None = None,
+    bare: bool = False,
 ) -> Iterator[Rig]:
     """Provide a lab that is bare until a test deploys; hosts in `newer` always run Debian 13."""
     counts = {"lb": lbs, "app": 2, "redis": 3}
     name = f"session-test-redis{WORKER}"
-    rig = Rig(Topology(name, suite, counts, light=light, newer=newer, memory_gb=memory_gb))
+    rig = Rig(
+        Topology(name, suite, counts, light=light, newer=newer, memory_gb=memory_gb, bare=bare)
+    )
     with rig.running():
         yield rig
 

@@ -64,13 +64,15 @@ class Rig(Lab):
     """A lab, usually with one load balancer, two app servers and one Redis host."""
 
     @classmethod
-    def of(cls, name: str, suite: str, lbs: int = 1, light: bool = False) -> "Rig":
+    def of(
+        cls, name: str, suite: str, lbs: int = 1, light: bool = False, bare: bool = False
+    ) -> "Rig":
         """Return the lab with that name."""
-        return cls(Topology(name, suite, {"lb": lbs, "app": 2, "redis": 1}, light=light))
+        return cls(Topology(name, suite, {"lb": lbs, "app": 2, "redis": 1}, light=light, bare=bare))
 
     @contextmanager
     def running(self) -> Iterator["Rig"]:
-        """Start bare hosts, and remove them at the end."""
+        """Start new hosts, and remove them at the end."""
         bring_down(self.topology)
         try:
             bring_up(self.topology)

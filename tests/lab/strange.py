@@ -51,7 +51,7 @@ def set_up(rig: Rig) -> None:
                 f"printf '{conf}' >/etc/ssh/sshd_config.d/own.conf && systemctl restart ssh",
             )
     rig.run("app1", WATCHING)
-    rig.run("lb1", "apt-get update -qq && apt-get install -qq --no-install-recommends nginx")
+    rig.run("lb1", "systemctl enable --quiet --now nginx")
 
 
 def place_blog(rig: Rig, port: int, options: str = "") -> None:

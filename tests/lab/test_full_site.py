@@ -33,7 +33,7 @@ def rig() -> Iterator[Rig]:
     """Yield bare hosts of 1 GB: two load balancers, two app servers and three Redis hosts."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("SHOP_PASSWORD", token_hex(16))
-        yield from three_redis_hosts(lbs=2, memory_gb=1)
+        yield from three_redis_hosts(lbs=2, memory_gb=1, bare=True)
 
 
 @pytest.fixture
