@@ -77,6 +77,19 @@ def write_site(kit: InstalledKit, rig: Rig) -> None:
     answers = ["--jar=studio.jar", f"--name={APP}", "--ssh-user=admin", "--ssh-key=key"]
     output = kit.run("init", *answers, *hosts, "--add-host-keys")
     assert output.endswith("Everything is ready. Deploy: session-cluster deploy production.py\n")
+    add_lab_settings(kit)
+
+
+def add_lab_settings(kit: InstalledKit, *more: str) -> None:
+    """Add the settings that make tests faster to those that `init` has written."""
     lab = (PROJECT / "group_data/lab.py").read_text(encoding="utf-8")
     with (kit.folder / "group_data/production.py").open("a") as settings:
-        settings.write(lab)
+        settings.write("\n".join([lab, *more]))
+
+
+def init(kit: InstalledKit, rig: Rig, *names: str, exit_code: int = 0) -> str:
+    """Run `init` for the sample app on these VMs, with the answers that the README names."""
+    hosts = [f"--host=admin@{rig.visible_address(name)}" for name in names]
+    key = f"--ssh-key={rig.topology.state}/id_ed25519.pub"
+    app = [f"--jar={PROJECT / JAR_BOOT4}", f"--name={APP}"]
+    return kit.run("init", *app, *hosts, key, "--add-host-keys", exit_code=exit_code)

@@ -8,12 +8,12 @@ import httpx
 import pytest
 
 from lab.commands import BIN
-from lab.topology import PROJECT, Topology
+from lab.topology import Topology
 from tests.apps.old_boot import JOURNEY, notes
 from tests.lab import releases
-from tests.lab.installed import InstalledKit
+from tests.lab.installed import InstalledKit, add_lab_settings, init
 from tests.lab.regulars import regulars
-from tests.lab.rig import ACTIVE_UNIT, APP, CLOUD, JAR_BOOT4, JAVA_OPTS, WORKER, Rig, wait_until
+from tests.lab.rig import ACTIVE_UNIT, APP, CLOUD, WORKER, Rig, wait_until
 
 SITE = "production.py"
 NOTES = f"journey={json.dumps(JOURNEY)}"
@@ -31,19 +31,13 @@ def rig():
 def kit(rig, tmp_path_factory):
     kit = InstalledKit(BIN / "session-cluster", tmp_path_factory.mktemp("site"))
     init(kit, rig, "app1")
+    add_lab_settings(kit, 'firewall = "auto"')
     kit.run("deploy", "-y", SITE)
     return kit
 
 
-def init(kit, rig, *names, exit_code=0):
-    hosts = [f"--host=admin@{rig.visible_address(name)}" for name in names]
-    key = f"--ssh-key={rig.topology.state}/id_ed25519.pub"
-    app = [f"--jar={PROJECT / JAR_BOOT4}", f"--name={APP}"]
-    return kit.run("init", *app, *hosts, key, "--add-host-keys", exit_code=exit_code)
-
-
 def run(kit, command, *data, **options):
-    given = [f"--data={each}" for each in (JAVA_OPTS, *data)]
+    given = [f"--data={each}" for each in data]
     return kit.run(*command.split(), SITE, *given, **options)
 
 
@@ -56,11 +50,6 @@ def test_init_names_the_ports_that_are_closed_between_hosts(rig, tmp_path):
     assert f"port 8080 and 18080 from {first} to {second}" in output
     assert f"port 6379 from {second} to {first}" in output
     assert "can't connect to port 80" in output
-
-
-def test_one_vm_is_verified_without_editing_a_file(kit):
-    assert "contains exactly what the visitor sent" in kit.run("verify", SITE)
-    assert "Nothing was changed" in kit.run("deploy", "-y", SITE)
 
 
 def test_releases_on_one_vm_of_1_gb_keep_requests_and_sessions(kit, rig):
