@@ -134,7 +134,8 @@ def _record(run: Run, action: str, slot: Slot, before: SlotFacts, output: Found)
     """Note the sessions that have ended, and which release serves at the slot's address."""
     record = record_of(run)
     lost = next((int(counts.split()[1]) for counts in output["sessions"]), None)
-    had_sessions = before.store == "sticky" and before.listens and before.sessions != 0
+    has_run = before.listens or before.is_suspended
+    had_sessions = before.store == "sticky" and has_run and before.sessions != 0
     if lost is None and not had_sessions:
         lost = 0
     if action == "start":

@@ -66,7 +66,7 @@ class Watch:
             seconds = time() - self.began
             self.suspect = instance
             self._crash = self._crash or f"{instance} has crashed after {seconds:.0f} s"
-            record_of(self.run).lost_sessions.append(before.sessions or 0)
+            record_of(self.run).lost_sessions.append(before.sessions)
 
     def _failed_journey(self, wait: float) -> str | None:
         gevent.sleep(wait)

@@ -8,6 +8,7 @@
 use_slot "$name"
 count_sessions
 echo "process $(slot_process)"
+[ "$slot_store" = sticky ] || live=0
 echo "sessions $live"
 [ -n "$thorough" ] || exit 0
 echo "crashes $(count_crashes 0)"

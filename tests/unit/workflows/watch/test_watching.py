@@ -23,13 +23,14 @@ class FailingRelease:
 
     symptom: str
     crashes: bool
+    sessions: int | None
     suspicions: int = 0
     at_first: Look = field(default_factory=Look)
 
     def look(self, run, instance):
         # A failed journey counts only the second time.
         is_seen = self.suspicions >= {"errors": 1, "journey": 2}[self.symptom]
-        return Look(0) if self.crashes and is_seen else Look(4711, sessions=7)
+        return Look(0) if self.crashes and is_seen else Look(4711, sessions=self.sessions)
 
     def read(self, back, since):
         if back or self.symptom != "errors":
@@ -46,14 +47,14 @@ class FailingRelease:
         return True, False
 
 
-@pytest.mark.parametrize("crashes", [True, False])
+@pytest.mark.parametrize(("crashes", "sessions"), [(True, 7), (True, None), (False, 7)])
 @pytest.mark.parametrize(
     ("symptom", "fault"), [("errors", "27 of 27 requests failed"), ("journey", "the journey fails")]
 )
 def test_crash_between_two_looks_is_named_and_its_sessions_count(
-    monkeypatch, symptom, fault, crashes
+    monkeypatch, symptom, fault, crashes, sessions
 ):
-    release = FailingRelease(symptom, crashes)
+    release = FailingRelease(symptom, crashes, sessions)
     monkeypatch.setattr(watching, "look_at", release.look)
     monkeypatch.setattr(watching, "Slots", lambda *_: release)
     monkeypatch.setattr(watching, "AccessLog", lambda _, lb, end: Mock(lb=lb, read=release.read))
@@ -63,4 +64,4 @@ def test_crash_between_two_looks_is_named_and_its_sessions_count(
     verdict = watching.Watch(run, [NEW], [OLD]).verdict(0)
 
     assert verdict.fault.startswith("app1 (green) has crashed" if crashes else fault)
-    assert record_of(run).lost_sessions == [7] * crashes
+    assert record_of(run).lost_sessions == [sessions] * crashes
