@@ -66,6 +66,7 @@ def _slot_paths(paths: Paths) -> list[str]:
         *(_folder(systemd), systemd, *map(_folder, drop_ins), *drop_ins),
         *(unit, f"{paths.slot_unit_file('')}.d", paths.supervisor_unit_file, paths.slot_beans),
         *(f"{paths.configuration}/blue{end}" for end in (".env", ".yml", "-slot.env")),
+        paths.slot_defaults,
         _slot_record(paths),
     ]
 

@@ -46,7 +46,10 @@ class Configuration:
         )
         entries = [Entry(each.name, str(each.value), each.document.file) for each in packaged]
         for source, properties in sources.items():
-            entries += [Entry(name, str(value), source) for name, value in flattened(properties)]
+            entries += [
+                Entry(name, "" if value is None else str(value), source)
+                for name, value in flattened(properties)
+            ]
         self.entries = {canonical(entry.name): entry for entry in entries}
         self._in_order = entries
 

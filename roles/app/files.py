@@ -5,7 +5,7 @@ from collections.abc import Mapping
 import yaml
 
 from roles.app.artifact import Artifact
-from roles.app.environment import Peers, app_environment
+from roles.app.environment import Peers, app_environment, own_sources
 from roles.app.paths import AppPaths
 from roles.app.settings import AppSettings
 from roles.app.spring import shutdown_seconds, stop_seconds
@@ -68,11 +68,12 @@ def render_environment(
     artifact: Artifact | None = None,
 ) -> str:
     environment = app_environment(settings, member, peers, artifact)
+    sources = own_sources(settings, secrets, artifact) if artifact else {}
     return render(
         "app/etc/app.env.j2",
         session_profile=settings.session_profile,
         **settings.actuator.urls,
-        environment={**environment, **secrets},
+        environment={**environment, **secrets, **sources},
     )
 
 
@@ -151,6 +152,7 @@ def shared_files(settings: AppSettings, url_address: str) -> dict[str, str]:
         paths.unit_options: unit("app.service.d/zz-log.conf"),
         paths.slot_options: unit("app@.service.d/00-slot.conf"),
         paths.slot_beans: (TEMPLATES / "app/etc/slot.xml").read_text(encoding="utf-8"),
+        paths.slot_defaults: render("app/etc/slot.properties.j2", **paths.variables),
         paths.supervisor_unit_file: unit("supervisor.service"),
         paths.supervisor_script: script_text(
             "supervisor", paths.variables | slot_variables(settings, url_address) | limits

@@ -35,6 +35,7 @@ class AppPaths(SitePaths):
     # scripts/parts/slots.sh describes its files.
     slots = AppPath("/var/lib/session-cluster/{app}/slots")
     slot_beans = AppPath("/etc/{app}/slot.xml")
+    slot_defaults = AppPath("/etc/{app}/slot.properties")
     # Not in /etc, where the app's own drop-ins are.
     slot_options = AppPath("/usr/local/lib/systemd/system/{app}@.service.d/00-slot.conf")
     unit_options = AppPath("/usr/local/lib/systemd/system/{app}.service.d/zz-log.conf")

@@ -13,7 +13,7 @@ from lab.topology import PROJECT
 
 # Long enough for a busy machine.
 START_SECONDS = 120
-STARTED = re.compile(r"Tomcat started on port (\d+)")
+STARTED = re.compile(r"(?:Tomcat|Jetty|Undertow) started on port\D+(\d+)")
 
 
 @contextmanager

@@ -11,6 +11,8 @@ PARTS = {
     "jdbc": "jdbc-|/h2-|HikariCP",
     "factory": "RedisConfig",
     "caches": "Prices",
+    "jetty": "lib/(jetty-|websocket-|javax-websocket-|asm-)",
+    "undertow": "lib/(undertow-|xnio-|wildfly-|jboss-)",
 }
 
 
@@ -19,6 +21,8 @@ def notes(folder, boot, *parts):
     (built,) = PROJECT.glob(f"tests/apps/notes/target/{boot}.*/notes.jar")
     file = folder / f"{'-'.join(['notes', boot, *parts])}.jar"
     others = "|".join(pattern for part, pattern in PARTS.items() if part not in parts)
+    if {"jetty", "undertow"} & {*parts}:
+        others += "|tomcat-embed-(core|websocket)"
     with ZipFile(built) as old, ZipFile(file, "w") as new:
         for item in old.infolist():
             if not re.search(others, item.filename):

@@ -1,12 +1,13 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- Made by the deploy. Spring loads this in `sticky` (spring.main.sources), because it has no properties for
-     Tomcat's jvmRoute and session counts. With another web server it does nothing. -->
+     Tomcat's jvmRoute and session counts. It also turns on saving, because Spring's property would do that for
+     other web servers too: they keep what they have loaded, so a crash would undo logouts. -->
 <beans xmlns="http://www.springframework.org/schema/beans" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
        xsi:schemaLocation="http://www.springframework.org/schema/beans https://www.springframework.org/schema/beans/spring-beans.xsd">
 
-  <!-- A map hides these objects from the app's auto-configuration. -->
-  <bean id="sessionCluster" class="java.util.HashMap" autowire-candidate="false">
-    <constructor-arg type="java.util.Map">
+  <!-- TypedValue only holds an object, and has no interface that an app's conditions or injections could ask for. -->
+  <bean id="sessionCluster" class="org.springframework.expression.TypedValue" autowire-candidate="false">
+    <constructor-arg>
       <map>
         <entry key="manager"
                value="#{getObject('servletContext')?.getAttribute('org.apache.catalina.resources')?.context?.manager}"/>
@@ -38,30 +39,42 @@
     </constructor-arg>
   </bean>
 
-  <bean id="sessionClusterStart" class="java.util.ArrayList" lazy-init="false" autowire-candidate="false">
-    <constructor-arg type="java.util.Collection" value="#{
-      sessionCluster['manager']?.getClass()?.name != 'org.apache.catalina.session.StandardManager' ? {} : {
-        #manager = sessionCluster['manager'],
-        #manager.sessionIdGenerator.setJvmRoute(systemEnvironment['SLOT_ID']),
-        #loaded = #manager.activeSessions + #manager.expiredSessions,
-        T(org.springframework.util.Assert).state(#loaded ge T(Long).parseLong(systemEnvironment['SLOT_MUST_LOAD'] ?: '0'),
-            'This release cannot load the saved sessions'),
+  <bean id="sessionClusterStart" class="org.springframework.expression.TypedValue" lazy-init="false"
+        autowire-candidate="false">
+    <constructor-arg value="#{{
+      #manager = sessionCluster.value['manager'],
+      #isTomcat = #manager?.getClass()?.name == 'org.apache.catalina.session.StandardManager',
+      #folder = systemEnvironment['SERVER_SERVLET_SESSION_STOREDIR'],
+      !#isTomcat or #folder == null ? {} : {
+        #manager.setPathname(#folder + '/SESSIONS.ser'),
+        !new java.io.File(#manager.pathname).exists() ? {} :
+            T(org.springframework.scheduling.support.TaskUtils).decorateTaskWithErrorHandler(
+                T(java.beans.EventHandler).create(T(Runnable), #manager, 'load'), null, true).run(),
+        environment.getProperty('server.servlet.session.persistent', T(Boolean), true) ? {} : #manager.setPathname(null)
+      },
+      #loaded = (#isTomcat ? #manager.activeSessions + #manager.expiredSessions : 0),
+      #hasWebServer = containsObject('webServerFactoryCustomizerBeanPostProcessor'),
+      T(org.springframework.util.Assert).state(
+          !#hasWebServer or #loaded ge T(Long).parseLong(systemEnvironment['SLOT_MUST_LOAD'] ?: '0'),
+          'This release cannot load the saved sessions'),
 
+      !#isTomcat ? {} : {
+        #manager.sessionIdGenerator.setJvmRoute(systemEnvironment['SLOT_ID']),
         #parser = new org.springframework.expression.spel.standard.SpelExpressionParser(),
         #scope = new org.springframework.expression.spel.support.StandardEvaluationContext(#manager),
-        #trial = #parser.parseRaw(sessionCluster['trial']),
+        #trial = #parser.parseRaw(sessionCluster.value['trial']),
         #trial.setEvaluationContext(#scope),
         #scope.setVariables({loaded: #loaded, file: new java.io.File(systemEnvironment['SLOT_REPORT']).toPath(),
             trial: T(java.beans.EventHandler).create(T(Runnable), #trial, 'getValue'),
             trials: new java.util.concurrent.atomic.AtomicInteger(),
             isUnsaveable: T(java.beans.EventHandler).create(T(java.util.function.Predicate),
-                #parser.parseRaw(sessionCluster['isUnsaveable']), 'getValue', '')}),
-        #report = #parser.parseRaw(sessionCluster['report']),
+                #parser.parseRaw(sessionCluster.value['isUnsaveable']), 'getValue', '')}),
+        #report = #parser.parseRaw(sessionCluster.value['report']),
         #report.setEvaluationContext(#scope),
         #task = T(org.springframework.scheduling.support.TaskUtils).decorateTaskWithErrorHandler(
             T(java.beans.EventHandler).create(T(Runnable), #report, 'getValue'), null, true),
         #task.run(),
-        sessionCluster['timer'].scheduleWithFixedDelay(#task, 1, 1, T(java.util.concurrent.TimeUnit).SECONDS)
-      }}"/>
+        sessionCluster.value['timer'].scheduleWithFixedDelay(#task, 1, 1, T(java.util.concurrent.TimeUnit).SECONDS)
+      }}}"/>
   </bean>
 </beans>

@@ -56,6 +56,25 @@
     </dependency>
   </dependencies>
 
+  <profiles>
+    <profile>
+      <id>other-web-servers</id>
+      <activation>
+        <property><name>boot</name><value>2.7.18</value></property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-jetty</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-undertow</artifactId>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
+
   <build>
     <directory>target/${boot}</directory>
     <finalName>notes</finalName>

@@ -14,7 +14,7 @@ from tests.unit.doubles.fake_app import METRICS, READINESS
 SYSTEMCTL = """#!/bin/sh
 case "$1 $2" in
 "is-active nginx") echo inactive ;;
-"show -p") echo 1 ;;
+"show -p") echo "${MAIN_PID:-$PPID}" ;;
 esac
 """
 

@@ -87,7 +87,7 @@ print_slots() {
             print_slot
         done
         ! systemctl is-enabled --quiet "$unit" || print_sum shared_by_slots "$unit_file" "$unit_options" \
-            "$slot_options" "$slot_beans" "$supervisor_unit_file" "$supervisor_script"
+            "$slot_options" "$slot_beans" "$slot_defaults" "$supervisor_unit_file" "$supervisor_script"
     fi
 }
 

@@ -39,7 +39,7 @@ remove_app() {
     rm -f "$follower_unit_file" "$follower_script_file" "$unit_file" "$unit_file.new" \
         "$environment_file" "$environment_file.new" "$properties_file" "$properties_file.new" \
         "$configuration/instance.env" "/run/$archive_unit.sh" "$slot_beans" "$supervisor_unit_file" \
-        "$supervisor_script" "${unit_file%.service}@.service.d"
+        "$slot_defaults" "$supervisor_script" "${unit_file%.service}@.service.d"
     rm -rf "$slots" "${slot_options%/*}" "${unit_options%/*}"
     for slot in blue green; do
         rm -rf "${unit_file%.service}@$slot.service" "${unit_file%.service}@$slot.service.d" \

@@ -21,18 +21,18 @@ slot_log() { # slot_log SINCE: without stack frames
     journalctl -q -a -u "$slot_unit" --since "@$1" -o cat | sed '/^[[:space:]]*at /d'
 }
 
-is_set() { grep -qiE "$1" "$slot_files/environment" "$slot_files/properties"; }
-
 slot_variables() {
     echo "SERVER_PORT=$slot_port"
-    echo "SPRING_CONFIG_ADDITIONALLOCATION=file:$slot_properties"
     url_of Actuator :0
     [ -z "$its_port" ] || echo "MANAGEMENT_SERVER_PORT=$its_port"
-    [ "$slot_store" = sticky ] || return 0
-    printf '%s\n' "SLOT_ID=$slot_id" "SLOT_REPORT=$slot_runtime@$slot/sessions" "SLOT_MUST_LOAD=${must_load:-0}"
-    is_set 'main[._]sources' || echo "SPRING_MAIN_SOURCES=file:$slot_beans"
-    is_set 'session[._]persistent|"persistent"' ||
-        printf 'SERVER_SERVLET_SESSION_%s\n' PERSISTENT=true "STOREDIR=$saved_sessions@$slot"
+    locations=file:$slot_properties
+    if [ "$slot_store" = sticky ]; then
+        # The later file wins, so Spring itself decides whether a revision has sources of its own.
+        locations=file:$slot_defaults,$locations
+        printf '%s\n' "SLOT_ID=$slot_id" "SLOT_REPORT=$slot_runtime@$slot/sessions" "SLOT_MUST_LOAD=${must_load:-0}" \
+            "SLOT_SOURCES=,file:$slot_beans" "SERVER_SERVLET_SESSION_STOREDIR=$saved_sessions@$slot"
+    fi
+    echo "SPRING_CONFIG_ADDITIONALLOCATION=$locations"
 }
 
 place_settings() { # place_settings ENVIRONMENT PROPERTIES: they may contain passwords

@@ -44,7 +44,10 @@ count_sessions() { # sets loaded, live, expired and unsaveable; the last is empt
     # shellcheck disable=SC2046
     set -- $([ ! -f "$counts" ] || sed -En '/^((0|[1-9][0-9]{0,9}) ){4}(true|false)$/p; q' "$counts")
     loaded=${1:-} live=${2:-} expired=${3:-} unsaveable=''
-    [ "${5:-}" != true ] || unsaveable=$((live > 200 ? $4 * live / 200 : $4))
+    [ "${5:-}" = true ] || return 0
+    # An earlier kit may have started the JVM with only the first variable. It then saves where no start looks.
+    both="^(SLOT_REPORT=|SERVER_SERVLET_SESSION_STOREDIR=$saved_sessions@)"
+    [ "$(grep -szcE "$both" "/proc/$(slot_process)/environ")" = 1 ] || unsaveable=$((live > 200 ? $4 * live / 200 : $4))
 }
 
 count_crashes() { # count_crashes SINCE: how often systemd has restarted the slot, within ten minutes at most

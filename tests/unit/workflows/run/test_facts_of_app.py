@@ -1,6 +1,7 @@
 """facts.sh on an app server: the app, its releases and its sessions."""
 
 import os
+import subprocess
 from contextlib import closing
 from hashlib import sha256
 
@@ -170,3 +171,20 @@ def test_sessions_are_counted_from_the_report_of_the_jvm(host, report, counts):
     host.write("run/site@blue/sessions", f"{report}\nleft over")
     slot = host.facts().slot("active")
     assert (slot.sessions, slot.unsaveable) == counts
+
+
+@pytest.mark.parametrize(
+    ("folder", "unsaveable"),
+    [("/var/lib/session-cluster-sessions/site@blue", 0), ("/tmp/own", None), ("", None)],
+)
+def test_sessions_are_saveable_only_in_the_folder_of_the_slot(
+    host, monkeypatch, folder, unsaveable
+):
+    host.activate_slot()
+    host.write("run/site@blue/sessions", "0 3 0 0 true")
+    variables = {"SERVER_SERVLET_SESSION_STOREDIR": folder} if folder else {}
+    variables["SLOT_REPORT"] = "sessions"
+    with subprocess.Popen(["/bin/cat"], stdin=subprocess.PIPE, env=variables) as jvm:
+        monkeypatch.setenv("MAIN_PID", str(jvm.pid))
+        slot = host.facts().slot("active")
+    assert (slot.sessions, slot.unsaveable) == (3, unsaveable)
