@@ -5,6 +5,7 @@ pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # stop these slot
 """
 
 from roles.engine.steps import locking
+from session_cluster.provision import hosts
 from session_cluster.rollout import steps as rollout
 from session_cluster.runs import begin
 
@@ -12,5 +13,6 @@ run, member = begin("drain")
 
 locking.take(run, member)
 rollout.print_new_plan(run, member)
+hosts.check_host(run, member)
 rollout.apply(run, member)
 locking.release(run, member)

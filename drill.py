@@ -5,11 +5,13 @@ pyinfra -y INVENTORY drill.py [--data drill_confirm=APP_NAME]
 
 from roles.engine.steps import locking
 from session_cluster.drill import steps as drill
+from session_cluster.provision import hosts
 from session_cluster.runs import begin
 
 run, member = begin("drill")
 
 drill.refuse_unconfirmed(run)
 locking.take(run, member)
+hosts.check_host(run, member)
 drill.apply(run, member)
 locking.release(run, member)

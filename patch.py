@@ -5,12 +5,14 @@ pyinfra -y INVENTORY patch.py [--data patch_updates=security] [--data patch_wind
 
 from roles.engine.steps import locking
 from session_cluster.patch import steps as patching
+from session_cluster.provision import hosts
 from session_cluster.rollout import steps as rollout
 from session_cluster.runs import begin
 
 run, member = begin("patch")
 
 locking.take(run, member)
+hosts.check_host(run, member)
 rollout.prepare(run, member)
 patching.apply(run, member)
 locking.release(run, member)

@@ -5,6 +5,6 @@
 # leaves minus 10; a Redis that already has more keeps it.
 redis_memory_percent: int | None = None
 
-# Whether the kit may take over a Redis that is in use and that it has not set up. The keys are
-# kept; settings and users are replaced by the kit's.
+# Whether the kit may take over a Redis that is in use and that it has not set up. Its settings and
+# users are replaced by the kit's, which locks out its clients.
 adopt_redis = False

@@ -73,6 +73,7 @@ class AppFacts(SystemFacts):
     """Facts about an app server; None stands for what doesn't exist yet."""
 
     app_user: str | None = text()
+    has_app_group: bool = flag()
     folders: dict[str, str] = by_name("folder")
     # The kernel's net.ipv4.tcp_retries2, if the kit has set it.
     sends_again: int | None = number()

@@ -13,6 +13,7 @@ from roles.app.delta import delta
 from roles.app.facts import AppFacts
 from roles.app.files import shared_files, unpacking_sandbox
 from roles.app.java import java_path
+from roles.app.ownership import SHELL
 from roles.app.paths import SLOTS, AppPaths
 from roles.app.settings import AppSettings
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical
@@ -41,7 +42,6 @@ from roles.engine.steps.run import RoleRun
 # limit (TCP_USER_TIMEOUT).
 SENDS_AGAIN = 4
 SYSCTL_NAME = "net.ipv4.tcp_retries2"
-SHELL = "/usr/sbin/nologin"
 # A network mount may hang.
 FOLDER_SECONDS = 60
 AppRun = RoleRun[AppSettings, AppFacts]

@@ -42,7 +42,7 @@ def fact(read: Callable[[Sequence[str]], Any], name: str = "") -> Any:
 
 def facts(read: Callable[[Found], Any]) -> Any:
     """Declare a field that is read from several names."""
-    return field(default=read({}), metadata={"read": lambda _, found: read(found)})
+    return field(default_factory=lambda: read({}), metadata={"read": lambda _, found: read(found)})
 
 
 def part(kind: type) -> Any:

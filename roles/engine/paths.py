@@ -26,6 +26,8 @@ class EnginePaths:
     # The result of the last successful deploy, for comparison.
     state = AppPath("/var/lib/session-cluster/{app}")
     lock_file = AppPath("/var/lib/session-cluster/{app}/lock")
+    # lock.sh creates it for the first lock, and it stays.
+    lock_guard = AppPath("/var/lib/session-cluster/{app}/lock.guard")
     # Marks a server that an unfinished run has switched to another revision.
     moved = AppPath("/var/lib/session-cluster/{app}/moved")
     audit_log = AppPath("/var/log/session-cluster/{app}.log")

@@ -1,27 +1,51 @@
 """Finds conflicts between the app's site and others in an existing nginx."""
 
+from collections.abc import Iterator
+
 from roles.lb.existing_sites import NginxSite
 from roles.lb.facts import LbFacts
+from roles.lb.ownership import own_files
 from roles.lb.paths import LbPaths, nginx_default_file
 from roles.lb.settings import LbSettings
 from roles.lb.upstream import is_upstream
 
 
-def nginx_clash(settings: LbSettings, facts: LbFacts) -> str | None:
-    """Report an existing nginx file that conflicts with the app's site, and what to do."""
-    paths = settings.paths
+def nginx_clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
+    """Yield the conflicts with existing nginx files, and what to do without changing those."""
     for port, tls in settings.listen_ports.items():
         for site in _others(settings, facts, port):
-            if clash := _clash_at(settings, site, port, tls):
-                return clash
-    own = {paths.upstream_file, paths.site_link, paths.site_file}
+            yield from _clashes_at(settings, site, port, tls)
+    own = own_files(settings.paths, facts.entries)
     for upstream in facts.nginx_upstreams:
         if upstream.file not in own and is_upstream(settings.app_name, upstream.name):
-            return (
+            yield (
                 f"{upstream.file} has an nginx upstream {upstream.name}, which the app's files "
-                "define too: choose another app_name, or rename the upstream."
+                "define too: choose another app_name."
             )
-    return None
+
+
+def added_tls_error(settings: LbSettings, facts: LbFacts) -> str | None:
+    """Report HTTPS that was added to the kit's own file, as by `certbot --nginx`; None if none."""
+    own = own_files(settings.paths, facts.entries)
+    ports = [port for site in facts.nginx_sites if site.file in own for port in site.tls_at]
+    if not ports or settings.uses_tls or facts.redirects_to_tls:
+        return None
+    return (
+        f"HTTPS at port {ports[0]} was added to {settings.paths.site_file} by hand, and the kit "
+        'would switch it off: set tls = "files" with the certificate on the host (docs/tls.md).'
+    )
+
+
+def displaced_defaults(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
+    """Yield warnings about sites that are the default of a port only because they come first."""
+    for port in settings.listen_ports:
+        others = _others(settings, facts, port)
+        if others and not any(port in site.default_at for site in facts.nginx_sites):
+            yield (
+                f"nginx's site {others[0].file} will get only the requests for its own names at "
+                f"port {port}. Now it gets all others too: to keep that, make it the "
+                f"default_server{'' if settings.server_names else ', and set server_names'}."
+            )
 
 
 def ports_without_default(settings: LbSettings, facts: LbFacts) -> list[int]:
@@ -41,31 +65,30 @@ def unused_defaults(settings: LbSettings, facts: LbFacts) -> list[str]:
 
 def _others(settings: LbSettings, facts: LbFacts, port: int) -> list[NginxSite]:
     """Return the sites on a port that are neither the app's nor the kit's default server."""
-    paths = settings.paths
-    own = {paths.site_link, paths.site_file, paths.upstream_file, nginx_default_file(port)}
+    own = {*own_files(settings.paths, facts.entries), nginx_default_file(port)}
     if facts.debians_site:
         own.add(LbPaths.default_site_link)
     return [site for site in facts.nginx_sites if site.file not in own and port in site.ports]
 
 
-def _clash_at(settings: LbSettings, site: NginxSite, port: int, tls: bool) -> str | None:
+def _clashes_at(settings: LbSettings, site: NginxSite, port: int, tls: bool) -> Iterator[str]:
     elsewhere = f"or choose another {'https_port' if tls else 'http_port'}."
     claimed = sorted(set(site.names).intersection(settings.server_names))
     if claimed:
-        return (
+        yield (
             f"nginx's site {site.file} has the name {claimed[0]} at port {port}, and server_names "
-            f"has it too: remove it from one of them, {elsewhere}"
+            f"has it too: give the app another name in server_names, {elsewhere}"
         )
     if not settings.server_names and port in site.default_at:
-        return (
+        yield (
             f"nginx's site {site.file} is the default_server of port {port}, which the app's site "
-            "must be without server_names: set server_names, replace default_server with a "
-            f"server_name there, {elsewhere}"
+            f"must be without server_names: set server_names, {elsewhere}"
         )
     if site.is_for_any_name and port not in site.default_at:
-        return (
+        yield (
             f"nginx's site {site.file} has no server_name at port {port}, so it would get no "
-            f"requests next to the app's site: give it one, {elsewhere}"
+            "requests next to the app's site: make it the default_server and set server_names, "
+            f"{elsewhere}"
         )
     for what, theirs, ours in (
         ("TLS", port in site.tls_at, tls),
@@ -73,9 +96,8 @@ def _clash_at(settings: LbSettings, site: NginxSite, port: int, tls: bool) -> st
     ):
         if theirs != ours:
             uses = "uses" if theirs else "does not use"
-            return (
+            yield (
                 f"nginx's site {site.file} {uses} {what} at port {port}, but the app's site "
-                f"{'does' if ours else 'does not'}: all sites of a port must agree, so change one "
-                f"of them, {elsewhere}"
+                f"{'does' if ours else 'does not'}: all sites of a port must agree, so change the "
+                f"app's settings, {elsewhere}"
             )
-    return None

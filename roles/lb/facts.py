@@ -57,6 +57,8 @@ class LbFacts(SystemFacts, CertificateFacts):
     lacks_hold: bool = flag()
     site_enabled: bool = flag()
     maintenance: bool = flag()
+    # The site redirects to HTTPS, as all do for which the kit has set up TLS.
+    redirects_to_tls: bool = flag()
     # Sites of the kit's first version have no connection limits and trust every X-Forwarded-For.
     lacks_limits: bool = flag()
     trusts_any_proxy: bool = flag()

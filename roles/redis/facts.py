@@ -23,11 +23,13 @@ class FoundRedis:
     state: Literal["runs", "closed", "stopped"]
     keys: int
     clients: tuple[str, ...]
+    # Since its start. Its keys may have expired, and its clients may connect only briefly.
+    has_traffic: bool = False
 
     @property
     def is_unused(self) -> bool:
         """Return whether it has neither keys nor clients, as after its installation."""
-        return self.state == "runs" and not self.keys and not self.clients
+        return self.state == "runs" and not (self.keys or self.clients or self.has_traffic)
 
 
 @dataclass(frozen=True)
@@ -72,6 +74,7 @@ def _found_redis(found: Found) -> FoundRedis | None:
         cast(Literal["runs", "closed", "stopped"], state),
         int(_first(found, "found_keys") or 0),
         tuple(found.get("found_client", ())),
+        "found_traffic" in found,
     )
 
 
@@ -123,6 +126,8 @@ class RedisFacts(SystemFacts):
     redis_replication: FoundReplication | None = facts(_replication)
     redis_tls: FoundRedisTls | None = facts(_tls)
     found_redis: FoundRedis | None = facts(_found_redis)
+    # The configuration files of Redis and Sentinel that are neither the kit's nor the package's.
+    found_settings: tuple[str, ...] = all_of()
     sessions_in_redis: int | None = number()
     # The primary's address according to the host's Sentinel; "-" if it names none.
     sentinel_primary: str | None = text()

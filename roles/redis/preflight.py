@@ -12,45 +12,53 @@ from roles.redis.tls_plan import redis_tls_error
 # How many clients of an existing Redis a message names.
 NAMED = 5
 ADMINISTRATOR = "default"
+ELSEWHERE = 'Use another Redis host, or session_profile = "sticky".'
 
 
-def redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
-    """Report why a host can't have this Redis, and what to do; None if it can."""
+def redis_errors(group: RedisGroup, member: Member, facts: RedisFacts) -> list[str]:
+    """Return the reasons why a host can't have this Redis, each with what to do."""
     checks = (existing_redis_error, redis_tls_error, shared_redis_error, moved_ports, memory_error)
-    return next(filter(None, (check(group, member, facts) for check in checks)), None)
+    return [error for check in checks if (error := check(group, member, facts))]
+
+
+def foreign_settings(group: RedisGroup, facts: RedisFacts) -> list[str]:
+    """Return the files that the kit would replace, although someone else has written them."""
+    unused = "" if group.replicates else group.settings.paths.sentinel_conf
+    return [file for file in facts.found_settings if file != unused]
 
 
 def existing_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
-    """Report that the host has a Redis in use, and what to do; None if it may be taken over."""
-    found = facts.found_redis
-    if not group.deploys(member) or found is None or found.is_unused:
+    """Report that the host has someone else's Redis; None if it may be taken over."""
+    if not group.deploys(member):
         return None
-    if found.state == "stopped":
+    found, files = facts.found_redis, foreign_settings(group, facts)
+    password_file = group.settings.paths.redis_admin_password_file
+    if found and found.state == "stopped":
         return (
-            "it has a stopped Redis with data that the kit has not set up. Start it, so that the "
-            "deploy can see who uses it, or remove it with its data "
-            f"(apt-get purge {group.settings.paths.redis_server})."
+            f"it has a stopped Redis with data that the kit has not set up. {ELSEWHERE} Or start "
+            "it, so that the deploy can see who uses it."
         )
-    if found.state == "closed":
+    if found and found.state == "closed":
         return (
-            "it has a Redis that the kit has not set up and that requires a password. Use another "
-            "Redis host; or, to let the kit take it over, write its password into "
-            f"{group.settings.paths.redis_admin_password_file} there, readable only by root, and "
-            "set adopt_redis=true."
+            f"it has a Redis that the kit has not set up and that requires a password. {ELSEWHERE} "
+            f"Only if no running app needs it: write its password into {password_file} there, "
+            "readable only by root, and set adopt_redis=true."
         )
-    if group.settings.adopt_redis:
+    is_used = found and not found.is_unused
+    if group.settings.adopt_redis or not (is_used or files):
         return None
+    use = _use(found) if found and is_used else f"with its own {' and '.join(files)}"
     return (
-        f"it has a Redis that the kit has not set up, {_use(found)}. Use another Redis host, or "
-        "set adopt_redis=true: its keys stay, it gets the kit's settings, and its other clients "
-        f"then need the password in {group.settings.paths.redis_admin_password_file} there."
+        f"it has a Redis that the kit has not set up, {use}. {ELSEWHERE} Only if no running app "
+        "needs it, set adopt_redis=true: it gets the kit's settings, and locks out all clients "
+        f"without the password in {password_file} there."
     )
 
 
 def _use(found: FoundRedis) -> str:
     keys = "1 key" if found.keys == 1 else f"{found.keys} keys"
     if not found.clients:
-        return f"with {keys}"
+        return f"with {keys}" if found.keys else "which clients have used"
     named = ", ".join(found.clients[:NAMED])
     more = len(found.clients) - NAMED
     others = f" and {more} more" if more > 0 else ""

@@ -14,6 +14,7 @@ from roles.redis.files import (
     render_redis_unit_options,
 )
 from roles.redis.memory import redis_share_mb
+from roles.redis.preflight import foreign_settings
 from roles.redis.primary import failover_priority
 from roles.redis.run import RedisRun
 from roles.redis.sentinel_files import sentinel_texts, sentinel_variables
@@ -52,6 +53,7 @@ def redis_variables(
         "action": action,
         "rights": redis_rights(group.settings, redis.is_set_up_by_app(is_last)),
         "configuration": _configuration(redis, member),
+        "originals": " ".join(foreign_settings(group, redis.facts(member))),
         "seed": render_redis_seed(),
         "unit_options": render_redis_unit_options(group),
         "address": member.address,

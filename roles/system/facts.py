@@ -3,7 +3,8 @@
 from dataclasses import dataclass
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
-from roles.engine.facts import all_of, by_name, fact, flag, number, text
+from roles.engine.facts import all_of, by_name, fact, facts, flag, number, text
+from roles.system.entries import Entries, read_entries
 
 # How dpkg describes a package that is completely installed.
 INSTALLED = " installed"
@@ -75,6 +76,8 @@ class SystemFacts:
     )
     listeners: tuple[Listener, ...] = all_of("listener", _listener)
     neighbours: tuple[Neighbour, ...] = all_of("neighbour", _neighbour)
+    # What exists at the paths that are named after the app.
+    entries: Entries = facts(read_entries)
     addresses: tuple[HostAddress, ...] = all_of("address", _host_address)
     # The address at which SSH arrives, after any translation.
     ssh_to: str | None = text()

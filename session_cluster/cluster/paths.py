@@ -1,8 +1,10 @@
 """All paths on the hosts, assembled from the roles."""
 
+from roles.app import ownership as app
 from roles.app.paths import AppPaths
 from roles.baseline.paths import BaselinePaths
 from roles.firewall.paths import FirewallPaths
+from roles.lb import ownership as lb
 from roles.lb.paths import LbPaths
 from roles.monitoring.paths import MonitoringPaths
 from roles.redis.paths import RedisPaths
@@ -21,3 +23,12 @@ class Paths(
     MonitoringPaths,
 ):
     """The paths of one app."""
+
+    @property
+    def named_files(self) -> str:
+        """The files that someone else may have given the app's name, for entries.sh."""
+        return " ".join([self.lock_guard, *app.named_files(self), *lb.named_files(self)])
+
+    @property
+    def named_folders(self) -> str:
+        return " ".join([*app.named_folders(self), *lb.named_folders(self)])

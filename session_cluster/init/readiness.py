@@ -5,13 +5,19 @@ from pathlib import Path
 
 import click
 
+from roles.app.artifact import Artifact
+from roles.app.java import java_error
 from roles.engine.inventory_file import last_error, run_kit
+from roles.engine.member import Member
 from session_cluster.cluster.connections import blocked_from, opening_advice
+from session_cluster.cluster.facts import parse_facts
+from session_cluster.provision.preflight import preflight_errors
+from session_cluster.run.gathering import fact_variables
 from session_cluster.verify.target import Target, open_target
 from session_cluster.visits.site import connection_error
 
 
-def host_errors(inventory: Path) -> Iterator[str]:
+def host_errors(inventory: Path, artifact: Artifact) -> Iterator[str]:
     """Yield what must be fixed on the hosts and between them."""
     with open_target(str(inventory)) as target:
         if errors := target.connect():
@@ -26,7 +32,19 @@ def host_errors(inventory: Path) -> Iterator[str]:
                 "for a password, set sudo_password_from in group_data/."
             )
             return
+        for member in members:
+            yield from (f"{member.name}: {each}" for each in _obstacles(target, member, artifact))
         yield from _network_errors(target)
+
+
+def _obstacles(target: Target, member: Member, artifact: Artifact) -> Iterator[str]:
+    """Yield what a deploy would refuse. Its plan can't tell as long as the app isn't ready."""
+    cluster = target.cluster
+    variables = {**target.paths.variables, **fact_variables(cluster, member)}
+    facts = parse_facts(target.ask(member, "facts", variables))
+    yield from preflight_errors(cluster, member, facts, artifact)
+    if member in cluster.app and (error := java_error(cluster.settings, facts, artifact)):
+        yield error
 
 
 def _network_errors(target: Target) -> Iterator[str]:
@@ -45,6 +63,6 @@ def _network_errors(target: Target) -> Iterator[str]:
 
 
 def deploy_error(inventory: Path) -> str | None:
-    """Plan the deploy, which checks each host's system, ports and Java; return its error."""
+    """Plan the deploy, and return its error."""
     ended = run_kit(["deploy", "--dry", str(inventory.absolute())])
     return last_error(ended) if ended.returncode else None

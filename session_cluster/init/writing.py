@@ -80,7 +80,7 @@ def write_site(inventory: Path, supplied: Mapping[str, str | None], adds_keys: b
     for line in [*_warnings(artifact, cluster), *to_do]:
         click.echo(f"\n{line}")
     # The hosts come last, because they may need an answer or take a while.
-    for error in check_hosts(site, inventory, adds_keys, is_app_ready=not to_do):
+    for error in check_hosts(site, artifact, inventory, adds_keys, is_app_ready=not to_do):
         click.echo(f"\n{error}")
         to_do.append(error)
     then = "Then deploy" if to_do else "Everything is ready. Deploy"
@@ -154,8 +154,10 @@ def _explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
 
 
 def _warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
-    """Yield what to know about the app, although it can be deployed."""
+    """Yield what to know about the site and its app, although it can be deployed."""
     settings = cluster.settings
+    if settings.server_names:
+        yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": session-cluster docs tls'
     yield from actuator_warnings(artifact, settings)
     yield from missing_database(artifact, settings)
     yield from ddl_warnings(artifact, settings)
@@ -183,7 +185,9 @@ def _app_errors(site: Site, artifact: Artifact, cluster: Cluster) -> Iterator[st
             yield f"Put the database's password into the variable {name}."
 
 
-def check_hosts(site: Site, inventory: Path, adds_keys: bool, is_app_ready: bool) -> list[str]:
+def check_hosts(
+    site: Site, artifact: Artifact, inventory: Path, adds_keys: bool, is_app_ready: bool
+) -> list[str]:
     """Log in, write the hosts' own addresses to the inventory, and return what must be fixed."""
     try:
         if not compare(str(inventory), adds_keys):
@@ -196,7 +200,7 @@ def check_hosts(site: Site, inventory: Path, adds_keys: bool, is_app_ready: bool
         for name, address in addresses.items():
             roles = ", ".join(group for group, names in site.groups.items() if name in names)
             click.echo(f"{name} ({roles}) has the address {address}.")
-        errors = list(host_errors(inventory))
+        errors = list(host_errors(inventory, artifact))
     except RefusedError as error:
         return [str(error)]
     if is_app_ready and not errors and (refusal := deploy_error(inventory)):

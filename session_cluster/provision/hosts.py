@@ -12,50 +12,67 @@ from roles.engine.member import Member
 from roles.engine.scripts import script_file, script_text
 from roles.engine.ssh.transport import send_files_by_scp, transport_of
 from roles.engine.steps.changes import Commands, refuse, step
+from roles.engine.steps.once import once
 from roles.firewall.plan import has_firewall, lockout_error
 from roles.redis.tls_plan import tls_mismatch
 from roles.system import steps as system
 from roles.system.addresses import address_error
+from roles.system.entries import has_run
 from roles.system.preflight import untested
 from roles.virtual_ip.plan import address_in_use
 from session_cluster.backups.stored import backed_up
 from session_cluster.cluster.cluster import GROUPS
 from session_cluster.cluster.packages import packages
 from session_cluster.cluster.peers import services
-from session_cluster.provision.preflight import needs_own_address, preflight_error
+from session_cluster.provision.ownership import ownership_errors
+from session_cluster.provision.preflight import needs_own_address, preflight_errors
 from session_cluster.provision.redis_moves import moved_redis
 from session_cluster.run.gathering import fact_variables
 from session_cluster.run.run import Run
 
 
-@step("Check that each host can take its role")
-def check_host(run: Run, member: Member) -> Commands:
-    facts = run.facts(member)
-    if facts.lacks_sftp:
-        send_files_by_scp(run.host(member))
+def _obstacles(run: Run, member: Member) -> list[str]:
+    """Return all reasons why the run can't work on a host."""
+    cluster, facts = run.cluster, run.facts(member)
+    if run.work in ("drain", "patch", "drill"):
+        # They install nothing new, but write the files of the slots and of nginx again.
+        return list(ownership_errors(cluster, member, facts))
     upload = None if run.decision.release in facts.whole else run.decision.artifact
-    reason = preflight_error(run.cluster, member, facts, upload) or _java_error(run, member)
+    reasons = [*preflight_errors(cluster, member, facts, upload), _java_error(run, member)]
     if run.needs_update(member):
         # Imported here because the HTTP client loads slowly, and most runs restart no server.
         from session_cluster.visits.forwarding import forwarding_refusal
 
         transport, port = transport_of(run.host(member)), run.settings.app_port
-        reason = reason or forwarding_refusal(transport, member.address, port)
+        reasons.append(forwarding_refusal(transport, member.address, port))
     if run.work != "rollback":
-        reason = reason or moved_redis(run.cluster, member, facts)
-        reason = reason or lockout_error(run.settings, services(run.cluster, member), facts)
-        reason = reason or run.redis.replication_error(member)
+        reasons.append(moved_redis(cluster, member, facts))
+        reasons.append(lockout_error(run.settings, services(cluster, member), facts))
+        reasons.append(run.redis.replication_error(member))
         # A load balancer that the run leaves out may have the address.
-        if member in run.cluster.lb and run.cluster.lb == run.cluster.every_lb:
-            reason = reason or address_in_use(
-                run.settings.virtual_ip, [run.facts(lb) for lb in run.cluster.lb]
-            )
+        if member in cluster.lb and cluster.lb == cluster.every_lb:
+            reasons.append(address_in_use(run.settings.virtual_ip, map(run.facts, cluster.lb)))
     else:
-        reason = reason or tls_mismatch(run.redis.group, member, facts)
-    if reason and host.state.current_stage != StateStage.Execute:
-        raise RefusedError(f"{member.name}: {reason}")
-    if reason:
-        yield FunctionCommand(refuse, (reason,), {})
+        reasons.append(tls_mismatch(run.redis.group, member, facts))
+    return list(filter(None, reasons))
+
+
+@once
+def _refusal(run: Run) -> str:
+    """Return the obstacles on all hosts, because the first refusal ends a run that is planning."""
+    lines = (f"{each.name}: {reason}" for each in run.members for reason in _obstacles(run, each))
+    return "\n".join(lines)
+
+
+@step("Check that each host can take its role")
+def check_host(run: Run, member: Member) -> Commands:
+    if run.facts(member).lacks_sftp:
+        send_files_by_scp(run.host(member))
+    reasons = _obstacles(run, member)
+    if reasons and host.state.current_stage != StateStage.Execute:
+        raise RefusedError(_refusal(run))
+    if reasons:
+        yield FunctionCommand(refuse, ("\n".join(reasons),), {})
 
 
 def _java_error(run: Run, member: Member) -> str | None:
@@ -80,6 +97,9 @@ def check(run: Run, member: Member) -> None:
         error := address_error(member, facts)
     ):
         host.log_styled(error, fg="yellow", log_func=logger.warning)
+    # With -y, steps only run under the lock, whose files would stay on a host that isn't the kit's.
+    if not has_run(run.paths, facts.entries) and _obstacles(run, member):
+        raise RefusedError(_refusal(run))
     check_host(run, member)
 
 

@@ -1,17 +1,20 @@
 """Preflight checks: can a host take its roles?"""
 
+from collections.abc import Iterator
 from datetime import UTC, datetime
 
 from roles.app.artifact import Artifact
+from roles.app.ownership import has_foreign_unit
 from roles.certificates.plan import certificate_on_host_error
 from roles.engine.member import Member
-from roles.lb.conflicts import nginx_clash
-from roles.redis.preflight import redis_error
+from roles.lb.conflicts import nginx_clashes
+from roles.redis.preflight import redis_errors
 from roles.system.addresses import address_error
 from roles.system.preflight import disk_error, not_root, too_few_sessions, wrong_system
 from roles.virtual_ip.plan import virtual_address_error
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.facts import HostFacts
+from session_cluster.provision.ownership import ownership_errors
 
 # Redis before 6.2 has no ACLs for channels, nginx before 1.19.4 no ssl_reject_handshake.
 OUTDATED = ("ubuntu", "22.04")
@@ -20,38 +23,40 @@ SHARED_PORTS = {"http_port", "https_port"}
 # A release needs space for the upload, its layers, and a copy of them or the class archive.
 RELEASE_FACTOR = 3
 RELEASE_FREE_MB = 150
+PortErrors = Iterator[tuple[int, str]]
 
 
-def preflight_error(
+def preflight_errors(
     cluster: Cluster, member: Member, facts: HostFacts, artifact: Artifact | None
-) -> str | None:
-    """Report why a host can't take its roles, and how to fix it; None if it can.
+) -> list[str]:
+    """Return all reasons why a host can't take its roles, each with a way to fix it.
 
-    `artifact` is the JAR to upload to an app server; None if there is none.
+    No advice may stop or change what already runs there. `artifact` is the JAR to upload to an app
+    server; None if there is none.
     """
+    # The other facts of such a host mean nothing.
+    if reason := wrong_system(facts) or not_root(facts):
+        return [reason]
     release_mb = 0
     if member in cluster.app and artifact is not None:
         release_mb = RELEASE_FACTOR * artifact.size // 2**20 + RELEASE_FREE_MB
-    return (
-        wrong_system(facts)
-        or not_root(facts)
-        or (address_error(member, facts) if needs_own_address(cluster, member, facts) else None)
-        or too_few_sessions(facts)
-        or _outdated_package(cluster, member, facts)
-        or _port_of_other_app(cluster, member, facts)
-        or _port_in_use(cluster, member, facts)
-        or (_lb_error(cluster, member, facts) if member in cluster.lb else None)
-        or redis_error(cluster.redis_group, member, facts)
-        or disk_error(facts, lacks_role(cluster, member, facts), release_mb)
+    errors = (
+        address_error(member, facts) if needs_own_address(cluster, member, facts) else None,
+        too_few_sessions(facts),
+        _outdated_package(cluster, member, facts),
+        *ownership_errors(cluster, member, facts),
+        *_taken_ports(cluster, member, facts).values(),
+        *(_lb_errors(cluster, member, facts) if member in cluster.lb else ()),
+        *redis_errors(cluster.redis_group, member, facts),
+        disk_error(facts, lacks_role(cluster, member, facts), release_mb),
     )
+    return list(dict.fromkeys(filter(None, errors)))
 
 
-def _lb_error(cluster: Cluster, member: Member, facts: HostFacts) -> str | None:
-    return (
-        nginx_clash(cluster.settings, facts)
-        or certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
-        or virtual_address_error(cluster.settings.virtual_ip, member, facts)
-    )
+def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[str | None]:
+    yield from nginx_clashes(cluster.settings, facts)
+    yield certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
+    yield virtual_address_error(cluster.settings.virtual_ip, member, facts)
 
 
 def needs_own_address(cluster: Cluster, member: Member, facts: HostFacts) -> bool:
@@ -83,7 +88,13 @@ def _needed_ports(cluster: Cluster, member: Member) -> dict[int, str]:
     return ports
 
 
-def _port_of_other_app(cluster: Cluster, member: Member, facts: HostFacts) -> str | None:
+def _taken_ports(cluster: Cluster, member: Member, facts: HostFacts) -> dict[int, str]:
+    """Return one error for each port; another app's name says more than that of its process."""
+    in_use = _ports_in_use(cluster, member, facts)
+    return dict(in_use) | dict(_ports_of_other_apps(cluster, member, facts))
+
+
+def _ports_of_other_apps(cluster: Cluster, member: Member, facts: HostFacts) -> PortErrors:
     owners = _needed_ports(cluster, member)
     own = [site for site in facts.nginx_sites if site.file == cluster.settings.paths.site_link]
     for neighbour in facts.neighbours:
@@ -92,15 +103,15 @@ def _port_of_other_app(cluster: Cluster, member: Member, facts: HostFacts) -> st
         # Sites with server_names can share a port, and join one without.
         was_first = any(neighbour.port in site.default_at for site in own)
         if setting and not (can_share and (cluster.settings.server_names or was_first)):
-            return (
+            error = (
                 f"{setting} is {neighbour.port}, and so is {neighbour.setting} of "
                 f"{neighbour.app} on this host: choose another port"
                 f"{', or set server_names for both apps' if can_share else ''}."
             )
-    return None
+            yield neighbour.port, error
 
 
-def _port_in_use(cluster: Cluster, member: Member, facts: HostFacts) -> str | None:
+def _ports_in_use(cluster: Cluster, member: Member, facts: HostFacts) -> PortErrors:
     paths = cluster.settings.paths
     units = {
         "http_port": "nginx.service",
@@ -113,15 +124,16 @@ def _port_in_use(cluster: Cluster, member: Member, facts: HostFacts) -> str | No
         "sentinel_port": f"{paths.sentinel_service}.service",
     }
     owners = _needed_ports(cluster, member)
+    is_foreign = has_foreign_unit(paths, facts.entries)
     for listener in facts.listeners:
         setting = owners.get(listener.port)
         unit = paths.unit if listener.unit in paths.app_units else listener.unit
-        if setting and unit != units[setting]:
-            return (
-                f"port {listener.port} is in use by {listener.command} ({listener.unit}): stop "
-                f"it, or choose another {setting}."
+        if setting and (unit != units[setting] or (is_foreign and listener.unit == paths.unit)):
+            error = (
+                f"port {listener.port} is in use by {listener.command} ({listener.unit}): choose "
+                f"another {setting}."
             )
-    return None
+            yield listener.port, error
 
 
 def lacks_role(cluster: Cluster, member: Member, facts: HostFacts) -> bool:

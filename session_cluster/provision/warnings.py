@@ -12,6 +12,7 @@ from roles.app.dependencies import (
 from roles.certificates.pem import missing_issuer
 from roles.certificates.supplied import supplied_certificate
 from roles.engine.errors import RefusedError
+from roles.lb.conflicts import displaced_defaults
 from session_cluster.cluster.jar_checks import actuator_warnings, other_profiles
 from session_cluster.cluster.journey import StartPage, may_have_session
 from session_cluster.cluster.redis_use import redis_warnings
@@ -44,6 +45,7 @@ def announced_doubts(run: Run) -> list[str]:
         *_smoke_settings(run),
         *_chain(settings),
         *_limits(run),
+        *_other_sites(run),
     ]
 
 
@@ -131,6 +133,14 @@ def _limits(run: Run) -> list[str]:
             "list your proxies in trusted_proxies."
         )
     return warnings
+
+
+def _other_sites(run: Run) -> list[str]:
+    return [
+        f"On {lb.name}, {warning}"
+        for lb in run.cluster.lb
+        for warning in displaced_defaults(run.settings, run.facts(lb))
+    ]
 
 
 def _journey(artifact: Artifact, settings: Settings) -> list[str]:

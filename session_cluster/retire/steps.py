@@ -1,6 +1,6 @@
 """Removes an app from a host: stops its services and deletes its secrets."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from functools import cache
@@ -8,13 +8,16 @@ from functools import cache
 from pyinfra import host, logger
 from pyinfra.api import FunctionCommand, Host, Inventory, State, operation
 
+from roles.app.ownership import foreign_files
 from roles.engine.errors import RefusedError
-from roles.engine.facts import lines_after
+from roles.engine.facts import facts_in, lines_after
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult, run_script
 from roles.engine.steps.changes import Commands, refuse, show, trial_place
 from roles.engine.steps.holding import under_own_lock
 from roles.engine.steps.lock import new_id
 from roles.engine.steps.run import PLAN
+from roles.lb.ownership import foreign_to_lb
+from roles.system.entries import read_entries
 from session_cluster.cluster.paths import Paths
 from session_cluster.retire.settings import Retirement, build_retirement
 from session_cluster.run.hosts import inventory_hosts
@@ -22,6 +25,8 @@ from session_cluster.run.hosts import inventory_hosts
 # Words that retire.sh prints: what is still in use, what it would remove, that the app was ever
 # deployed there, another app, the user that runs the script, and what it has left.
 SERVES, DELETE, KNOWS, OTHER, USER, LEFT = "serves ", "delete ", "knows", "other ", "user ", "left "
+# Clients before their servers: a load balancer before the app, the app before Redis.
+ROLES = ("metrics", "lb", "app", "redis", "baseline", "firewall", "needrestart")
 LOOK_TIMEOUT = 30
 # Time for an app to finish its requests, in seconds, in addition to the wait for other runs.
 STOP_TIMEOUT = 180
@@ -36,6 +41,15 @@ class Look:
     deletes: tuple[str, ...]
     was_here: bool
     others: tuple[str, ...]
+    # Files with the app's name that the kit has not made, by role. These roles stay as they are.
+    foreign: Mapping[str, Sequence[str]]
+
+    @property
+    def spared(self) -> str:
+        """Return a sentence about the roles that stay, after a space; "" if there are none."""
+        files = ", ".join(file for each in self.foreign.values() for file in each)
+        roles = " and ".join(self.foreign)
+        return files and f" All files of the role {roles} stay: the kit has not made {files}."
 
     def refusal(self, app_name: str) -> str | None:
         """Report why the app can't be removed, and what to do; None if it can."""
@@ -49,6 +63,8 @@ class Look:
                 "inventory and deploy first. If no visitor depends on it, stop the service by hand "
                 "and run this again."
             )
+        if not self.deletes and self.foreign:
+            return f"it has nothing of {app_name} that can be removed.{self.spared}"
         if not self.deletes and not self.was_here:
             found = f"only {' and '.join(self.others)}" if self.others else "nor any other app"
             return f"{app_name} was never deployed there, {found}: set --data app_name=NAME."
@@ -58,10 +74,11 @@ class Look:
         """Report what will be removed."""
         if not self.deletes:
             return f"{host}: {app_name} is already removed."
-        return f"{host}: will stop and remove {', '.join(self.deletes)}. Data and logs stay."
+        deletes = ", ".join(self.deletes)
+        return f"{host}: will stop and remove {deletes}. Data and logs stay.{self.spared}"
 
 
-def read_look(lines: Sequence[str]) -> Look:
+def read_look(lines: Sequence[str], foreign: Mapping[str, Sequence[str]]) -> Look:
     """Parse the output of retire.sh with action=look."""
     return Look(
         user=next(iter(lines_after(USER, lines)), "unknown"),
@@ -69,13 +86,14 @@ def read_look(lines: Sequence[str]) -> Look:
         deletes=tuple(lines_after(DELETE, lines)),
         was_here=KNOWS in lines,
         others=tuple(lines_after(OTHER, lines)),
+        foreign=foreign,
     )
 
 
 def summary(look: Look, lines: Sequence[str], app_name: str, audit_log: str) -> str:
     """Report what was removed and what is left."""
     left = ["the packages", f"the user {app_name}", audit_log, *lines_after(LEFT, lines)]
-    return f"Removed {', '.join(look.deletes)}. Left: {', '.join(left)}."
+    return f"Removed {', '.join(look.deletes)}. Left: {', '.join(left)}.{look.spared}"
 
 
 class RetireAction(StrEnum):
@@ -85,11 +103,14 @@ class RetireAction(StrEnum):
     APPLY = "apply"
 
 
-def _run(host: Host, paths: Paths, action: RetireAction, lock_id: str) -> ScriptResult:
+def _run(
+    host: Host, paths: Paths, action: RetireAction, lock_id: str, spared: Collection[str]
+) -> ScriptResult:
     limits = {RetireAction.LOOK: LOOK_TIMEOUT, RetireAction.APPLY: 2 * BUSY_TIMEOUT + STOP_TIMEOUT}
     variables = {
         **paths.variables,
         "action": action,
+        "roles": " ".join(role for role in ROLES if role not in spared),
         "data_folders": " ".join([paths.app_state, paths.app_logs, paths.app_cache]),
         "trial": trial_place("firewall"),
         "busy_timeout": str(BUSY_TIMEOUT),
@@ -98,16 +119,26 @@ def _run(host: Host, paths: Paths, action: RetireAction, lock_id: str) -> Script
     return run_script(host, "retire", variables, timeout=limits[action])
 
 
-def _look(host: Host, paths: Paths) -> Look:
-    result = _run(host, paths, RetireAction.LOOK, new_id())
+def _lines(host: Host, result: ScriptResult) -> list[str]:
     if not result.succeeded:
         raise RefusedError(f"{host.name} could not be read: {' / '.join(result.lines[-3:])}.")
-    return read_look(result.lines)
+    return result.lines
+
+
+def _look(host: Host, paths: Paths) -> Look:
+    listed = run_script(host, "entries", paths.variables, timeout=LOOK_TIMEOUT)
+    entries = read_entries(facts_in(_lines(host, listed)))
+    found = {"lb": list(foreign_to_lb(paths, entries)), "app": list(foreign_files(paths, entries))}
+    foreign = {role: files for role, files in found.items() if files}
+    return read_look(_lines(host, _run(host, paths, RetireAction.LOOK, new_id(), foreign)), foreign)
 
 
 def _take(state: State, host: Host, paths: Paths, look: Look) -> bool:
     result = under_own_lock(
-        host, paths, "retire", lambda lock: _run(host, paths, RetireAction.APPLY, lock.id)
+        host,
+        paths,
+        "retire",
+        lambda lock: _run(host, paths, RetireAction.APPLY, lock.id, look.foreign),
     )
     if not result.succeeded:
         return show(host, result)

@@ -15,7 +15,9 @@ from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 from tests.verify.expectations import bindings, files, parse_binding, units
 
-NGINX_FUNCTIONS = script_part("lb/scripts/parts/nginx.sh")
+NGINX_FUNCTIONS = "".join(
+    map(script_part, ("engine/scripts/parts/basics.sh", "lb/scripts/parts/nginx.sh"))
+)
 # Sessions expire by the app servers' clocks: a wrong one logs visitors out too early or too late.
 MAX_CLOCK_DIFFERENCE = 5
 

@@ -102,6 +102,10 @@ fi
 
 wait_for_other_runs "$redis_state" "$busy_timeout"
 await "$start_timeout" has_no_restart_pending || true
+for file in $originals; do
+    [ -e "$file.before-session-cluster" ] || cp -p "$file" "$file.before-session-cluster"
+    say "kept a copy of $file in $file.before-session-cluster"
+done
 choose_way
 [ "$way" != restart ] || write_append_only_file
 keep_password "$redis_password_file" "$app_password"

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Removes an app's services and secrets from a host. action=look only prints what it finds: `user NAME`,
+# Removes the services and secrets of an app's `roles`. action=look only prints what it finds: `user NAME`,
 # `serves WHAT` if the app is still in use, `delete WHAT` for what it would remove, `knows` if the app was
 # ever deployed here, and `other APP` for each other app. action=apply removes it, and prints `left PATH`
 # for what stays.
@@ -17,8 +17,6 @@
 . baseline/scripts/parts/baseline.sh
 . firewall/scripts/parts/firewall.sh
 . monitoring/scripts/parts/metrics.sh
-# Clients before their servers: a load balancer before the app, the app before Redis.
-roles="metrics lb app redis baseline firewall needrestart"
 
 has_needrestart() { [ -e "$needrestart_file" ]; }
 print_needrestart() { say "delete the exceptions for needrestart"; }

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # Prints facts about the host and the last deploy, one `key value` per line.
 . system/scripts/parts/found_files.sh
+. system/scripts/parts/entries.sh
 . system/scripts/parts/network.sh
 . lb/scripts/parts/nginx.sh
 . app/scripts/parts/revisions.sh
@@ -77,6 +78,7 @@ export earlier
 print_system
 print_addresses
 print_holder
+print_entries
 print_neighbours
 print_app_facts
 print_redis_facts

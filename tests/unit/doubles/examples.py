@@ -14,6 +14,7 @@ from roles.engine.member import InventoryHost
 from session_cluster.cluster.cluster import GROUPS, Cluster, build_cluster
 from session_cluster.cluster.facts import HostFacts, parse_facts
 from session_cluster.cluster.validation import SMOKE_DEFAULTS, is_cluster_setting, smoke_journey
+from session_cluster.provision.preflight import preflight_errors
 from session_cluster.run import hosts as run_hosts
 from session_cluster.run.hosts import cluster_of
 from tests.unit.doubles.role import FRESH_HOST, group_data
@@ -82,3 +83,8 @@ def defaults(**changes: object) -> dict[str, Any]:
 def facts(**changes: Any) -> HostFacts:
     """Return the facts of a newly installed host, with changes."""
     return replace(parse_facts(FRESH_HOST.splitlines()), **changes)
+
+
+def preflight_error(*arguments) -> str | None:
+    """Return the obstacles on a host, one per line; None if there are none."""
+    return "\n".join(preflight_errors(*arguments)) or None

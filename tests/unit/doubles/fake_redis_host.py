@@ -43,6 +43,7 @@ class FakeRedisHost:
             "app_name": "site",
             "rights": redis_rights(group.settings),
             "configuration": render_redis(group, REDIS1, maxmemory_mb),
+            "originals": "",
             "seed": render_redis_seed(),
             "redis_conf": str(self.folder / "redis.conf"),
             "redis_settings": str(self.folder / "settings.conf"),

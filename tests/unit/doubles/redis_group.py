@@ -8,6 +8,7 @@ from roles.engine.member import Member
 from roles.redis.app_environment import redis_defaults, redis_environment
 from roles.redis.facts import RedisFacts
 from roles.redis.group import RedisGroup
+from roles.redis.preflight import redis_errors
 from roles.redis.run import RedisRun
 from roles.redis.settings import RedisSettings
 from tests.unit.doubles.role import OneRole, role_facts, role_settings
@@ -35,3 +36,8 @@ def app_of(group: RedisGroup, password: str) -> tuple[AppSettings, Member, Peers
     """Return the arguments for the environment of an app server that uses this Redis."""
     peers = Peers(["192.0.2.1"], False, redis_environment(group, password), redis_defaults(group))
     return role_settings(AppSettings), APP1, peers
+
+
+def redis_error(*arguments) -> str | None:
+    """Return the obstacles to a host's Redis, one per line; None if there are none."""
+    return "\n".join(redis_errors(*arguments)) or None

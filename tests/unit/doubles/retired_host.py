@@ -26,6 +26,7 @@ from tests.unit.doubles.retired_commands import FAKE_COMMANDS
 # One or more paths. The content of a file doesn't match, because it has several lines.
 PATHS = re.compile(r"(/\S+)( /\S+)*")
 SITE, BLOG = Paths("site"), Paths("blog")
+MARK = "# Made by the deploy.\n"
 ADMIN = "user default on #0 ~* &* +@all\n"
 
 
@@ -69,7 +70,7 @@ class RetiredHost:
         lines = [line.replace(str(self.root), "") for line in ended.stdout.splitlines()]
         return ScriptResult(ended.returncode == 0, lines)
 
-    def write(self, path: str, text: str = "x\n") -> None:
+    def write(self, path: str, text: str = MARK) -> None:
         file = Path(f"{self.root}{path}")
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(text)
@@ -77,7 +78,7 @@ class RetiredHost:
     def is_app_server(self, paths: Paths = SITE) -> None:
         """Create the files that a rollout leaves on an app server."""
         self.write(paths.unit_file)
-        self.write(paths.environment_file, 'SERVER_PORT="8080"\n')
+        self.write(paths.environment_file, f'{MARK}SERVER_PORT="8080"\n')
         self.write(paths.properties_file)
         self.write(f"{paths.releases}/r1/app.jar")
         Path(f"{self.root}{paths.current}").symlink_to("releases/r1")
@@ -103,7 +104,9 @@ class RetiredHost:
 
     def speaks_https(self, paths: Paths = SITE, port: int = 443) -> None:
         """Add HTTPS to the load balancer, with a certificate from a CA."""
-        self.write(paths.site_file, f"listen {port} ssl;\nssl_session_ticket_key {self.key};\n")
+        self.write(
+            paths.site_file, f"{MARK}listen {port} ssl;\nssl_session_ticket_key {self.key};\n"
+        )
         self.write(nginx_default_file(port), f"listen {port} ssl;\nkey {self.key};\n")
         self.write(Paths.ticket_key)
         for file in (paths.certificate_file, paths.renewal_file, paths.renewal_hook):
@@ -116,7 +119,7 @@ class RetiredHost:
 
     def is_redis(self, *apps: str) -> None:
         """Create the files that deploys of these apps leave on a Redis host."""
-        self.write(Paths.redis_conf, f"port 6379\ndir {self.root}/var/lib/redis\n")
+        self.write(Paths.redis_conf, f"{MARK}port 6379\ndir {self.root}/var/lib/redis\n")
         self.write("/var/lib/redis/appendonly.aof")
         self.write(
             Paths.redis_users, "".join(sorted([ADMIN, *map("user {} on #1\n".format, apps)]))

@@ -165,6 +165,7 @@ print_javas() { # sets java to the one in the app's unit, or else the configured
 
 print_app_facts() {
     user=$(getent passwd "$app_name") && home=${user%:*} && echo "app_user ${home##*:}:${user##*:}"
+    [ -n "$user" ] || ! getent group "$app_name" >/dev/null || echo "has_app_group yes"
     stat -c 'folder %n %U:%G %a' "${releases%/*}" "$releases" 2>/dev/null
     sed -n 's/^net.ipv4.tcp_retries2 = /sends_again /p' "$sysctl_of_apps" 2>/dev/null
     print_javas

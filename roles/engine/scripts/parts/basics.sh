@@ -1,6 +1,13 @@
 # shellcheck shell=sh disable=SC2154
 # Shared by all scripts, including those that don't change a host.
 
+is_marked() { grep -qs 'Made by the deploy' "$@"; } # is_marked FILE...: the kit has made one of them
+
+is_packaged() { # is_packaged PACKAGE FILE: the configuration file is as the package has installed it
+    sum=$(md5sum <"$2" | cut -d' ' -f1)
+    dpkg-query -W -f '${Conffiles}\n' "$1" 2>/dev/null | grep -qF " $2 $sum"
+}
+
 # The deploy lock of a host: reads the file that lock.sh writes.
 
 holds() { grep -qsF "\"id\": \"$1\"" "$lock_file"; }

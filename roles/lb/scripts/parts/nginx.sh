@@ -18,8 +18,7 @@ lock_nginx() { # lock_nginx SECONDS
 is_debians_site() { # is_debians_site LINK
     [ -f "$1" ] || return 1
     file=$(readlink -f "$1")
-    sum=$(md5sum <"$file" | cut -d' ' -f1)
-    dpkg-query -W -f '${Conffiles}\n' nginx-common 2>/dev/null | grep -qF " $file $sum" || return 1
+    is_packaged nginx-common "$file" || return 1
     systemctl is-active --quiet nginx || return 0
     folder=$(sed -n 's/^[[:space:]]*root[[:space:]]*\(.*\);$/\1/p' "$file" | head -n 1)
     [ -z "$(find "$folder" -mindepth 1 ! -name index.nginx-debian.html -print -quit 2>/dev/null)" ]

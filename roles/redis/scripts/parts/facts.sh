@@ -71,9 +71,22 @@ print_found_redis() {
     esac
     echo "found_keys $(echo "$keyspace" | sed -n 's/^db[0-9]*:keys=\([0-9]*\).*/\1/p' |
         awk '{ sum += $1 } END { print sum + 0 }')"
+    ask_found info stats | sed -n 's/^\(expired_keys\|keyspace_hits\|keyspace_misses\):[1-9].*/found_traffic \1/p'
     # Leaves out the client's own connection.
     ask_found client list | grep -v ' cmd=client' |
         sed -n 's/.* addr=\([^ ]*\):[0-9]* .*/found_client \1/p' | sort -u
+}
+
+print_found_settings() {
+    if [ -e "$redis_conf" ] && ! is_marked "$redis_conf" "$redis_settings"; then
+        is_packaged "$redis_server" "$redis_conf" || echo "found_settings $redis_conf"
+        [ ! -e "$redis_users" ] || echo "found_settings $redis_users"
+    fi
+    # Sentinel rewrites its file at the first start. The package's own watches only this primary.
+    if [ -e "$sentinel_conf" ] && ! is_marked "$sentinel_conf" &&
+        grep '^sentinel \(monitor\|known-\)' "$sentinel_conf" | grep -qv ' mymaster 127.0.0.1 6379 2$'; then
+        echo "found_settings $sentinel_conf"
+    fi
 }
 
 print_own_redis() {
@@ -105,5 +118,6 @@ print_redis_facts() {
     [ ! -s "$redis_admin_password_file" ] || print_replication
     print_redis_tls
     print_found_redis
+    print_found_settings
     [ ! -e "$redis_users" ] || print_settings_and_users
 }

@@ -4,6 +4,7 @@
 . redis/scripts/parts/sentinel_host.sh
 
 has_redis() {
+    is_marked "$redis_conf" "$redis_settings" || return 1
     [ -e "$redis_password_file" ] || grep -qs "^user $app_name " "$redis_users"
 }
 

@@ -17,8 +17,11 @@ forget_in_sentinel() {
 
 # Deletes a removed Sentinel's files, including its passwords.
 delete_sentinel_files() {
-    rm -f "$sentinel_password_file"* "$sentinel_conf" "$sentinel_users_file" \
-        "$sentinel_unit_options_file" "$sentinel_script_file" \
+    # The host may have someone else's Sentinel instead.
+    if [ ! -e "$sentinel_conf" ] || is_marked "$sentinel_conf"; then
+        rm -f "$sentinel_conf" "$sentinel_users_file"
+    fi
+    rm -f "$sentinel_password_file"* "$sentinel_unit_options_file" "$sentinel_script_file" \
         "$alone_script_file" "$handover_script_file"
     rmdir "$(dirname "$sentinel_unit_options_file")" 2>/dev/null || true
 }

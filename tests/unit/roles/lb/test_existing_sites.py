@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from roles.engine.member import Member
-from roles.lb.conflicts import nginx_clash, ports_without_default
+from roles.lb.conflicts import nginx_clashes, ports_without_default
 from roles.lb.existing_sites import NginxSite, NginxUpstream, read_nginx
 from roles.lb.facts import LbFacts
 from roles.lb.paths import LbPaths, nginx_default_file
@@ -72,7 +72,8 @@ def refusal(
     found = list(read_nginx(f"# configuration file {file}:\n{text}\n"))
     changes["nginx_sites"] = tuple(block for block in found if isinstance(block, NginxSite))
     changes["nginx_upstreams"] = tuple(block for block in found if isinstance(block, NginxUpstream))
-    return nginx_clash(configured or lb_settings(), role_facts(LbFacts, **changes))
+    clashes = nginx_clashes(configured or lb_settings(), role_facts(LbFacts, **changes))
+    return "\n".join(clashes) or None
 
 
 @pytest.mark.parametrize(

@@ -7,8 +7,7 @@ import pytest
 from roles.engine.member import Member
 from roles.redis.facts import FoundRedis
 from roles.redis.paths import RedisPaths
-from roles.redis.preflight import redis_error
-from tests.unit.doubles.redis_group import APP1, REDIS1, redis_facts, redis_group
+from tests.unit.doubles.redis_group import APP1, REDIS1, redis_error, redis_facts, redis_group
 
 IN_USE = FoundRedis("runs", 12, ("10.0.0.5", "127.0.0.1"))
 CLOSED, STOPPED = FoundRedis("closed", 0, ()), FoundRedis("stopped", 0, ())
@@ -21,8 +20,9 @@ def reason(found: FoundRedis | None, host: Member = REDIS1, **settings: Any) -> 
 def test_redis_in_use_is_refused_unless_adopted() -> None:
     assert reason(IN_USE) == (
         "it has a Redis that the kit has not set up, with 12 keys and clients from 10.0.0.5, "
-        "127.0.0.1. Use another Redis host, or set adopt_redis=true: its keys stay, it gets the "
-        "kit's settings, and its other clients then need the password in "
+        '127.0.0.1. Use another Redis host, or session_profile = "sticky". Only if no running app '
+        "needs it, set adopt_redis=true: it gets the kit's settings, and locks out all clients "
+        "without the password in "
         f"{RedisPaths.redis_admin_password_file} there."
     )
     assert reason(IN_USE, adopt_redis=True) is None
@@ -31,6 +31,7 @@ def test_redis_in_use_is_refused_unless_adopted() -> None:
 @pytest.mark.parametrize(
     ("found", "message"),
     [
+        (FoundRedis("runs", 0, (), has_traffic=True), "which clients have used. Use"),
         (FoundRedis("runs", 1, ()), "with 1 key. Use"),
         (FoundRedis("runs", 0, ("10.0.0.5",)), "with 0 keys and clients from 10.0.0.5. Use"),
         (FoundRedis("runs", 0, tuple("abcdefg")), "from a, b, c, d, e and 2 more. Use"),
@@ -62,3 +63,15 @@ def test_unused_redis_and_redis_that_is_not_deployed_are_accepted(
     found: FoundRedis | None, host: Member, settings: dict[str, Any]
 ) -> None:
     assert reason(found, host, **settings) is None
+
+
+def test_idle_redis_with_its_own_settings_is_refused_unless_adopted() -> None:
+    found = redis_facts(found_settings=(RedisPaths.redis_conf,))
+    assert f"with its own {RedisPaths.redis_conf}." in redis_error(redis_group(), REDIS1, found)
+    assert redis_error(redis_group(adopt_redis=True), REDIS1, found) is None
+
+
+def test_another_sentinel_is_an_obstacle_only_for_several_hosts() -> None:
+    found = redis_facts(found_settings=(RedisPaths.sentinel_conf,))
+    assert RedisPaths.sentinel_conf in redis_error(redis_group(3), REDIS1, found)
+    assert redis_error(redis_group(), REDIS1, found) is None

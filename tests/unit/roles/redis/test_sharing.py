@@ -7,8 +7,7 @@ import pytest
 from roles.engine.member import Member
 from roles.redis.facts import RedisUser
 from roles.redis.paths import RedisPaths
-from roles.redis.preflight import redis_error
-from tests.unit.doubles.redis_group import APP1, REDIS1, redis_facts, redis_group
+from tests.unit.doubles.redis_group import APP1, REDIS1, redis_error, redis_facts, redis_group
 
 DEFAULT = RedisUser("default", ("",))
 SHOP, BLOG = RedisUser("shop", ("shop:", "stock:")), RedisUser("blog", ("blog:",))

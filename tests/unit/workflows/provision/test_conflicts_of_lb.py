@@ -9,9 +9,8 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.lb.existing_sites import NginxSite
 from session_cluster.provision.hosts import check_host
-from session_cluster.provision.preflight import preflight_error
 from tests.unit.doubles.answering_hosts import AnsweringHosts
-from tests.unit.doubles.examples import cluster, facts
+from tests.unit.doubles.examples import cluster, facts, preflight_error
 from tests.unit.doubles.role import FRESH_HOST
 
 

@@ -8,8 +8,7 @@ from roles.app.artifact import Artifact
 from roles.system.facts import Listener, Neighbour
 from roles.system.preflight import untested
 from session_cluster.cluster.cluster import Cluster
-from session_cluster.provision.preflight import preflight_error
-from tests.unit.doubles.examples import cluster, facts
+from tests.unit.doubles.examples import cluster, facts, preflight_error
 from tests.unit.doubles.role import ARTIFACT
 
 LB, SERVER, REDIS = "192.0.2.1", "app1", "redis1"
@@ -82,7 +81,7 @@ def test_user_without_root_is_refused_and_message_suggests_sudo() -> None:
 def test_port_used_by_other_service_is_refused(host: str, port: int, setting: str) -> None:
     listener = Listener(port, "other.service", "python3")
     assert reason(host, listeners=(listener,)) == (
-        f"port {port} is in use by python3 (other.service): stop it, or choose another {setting}."
+        f"port {port} is in use by python3 (other.service): choose another {setting}."
     )
 
 
@@ -122,7 +121,7 @@ def test_separate_readiness_port_must_be_free_on_app_servers() -> None:
     site = cluster(readiness_port=9090)
     other, own = (Listener(9090, unit, "it") for unit in ("a.service", "image-studio.service"))
     assert reason(SERVER, site=site, listeners=(other,)) == (
-        "port 9090 is in use by it (a.service): stop it, or choose another readiness_port."
+        "port 9090 is in use by it (a.service): choose another readiness_port."
     )
     assert reason(SERVER, site=site, listeners=(own,)) is None
     assert reason(LB, site=site, listeners=(other,)) is None

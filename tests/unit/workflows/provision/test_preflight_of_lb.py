@@ -6,8 +6,7 @@ import pytest
 
 from roles.system.facts import Neighbour
 from session_cluster.cluster.cluster import Cluster
-from session_cluster.provision.preflight import preflight_error
-from tests.unit.doubles.examples import cluster, facts
+from tests.unit.doubles.examples import cluster, facts, preflight_error
 
 OLD: dict[str, Any] = {"system": "ubuntu", "system_version": "22.04"}
 SECURE: dict[str, Any] = {"tls": "self_signed", "server_names": ["shop.example"]}

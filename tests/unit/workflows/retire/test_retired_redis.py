@@ -4,7 +4,7 @@ import pytest
 
 from roles.redis.paths import RedisPaths
 from session_cluster.cluster.paths import Paths
-from tests.unit.doubles.retired_host import ADMIN, BLOG, SITE, RetiredHost
+from tests.unit.doubles.retired_host import ADMIN, BLOG, MARK, SITE, RetiredHost
 
 REMAINING_FILES = {
     Paths.redis_conf,
@@ -36,14 +36,14 @@ def test_redis_without_other_apps_is_disabled_and_loses_its_passwords(
 )
 def test_replicated_redis_is_disabled_before_its_sentinel(host: RetiredHost, client: str) -> None:
     host.is_redis("site")
-    host.write(Paths.redis_conf, "port 6379\nmasterauth 5e55ion\n")
+    host.write(Paths.redis_conf, f"{MARK}port 6379\nmasterauth 5e55ion\n")
     for file in SENTINEL_FILES:
         host.write(file)
     (host.folder / "active/redis-sentinel").touch()
     (host.folder / "clients").write_text(f"id=3 addr=10.0.0.9:4000 laddr=10.0.0.3:6379 {client}\n")
     assert host.retire() == ""
     assert host.files() == REMAINING_FILES
-    assert host.text(Paths.redis_conf) == "port 6379\n"
+    assert host.text(Paths.redis_conf) == f"{MARK}port 6379\n"
     assert host.commands == ["disable redis-server", "disable redis-sentinel"]
 
 

@@ -173,3 +173,12 @@ def test_stopped_redis_is_reported_only_if_it_has_data(
 def test_redis_set_up_by_kit_is_not_reported_as_existing(host: FolderHost) -> None:
     add_existing_redis(host).write("etc/redis.conf", render_redis_seed())
     assert host.facts().found_redis is None
+
+
+def test_settings_of_another_redis_and_sentinel_are_reported(host: FolderHost) -> None:
+    add_existing_redis(host)
+    sentinel = host.write("etc/sentinel.conf", "sentinel monitor mymaster 127.0.0.1 6379 2\n")
+    assert host.facts().found_settings == (host.paths["redis_conf"],)
+    host.write("etc/redis.conf", render_redis_seed())
+    sentinel.write_text("sentinel monitor mymaster 10.0.0.5 6379 2\n")
+    assert host.facts().found_settings == (str(sentinel),)

@@ -17,6 +17,7 @@ from tests.unit.workflows.scripts.test_script_variables import NAMES, used
 READ_ONLY = {
     "addresses",
     "connections",
+    "entries",
     "asks_nginx",
     "look_at_slot",
     "read_log",

@@ -1,0 +1,106 @@
+"""Finds the units, files, folders and user with the app's name that the kit has not made."""
+
+from collections.abc import Iterator
+from posixpath import basename, dirname
+
+from roles.app.facts import AppFacts
+from roles.app.paths import SLOTS, AppPaths
+from roles.system.entries import Entries, has_run, unmarked
+
+SHELL = "/usr/sbin/nologin"
+UNIT_FOLDERS = (
+    "/etc/systemd/system",
+    "/run/systemd/system",
+    "/run/systemd/transient",
+    "/run/systemd/generator",
+    "/usr/local/lib/systemd/system",
+    "/usr/lib/systemd/system",
+)
+# All versions of the kit put it into each release.
+RELEASE_MARK = "java.options"
+
+
+def _files(paths: AppPaths) -> list[str]:
+    files = [paths.unit_file, *map(paths.slot_unit_file, SLOTS), paths.environment_file]
+    return [*files, paths.properties_file, paths.slot_beans, paths.follower_script_file]
+
+
+def _links(paths: AppPaths) -> dict[str, str]:
+    targets = {"env": paths.environment_file, "yml": paths.properties_file}
+    links = {
+        f"{paths.configuration}/{slot}.{kind}": target
+        for slot in SLOTS
+        for kind, target in targets.items()
+    }
+    return {**links, f"{paths.slot_unit_file('')}.d": f"{paths.unit_file}.d"}
+
+
+def _other_units(paths: AppPaths) -> list[str]:
+    """Return the units that the app's own would hide, or change with their drop-ins."""
+    names = (paths.unit, paths.slot_unit(""))
+    units = [f"{folder}/{name}" for folder in UNIT_FOLDERS for name in names]
+    return [*(unit for unit in units if unit != paths.unit_file), f"/etc/init.d/{paths.app_name}"]
+
+
+def _records(paths: AppPaths) -> list[str]:
+    return [paths.slots, paths.healthy, f"{paths.state}/revisions"]
+
+
+def _data_folders(paths: AppPaths) -> list[str]:
+    return [paths.app_state, paths.app_logs, paths.app_cache]
+
+
+def named_files(paths: AppPaths) -> list[str]:
+    """Return the paths and patterns that the functions below need the entries of."""
+    releases = [paths.current, f"{paths.releases}/*", f"{paths.releases}/*/{RELEASE_MARK}"]
+    return [*_files(paths), *_links(paths), *_other_units(paths), *_records(paths), *releases]
+
+
+def named_folders(paths: AppPaths) -> list[str]:
+    return [paths.configuration, paths.home, paths.releases, *_data_folders(paths)]
+
+
+def is_app_server(paths: AppPaths, entries: Entries) -> bool:
+    """Return whether the kit has set up the app's service on a host."""
+    return any(path in entries for path in _records(paths)) or any(
+        path in entries and entries[path].is_marked
+        for path in (paths.unit_file, paths.environment_file)
+    )
+
+
+def foreign_files(paths: AppPaths, entries: Entries) -> Iterator[str]:
+    """Yield the units, files and releases that the kit must not replace or delete."""
+    yield from unmarked(entries, _files(paths), _links(paths))
+    if is_app_server(paths, entries):
+        return
+    yield from filter(entries.__contains__, [*_other_units(paths), paths.current])
+    # A first deploy uploads its release before it sets up the service.
+    if any(
+        f"{path}/{RELEASE_MARK}" not in entries and not basename(path).startswith("incoming")
+        for path in entries
+        if dirname(path) == paths.releases
+    ):
+        yield paths.releases
+
+
+def has_foreign_unit(paths: AppPaths, entries: Entries) -> bool:
+    """Return whether someone else's service has the app's name."""
+    return not {paths.unit_file, *_other_units(paths)}.isdisjoint(foreign_files(paths, entries))
+
+
+def foreign_to_app(paths: AppPaths, facts: AppFacts) -> Iterator[str]:
+    """Yield all that an app server must not take over."""
+    entries, name = facts.entries, paths.app_name
+    yield from foreign_files(paths, entries)
+    if is_app_server(paths, entries):
+        return
+    # An interrupted first deploy leaves the user and its folders, and so does `retire`.
+    is_own = has_run(paths, entries) and facts.app_user == f"{paths.home}:{SHELL}"
+    for path in filter(entries.__contains__, named_folders(paths)):
+        entry = entries[path]
+        # systemd gives the data folders to the app's user, with all that they contain.
+        is_free = entry.is_unused_folder if path in _data_folders(paths) else entry.is_open_folder
+        if not is_free and not (is_own and entry.owner in ("root", name)):
+            yield path
+    if not is_own and (facts.app_user or facts.has_app_group):
+        yield f"the {'user' if facts.app_user else 'group'} {name}"

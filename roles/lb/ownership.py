@@ -1,0 +1,46 @@
+"""Finds nginx's files with the app's name that the kit has not made."""
+
+from collections.abc import Iterator
+from posixpath import dirname
+
+from roles.lb.paths import LbPaths
+from roles.system.entries import Entries, has_run, unmarked
+
+
+def _files(paths: LbPaths) -> list[str]:
+    return [paths.site_file, paths.upstream_file, paths.hold_script]
+
+
+def named_files(paths: LbPaths) -> list[str]:
+    """Return the paths that the functions below need the entries of."""
+    return [*_files(paths), paths.site_link]
+
+
+def named_folders(paths: LbPaths) -> list[str]:
+    return [dirname(paths.error_pages), paths.error_pages]
+
+
+def is_load_balancer(paths: LbPaths, entries: Entries) -> bool:
+    """Return whether the kit has set up the app's site on a host."""
+    return any(entries[path].is_marked for path in _files(paths) if path in entries)
+
+
+def foreign_to_lb(paths: LbPaths, entries: Entries) -> Iterator[str]:
+    """Yield the files and folders that the kit must not change or delete."""
+    yield from unmarked(entries, _files(paths), {paths.site_link: paths.site_file})
+    # Error pages have no mark, and a failed first deploy may have left them.
+    if is_load_balancer(paths, entries) or has_run(paths, entries):
+        return
+    outer, pages = (entries.get(path) for path in named_folders(paths))
+    if outer and not outer.is_open_folder:
+        yield dirname(paths.error_pages)
+    elif pages and not pages.is_unused_folder:
+        yield paths.error_pages
+
+
+def own_files(paths: LbPaths, entries: Entries) -> set[str]:
+    """Return the names under which nginx reads the kit's own files for the app."""
+    foreign = set(foreign_to_lb(paths, entries))
+    if paths.site_file in foreign:
+        foreign.add(paths.site_link)
+    return {paths.site_file, paths.site_link, paths.upstream_file} - foreign

@@ -1,0 +1,3 @@
+# shellcheck shell=sh
+. system/scripts/parts/entries.sh
+print_entries
