@@ -51,6 +51,12 @@ def light_that_runs_once_per_host(file: Path) -> str:
     return f"app_jar={file}"
 
 
+def light_with_fault(file: Path, fault: str) -> str:
+    """Write a release for light app servers with a fault of Faulty.java, `unready` or `cookie`."""
+    write_light_jar(file, f"{file.name} has the fault {fault} ")
+    return f"app_jar={file}"
+
+
 def as_war(file: Path, page: str, properties: str) -> str:
     """Write the sample app as a WAR, with a page next to its classes and further properties."""
     with ZipFile(PROJECT / JAR_BOOT4) as old, ZipFile(file, "w") as new:

@@ -1,0 +1,64 @@
+"""Play sequences of the state machine's events on a lab and in its model, and compare the slots."""
+
+from tests.lab import releases
+from tests.lab.regulars import regulars
+from tests.lab.rig import wait_until
+from tests.unit.workflows.rollout.model import LINGER, Model
+from tests.unit.workflows.rollout.model_hosts import Host
+
+STICKY = "session_profile=sticky"
+# Requests are held for one start, or two if it fails. These are slow next to other labs.
+PATIENT = "readiness_timeout=280"
+SEQUENCES = [
+    ("sticky", "sticky sticky fail sticky sticky rollback rollback"),
+    ("sticky", "linger sticky drain"),
+    ("sticky", "clustered clustered sticky"),
+    ("clustered", "linger rollback"),
+]
+
+
+def play(event, model, rig, store, folder):
+    """Let an event happen in both; `linger` is a release in sticky whose linger ends."""
+    if event == "rollback":
+        model.rollback()
+        rig.deploy_well(PATIENT, script="rollback.py")
+    elif event == "drain":
+        model.run(draining="move")
+        rig.deploy_well(f"session_profile={store}", script="drain.py")
+    elif event == "fail":
+        model.deploy("sticky", fails_on=["app1"])
+        write = releases.light_that_answers_500 if rig.topology.light else releases.that_answers_500
+        bad = write(folder / "bad.jar")
+        outcome = rig.deploy(STICKY, bad, "smoke_timeout=3", PATIENT)
+        assert "health check failed: smoke" in outcome.output
+    elif event == "linger":
+        label = model.deploy("sticky")
+        rig.deploy_well(STICKY, f"release_label={label}", "linger=20s")
+        model.wait(LINGER)
+        wait_until(lambda: all(label in rig.slots(n)["draining"]["revision"] for n in model.hosts))
+    else:
+        label = model.deploy(event)
+        ended = rig.deploy_well(f"session_profile={event}", f"release_label={label}", PATIENT)
+        assert "0 sessions lost." in ended.output
+
+
+def label_of(revision):
+    return revision.partition(".")[0].partition("-")[2] or "r1"
+
+
+def assert_sessions_survive_and_slots_match(settled, store, events, folder):
+    rig = settled.after_a_deploy(*[STICKY] * (store == "sticky"))
+    model = Model([Host(name) for name in rig.members("app")])
+    model.deploy(store)
+    with regulars(rig) as visitors:
+        for event in events.split():
+            model.arrive()
+            play(event, model, rig, model.history[-1][1], folder)
+            visitors.assert_unharmed()
+            visitors.join()
+            assert {
+                (name, state, label_of(slot["revision"]), slot["store"])
+                for name in model.hosts
+                for state, slot in rig.slots(name).items()
+            } == {(s.server, s.state, s.revision, s.store) for s in model.slots() if s.revision}
+    rig.verify_well(f"session_profile={model.history[-1][1]}")
