@@ -8,7 +8,7 @@ import pytest
 
 from lab.topology import PROJECT
 from tests.lab import releases
-from tests.lab.rig import APP, JAR_BOOT4, Rig
+from tests.lab.rig import JAR_BOOT4, Rig
 
 
 def assert_refused(cluster: Rig, *data: str, errors: list[str], **options: object) -> None:
@@ -135,17 +135,3 @@ def test_deploy_refuses_hosts_without_sudo(deployed: Rig, tmp_path: Path) -> Non
     inventory.write_text(f"import sys\nsys.path.insert(0, {str(PROJECT)!r})\n{text}\n{drop}")
     errors = ["commands run as admin: expected root; set `_sudo` to True"]
     assert_refused(deployed, errors=errors, inventory=inventory)
-
-
-@pytest.mark.sweep
-@pytest.mark.in_place
-def test_deploy_rolls_back_server_that_does_not_start(cluster: Rig) -> None:
-    app2 = cluster.started()["app2"]
-    outcome = cluster.deploy("app_java_opts=-XX:NoSuchOption")
-    assert outcome.exit_code == 1
-    assert "The release failed on app1." in outcome.output
-    assert "Unrecognized VM option 'NoSuchOption'" in outcome.output
-    assert "Active releases: " in outcome.output
-    assert cluster.started()["app2"] == app2
-    assert "NoSuchOption" not in cluster.run("app1", f"cat /etc/{APP}/{APP}.env")
-    cluster.verify_well()

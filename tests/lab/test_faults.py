@@ -1,23 +1,20 @@
-"""Visitors' errors after killed servers, reboots, lost hosts and Redis outages; slow uploads."""
+"""Visitors' errors after killed servers, reboots, lost hosts and Redis outages."""
 
 from base64 import b64encode
 from collections.abc import Iterator
 from contextlib import contextmanager
-from pathlib import Path
 from uuid import uuid4
 
 import httpx
 import pytest
 from tenacity import retry, retry_if_exception_type, retry_if_result, stop_after_delay, wait_fixed
 
-from lab.ledger.crowd import SlowSender
 from lab.ledger.totals import Totals
 from lab.ledger.traffic import VISITORS, Traffic
 from session_cluster.verify.access_log import parse_log
 from session_cluster.verify.target import Target
 from session_cluster.visits.clients import trusting
-from tests.lab import releases
-from tests.lab.rig import ACTIVE_UNIT, APP, Rig, Seen
+from tests.lab.rig import ACTIVE_UNIT, APP, Rig
 
 REDIS_DOWN_SECONDS = 20
 # Three times as long as a request waits for Redis; Lettuce's default is 60 s.
@@ -187,15 +184,3 @@ def test_only_requests_in_progress_fail_after_app_server_vanishes(
         entry for entry in traffic.totals.bad if entry.began > max(buffered) + RECOVERY_SECONDS
     ]
     assert late_failures == [], str(traffic.totals)
-
-
-@pytest.mark.sweep
-def test_slow_uploads_succeed_during_deploy(
-    cluster: Rig, target: Target, tmp_path: Path, seen: Seen
-) -> None:
-    sender = SlowSender(megabytes=9, seconds=10)
-    with Traffic(target, visitors=4, slow_senders=[sender] * 4) as traffic:
-        cluster.deploy_well(releases.release(tmp_path / "next.jar"))
-    seen("uploads of 10 s during a deploy", traffic)
-    assert traffic.totals.clean, str(traffic.totals)
-    assert any(entry.ended - entry.began > sender.seconds for entry in traffic.entries)

@@ -83,21 +83,13 @@ def test_installed_kit_deploys_to_bare_hosts_and_second_deploy_changes_nothing(
         assert kit.run("exec", "production.py", "--limit", "lb", "--", "id -un").endswith("root\n")
 
 
-@pytest.mark.parametrize(
-    "flags",
-    [
-        # The other case includes this one.
-        pytest.param(["--dry"], marks=pytest.mark.sweep, id="--dry"),
-        pytest.param(["--dry", "--diff"], id="--dry --diff"),
-    ],
-)
-def test_dry_run_of_profile_change_changes_nothing(cluster: Rig, flags: list[str]) -> None:
+def test_dry_run_of_profile_change_changes_nothing(cluster: Rig) -> None:
     files, started = cluster.files(), cluster.started()
-    outcome = cluster.deploy("session_profile=sticky", flags=flags)
+    outcome = cluster.deploy("session_profile=sticky", flags=["--dry", "--diff"])
     assert outcome.exit_code == 0, outcome.output
     assert (cluster.files(), cluster.started()) == (files, started)
     differences = outcome.output.partition("Will modify ")[2]
-    assert ("+     ip_hash;" in differences) is ("--diff" in flags)
-    assert ("- SPRING_DATA_REDIS_PASSWORD=********" in differences) is ("--diff" in flags)
+    assert "+     ip_hash;" in differences
+    assert "- SPRING_DATA_REDIS_PASSWORD=********" in differences
     assert cluster.run("redis1", f"cat /etc/redis/{APP}.password") not in outcome.output
     assert cluster.deploy_well().changed == {}

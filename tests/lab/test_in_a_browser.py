@@ -7,7 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from lab.ledger.crowd import SlowSender
 from lab.ledger.traffic import Traffic
+from session_cluster.verify.target import Target
 from tests.browser.chromium import chromium
 from tests.browser.journey import journey
 from tests.browser.people import KINDS, arrive
@@ -18,6 +20,7 @@ from tests.lab.watched import INTERRUPTIONS
 
 STICKY = "session_profile=sticky"
 THINK_MILLISECONDS = 1000
+SLOW_SENDER = SlowSender(megabytes=9, seconds=10)
 # After so many steps of a journey, a picture has been uploaded and edited.
 STEPS_BEFORE_DEPLOY = 10
 
@@ -56,15 +59,15 @@ def sessions_lost_during_deploy(rig: Rig, jar: str, *data: str) -> Counter[Perso
     return lost
 
 
-def test_browser_journey_continues_after_deploy_and_rollback(
-    cluster: Rig, traffic: Traffic, tmp_path: Path
+def test_browser_journey_and_slow_uploads_continue_after_deploy_and_rollback(
+    cluster: Rig, target: Target, tmp_path: Path
 ) -> None:
     before = cluster.releases()
     with chromium() as browser:
         steps = journey(arrive(browser, cluster.url, KINDS[0]))
         for _ in range(STEPS_BEFORE_DEPLOY):
             next(steps)
-        with traffic:
+        with Traffic(target, slow_senders=[SLOW_SENDER] * 4) as traffic:
             cluster.deploy_well(releases.release(tmp_path / "next.jar"))
             assert cluster.releases() != before
             cluster.deploy_well(script="rollback.py")
@@ -72,6 +75,7 @@ def test_browser_journey_continues_after_deploy_and_rollback(
             pass
     assert cluster.releases() == before
     assert traffic.totals.clean, str(traffic.totals)
+    assert any(entry.ended - entry.began > SLOW_SENDER.seconds for entry in traffic.entries)
 
 
 @pytest.mark.sweep

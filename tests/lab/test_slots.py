@@ -13,6 +13,7 @@ from tests.lab.interrupting import converge, killed_at
 from tests.lab.regulars import regulars
 from tests.lab.rig import APP, Rig, Seen, wait_until
 from tests.lab.test_faults import rebooted
+from tests.lab.test_health_checks import IMPATIENT
 from tests.lab.test_unnoticed import assert_nothing_lost
 
 pytestmark = pytest.mark.light
@@ -35,6 +36,7 @@ def test_release_and_rollback_next_to_the_running_one_go_unnoticed(
     with traffic:
         outcome = cluster.deploy_well(releases.light(tmp_path / "new.jar"))
         assert ports(cluster) == PORTS - port
+        new = cluster.releases()["app1"]
         cluster.verify_well()
         cluster.deploy_well(script="rollback.py")
     assert "blue-green, next to what runs there" in outcome.output
@@ -42,6 +44,10 @@ def test_release_and_rollback_next_to_the_running_one_go_unnoticed(
     assert cluster.releases() == before
     assert ports(cluster) == port
     assert cluster.started() != units
+    # Another rollback skips the release that was rolled back, unless its name is given.
+    dry = {"script": "rollback.py", "flags": ["--dry"]}
+    assert f" to {new}" not in cluster.deploy(**dry).output
+    assert f" to {new}." in cluster.deploy_well(f"release={new}", **dry).output
     # The unit's commands concern the release that visitors see.
     for command in ("restart", "reload-or-restart"):
         process = cluster.started()["app1"]
@@ -58,7 +64,7 @@ def test_visitors_never_meet_a_release_that_fails(
     before, units, port = cluster.releases(), cluster.started(), ports(cluster)
     with traffic:
         bad = releases.light_that_answers_500(tmp_path / "bad.jar")
-        outcome = cluster.deploy(bad, f"report_folder={tmp_path}")
+        outcome = cluster.deploy(bad, *IMPATIENT, f"report_folder={tmp_path}")
     (report,) = (json.loads(file.read_text()) for file in tmp_path.glob("*.json"))
     checks = {each["check"]: each["passed"] for each in report["health_checks"]}
     assert checks == {"start": True, "readiness": True, "sessions": False, "smoke": False}

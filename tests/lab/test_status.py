@@ -1,4 +1,4 @@
-"""The status shows the state of every host, and detects manual changes."""
+"""The status shows the state of every host, and detects manual changes, which a deploy reverts."""
 
 import json
 import re
@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from lab import commands
-from tests.lab.rig import APP, Rig
+from tests.lab.rig import APP, ROLLOUT, Rig
 
 pytestmark = pytest.mark.light
 
@@ -112,3 +112,25 @@ def test_status_shows_other_hosts_if_one_is_unreachable(cluster: Rig) -> None:
     found = read_rows(outcome.output)
     assert [found[name]["in_rotation"] for name in ("app1", "app2")] == [None, None]
     assert without_session_counts(rows(cluster)) == without_session_counts(healthy)
+
+
+@pytest.mark.in_place
+def test_deploy_reverts_manual_edit_and_restarts_only_that_server(cluster: Rig) -> None:
+    started = cluster.started()
+    cluster.run("app2", f"echo 'SERVER_PORT=1' >>/etc/{APP}/{APP}.env")
+    outcome = cluster.deploy_well()
+    now = cluster.started()
+    assert now["app1"] == started["app1"]
+    assert now["app2"] != started["app2"]
+    assert sorted(outcome.changed[ROLLOUT]) == ["app2", "lb1"]
+    assert "SERVER_PORT=1\n" not in cluster.run("app2", f"cat /etc/{APP}/{APP}.env")
+    cluster.verify_well()
+    assert cluster.deploy_well().changed == {}
+
+
+def test_deploy_reverts_manual_edit_of_nginx_without_restart(cluster: Rig) -> None:
+    started = cluster.started()
+    cluster.run("lb1", f"echo '# by hand' >>/etc/nginx/sites-available/{APP}")
+    outcome = cluster.deploy_well()
+    assert outcome.changed == {ROLLOUT: ["lb1"]}
+    assert cluster.started() == started

@@ -4,8 +4,6 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-import pytest
-
 from session_cluster.cluster.paths import Paths
 from tests.lab import releases
 from tests.lab.rig import ACTIVE_UNIT, APP, Rig, wait_until
@@ -72,29 +70,3 @@ def test_release_is_unpacked_in_sandbox_and_unreadable_for_others(
     for host in ("app1", "app2"):
         assert_unpacked(cluster, host)
         assert int(cluster.run(host, UNPACKED)) >= 2
-
-
-@pytest.mark.sweep
-def test_deploy_returns_the_app_folder_to_root(cluster: Rig) -> None:
-    owner = f"stat -c '%U:%G %a' {HOME}"
-    assert cluster.run("app1", owner).strip() == "root:root 755"
-    # As an earlier version of the kit left it.
-    cluster.run("app1", f"chown {APP}: {HOME}")
-    cluster.deploy_well()
-    assert cluster.run("app1", owner).strip() == "root:root 755"
-    assert cluster.deploy_well().changed == {}
-
-
-@pytest.mark.sweep
-def test_jar_that_does_not_start_is_unpacked_without_archive(cluster: Rig, tmp_path: Path) -> None:
-    before = cluster.releases()["app1"]
-    outcome = cluster.deploy(releases.that_does_not_start(tmp_path / "next.jar"))
-    assert outcome.exit_code == 1 and "The new release failed on app1 and app2." in outcome.output
-    installed = cluster.run("app1", f"ls -t {HOME}/releases").split()[0]
-    assert installed != before and cluster.releases()["app1"] == before
-    assert cluster.run("app1", f"ls {HOME}/releases/{installed}").split() == [
-        "SHA256SUMS",
-        "app.jar",
-        "java.options",
-        "lib",
-    ]

@@ -1,0 +1,107 @@
+"""Health checks that fail, and restarts in place, with light app servers."""
+
+import re
+import time
+from functools import partial
+from pathlib import Path
+
+import pytest
+
+from lab.commands import Outcome
+from lab.ledger.kinds import HUGE, SLOW
+from lab.ledger.totals import Totals
+from lab.ledger.traffic import VISITORS, Traffic
+from session_cluster.verify.target import Target
+from tests.lab import releases
+from tests.lab.rig import Rig, Seen
+from tests.lab.test_unnoticed import assert_nothing_lost
+
+pytestmark = pytest.mark.light
+STICKY = "session_profile=sticky"
+IMPATIENT = ("smoke_timeout=2", "session_gate_timeout=2")
+# Visitors notice a lost session only with their next request, after the current download.
+NEXT_REQUEST_SECONDS = 6 + HUGE[-1] / SLOW
+# By the health check that stops it.
+BAD = {
+    "start": lambda file: "app_java_opts=-XX:NoSuchOption",
+    "readiness": partial(releases.light_with_fault, fault="unready"),
+    "smoke": releases.light_that_answers_500,
+    "sessions": partial(releases.light_with_fault, fault="cookie"),
+}
+
+
+def announced_sessions(outcome: Outcome) -> int:
+    """Return how many sessions in memory the deploy announced as lost."""
+    return sum(map(int, re.findall(r"(\d+) on app\d", outcome.output)))
+
+
+def assert_interrupted_at_most_twice(totals: Totals) -> None:
+    assert (totals.failed, totals.wrong) == (0, 0), str(totals)
+    assert totals.most_interruptions <= 2, str(totals)
+
+
+# test_unnoticed.py and test_slots.py have the other two.
+@pytest.mark.parametrize("check", ["readiness", "sessions"])
+def test_visitors_never_meet_a_bad_release(
+    cluster: Rig, traffic: Traffic, tmp_path: Path, check: str
+) -> None:
+    before, started = cluster.releases(), cluster.started()
+    with traffic:
+        outcome = cluster.deploy(BAD[check](tmp_path / "bad.jar"), *IMPATIENT)
+    assert outcome.exit_code == 1
+    assert "The release failed on app1 and app2." in outcome.output
+    assert f"health check failed: {check}: " in outcome.output, outcome.output
+    assert_nothing_lost(traffic.totals)
+    assert (cluster.releases(), cluster.started()) == (before, started)
+    assert cluster.deploy_well().changed == {}
+
+
+@pytest.mark.in_place
+@pytest.mark.parametrize("check", BAD)
+def test_bad_release_is_rolled_back_unnoticed(
+    cluster: Rig, traffic: Traffic, tmp_path: Path, check: str
+) -> None:
+    before, started = cluster.releases(), cluster.started()
+    with traffic:
+        outcome = cluster.deploy(BAD[check](tmp_path / "bad.jar"), *IMPATIENT)
+    assert outcome.exit_code == 1
+    assert "The release failed on app1." in outcome.output
+    assert f"health check failed: {check}: " in outcome.output, outcome.output
+    assert ("root cause: Unrecognized VM option" in outcome.output) == (check == "start")
+    assert "Active releases: " in outcome.output
+    assert_nothing_lost(traffic.totals)
+    assert cluster.releases() == before
+    assert cluster.started()["app2"] == started["app2"]
+    assert cluster.deploy_well().changed == {}
+
+
+@pytest.mark.in_place
+def test_restarts_in_place_go_unnoticed_in_clustered(
+    cluster: Rig, traffic: Traffic, tmp_path: Path
+) -> None:
+    with traffic:
+        outcome = cluster.deploy_well(releases.light(tmp_path / "next.jar"))
+    assert_nothing_lost(traffic.totals)
+    assert "in place." in outcome.output
+    assert "0 sessions lost." in outcome.output
+
+
+@pytest.mark.in_place
+def test_switches_of_the_profile_interrupt_visitors_at_most_twice_if_servers_restart_in_place(
+    cluster: Rig, target: Target, seen: Seen
+) -> None:
+    with Traffic(target) as traffic:
+        began = time.monotonic()
+        to_sticky = cluster.deploy_well(STICKY)
+        ended = time.monotonic() - began
+        traffic.last(NEXT_REQUEST_SECONDS + 2)
+    seen("profile changed to sticky, in place", traffic)
+    assert_interrupted_at_most_twice(traffic.totals)
+    last = traffic.totals.interrupted_at or 0
+    assert last <= ended + NEXT_REQUEST_SECONDS, str(traffic.totals)
+    assert re.search(r"Sessions that end: \d+ in Redis", to_sticky.output)
+    with Traffic(target) as traffic:
+        to_clustered = cluster.deploy_well()
+    seen("profile changed to clustered, in place", traffic)
+    assert_interrupted_at_most_twice(traffic.totals)
+    assert announced_sessions(to_clustered) >= VISITORS, to_clustered.output

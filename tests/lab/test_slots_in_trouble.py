@@ -1,0 +1,62 @@
+"""Sessions in memory survive crashes of the other slot, killed runs and reboots."""
+
+import pytest
+
+from tests.lab import releases
+from tests.lab.interrupting import killed_at
+from tests.lab.regulars import regulars
+from tests.lab.rig import APP, wait_until
+
+pytestmark = pytest.mark.light
+STICKY, ALONE = "session_profile=sticky", "without=app2"
+
+
+def test_rollback_works_while_the_release_keeps_crashing(sticky):
+    before = sticky.started()
+    with regulars(sticky):
+        sticky.deploy_well(STICKY, "release_label=crashes")
+        crash = f"while :; do pkill -KILL -u {APP} -f 'crashe[s]/'; sleep 2; done"
+        for name in before:
+            sticky.run(name, f'systemd-run -q --unit crashing -p RuntimeMaxSec=300 sh -c "{crash}"')
+        try:
+            sticky.deploy_well(script="rollback.py")
+        finally:
+            for name in before:
+                sticky.run(name, "systemctl stop crashing")
+    assert sticky.started() == before
+    assert not any("crashes" in str(sticky.slots(name)) for name in before)
+
+
+def test_crash_of_the_draining_slot_leaves_the_active_one_alone(sticky):
+    sticky.deploy_well(STICKY, "release_label=next")
+    before, process = sticky.started(), sticky.slots()["draining"]["process"]
+    with regulars(sticky):
+        sticky.run("app1", f"kill -KILL {process}")
+        wait_until(lambda: sticky.slots()["draining"]["process"] not in (process, "0"))
+    assert sticky.started() == before
+
+
+def test_single_server_with_files_holds_requests_also_if_the_run_dies(sticky, tmp_path):
+    sticky.deploy_well(STICKY, ALONE)
+    sticky.run("app1", f"touch /var/lib/{APP}/upload")
+    try:
+        with regulars(sticky) as visitors:
+            output = sticky.deploy_well(STICKY, ALONE, "release_label=files").output
+            assert "app1 restarts in place: the app has files" in output
+            assert "wait for one restart" in output
+            bad = releases.light_that_answers_500(tmp_path / "bad.jar")
+            assert killed_at(sticky, "Run the health checks", STICKY, ALONE, bad)
+            # They are served when the hosts have given up on the run.
+            visitors.join()
+    finally:
+        sticky.run("app1", f"rm /var/lib/{APP}/upload")
+    assert sticky.releases()["app1"].endswith("-files")
+
+
+def test_patch_keeps_the_sessions_of_both_slots_over_a_reboot(sticky):
+    with regulars(sticky) as visitors:
+        sticky.deploy_well(STICKY, "release_label=patched")
+        visitors.join()
+        sticky.run("app1", "touch /run/reboot-required")
+        output = sticky.deploy_well(STICKY, "patch_updates=security", script="patch.py").output
+    assert "reboots" in output and "sessions that can't be saved: 0" in output
