@@ -3,13 +3,15 @@
 import json
 import re
 import subprocess
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import pytest
 
 from lab import commands
 from lab.commands import BIN, LAB_INVENTORY, lab_environment
+from lab.lifecycle import bring_up
+from lab.topology import Topology
 from session_cluster.verify.target import open_target
 from tests.apps.library_releases import ERROR_PAGE, JOURNEY, WEAK_JOURNEY, library
 from tests.lab.browsers import browsing
@@ -26,9 +28,18 @@ ON_APP2 = "\"#{T(java.net.InetAddress).localHost.hostName matches '.*app2' ? '/l
 
 @pytest.fixture(scope="module")
 def rig():
-    with Rig.of(f"session-test-database{WORKER}", "bookworm").running() as rig:
+    counts = {"lb": 1, "app": 1, "redis": 1}
+    with Rig(Topology(f"session-test-database{WORKER}", "bookworm", counts)).running() as rig:
         install_databases(rig)
         yield rig
+
+
+@pytest.fixture(scope="module")
+def two_servers(rig):
+    """Add a second app server to the lab; the tests that need it come last."""
+    grown = replace(rig.topology, counts={**rig.topology.counts, "app": 2})
+    bring_up(grown)
+    return Rig(grown)
 
 
 @dataclass
@@ -50,8 +61,8 @@ class Library:
 
 
 @pytest.fixture
-def site(rig, tmp_path):
-    def deploy_first_release(server, tool, *data):
+def site(tmp_path):
+    def deploy_first_release(rig, server, tool, *data):
         site = Library(rig, tmp_path, (*empty_database(rig, server, tool), PATIENCE, *data))
         # The empty database lacks what a test visitor of the previous test's release has entered.
         site.deploy(data=['journey=[{"get": "/"}]'])
@@ -65,16 +76,8 @@ def assert_says(output, *texts):
     assert [text for text in texts if text not in output] == [], output
 
 
-@pytest.mark.parametrize(
-    "kind",
-    [
-        "postgresql flyway session_profile=clustered",
-        "mariadb liquibase session_profile=sticky",
-        "mariadb flyway session_profile=sticky restarts=in_place",
-    ],
-)
-def test_visitors_keep_their_sessions_through_migrations(site, kind):
-    library = site(*kind.split())
+def assert_sessions_survive_migrations(library):
+    last = library.rig.members("app")[-1]
     with regulars(library.rig, *library.data) as visitors:
         added = library.deploy("add")
         assert_says(added, "New migrations, compatible", "on the previous release", "add")
@@ -82,7 +85,7 @@ def test_visitors_keep_their_sessions_through_migrations(site, kind):
         visitors.join()
         assert_says(library.run(script="rollback.py"), "The database keeps migrations that")
         failed = library.deploy("add", "extend", broken="/loans", exit_code=1)
-        assert_says(failed, "on app1: ran.", "on app2 passes the journey.", "Fix the release")
+        assert_says(failed, "on app1: ran.", f"on {last} passes the journey.", "Fix the release")
         renamed = library.deploy("add", "extend", "rename")
         assert_says(renamed, "may not survive it (renames loan.title", "Holds all requests")
         before = library.rig.releases()
@@ -90,9 +93,36 @@ def test_visitors_keep_their_sessions_through_migrations(site, kind):
         assert library.rig.releases() == before
 
 
-def test_release_that_breaks_the_schema_and_fails_is_reported_and_a_hotfix_repairs_it(site):
+@pytest.mark.parametrize(
+    "kind",
+    ["postgresql flyway session_profile=clustered", "mariadb liquibase session_profile=sticky"],
+)
+def test_visitors_keep_their_sessions_through_migrations(rig, site, kind):
+    assert_sessions_survive_migrations(site(rig, *kind.split()))
+
+
+def test_watch_goes_back_across_a_migration_only_to_a_release_that_works(rig, site):
+    library = site(rig, "postgresql", "flyway")
+    stays = "The release stays, because the previous one fails with the migrated database"
+    for migrations, said in ((["add"], "Rolled back: app1."), (["add", "rename"], stays)):
+        with (
+            open_target(str(LAB_INVENTORY), library.data, lab_environment(rig.topology)) as target,
+            browsing(target, ["/"]) as noted,
+        ):
+            output = library.deploy(
+                *migrations, broken="/", data=["watch_seconds=120"], exit_code=1
+            )
+        assert_says(
+            output, "GET /: ", said, "The database keeps these changes", "passes the journey"
+        )
+        assert noted.sessions_lost == 0
+
+
+def test_release_that_breaks_the_schema_and_fails_is_reported_and_a_hotfix_repairs_it(rig, site):
     # The broken releases answer with status 200.
-    library = site("postgresql", "liquibase", ERROR_PAGE, f"journey={json.dumps(WEAK_JOURNEY)}")
+    library = site(
+        rig, "postgresql", "liquibase", ERROR_PAGE, f"journey={json.dumps(WEAK_JOURNEY)}"
+    )
     output = library.deploy("rename", broken="/loans", exit_code=1)
     assert_says(output, "::rename::library on app1: ran.", "on app1 fails the journey now")
     assert_says(output, "Visitors get errors. Deploy a release that works with this database")
@@ -103,16 +133,9 @@ def test_release_that_breaks_the_schema_and_fails_is_reported_and_a_hotfix_repai
     library.rig.verify_well(*library.data, f"app_jar={library.folder}/library-rename-none.jar")
 
 
-def test_release_that_migrates_and_fails_on_the_second_server_is_reported(site):
-    library = site("postgresql", "flyway", "session_profile=sticky")
-    with regulars(library.rig, *library.data):
-        output = library.deploy("add", broken=ON_APP2, exit_code=1)
-    assert_says(output, "on app1: ran.", "on app1 passes the journey", "on app2 passes the journey")
-
-
 @pytest.mark.sweep
-def test_next_run_completes_a_breaking_migration_whose_run_has_died(site, tmp_path):
-    site = site("postgresql", "flyway", "session_profile=sticky")
+def test_next_run_completes_a_breaking_migration_whose_run_has_died(rig, site, tmp_path):
+    site = site(rig, "postgresql", "flyway", "session_profile=sticky")
     data = (*site.data, f"app_jar={library(tmp_path / 'renamed.jar', 'rename')}")
     with regulars(site.rig, *site.data) as visitors:
         with started_deploy(site.rig, *data, until="Run the health checks") as deploy:
@@ -122,37 +145,6 @@ def test_next_run_completes_a_breaking_migration_whose_run_has_died(site, tmp_pa
         visitors.failed.clear()
         looks = len(visitors.waits)
         wait_until(lambda: len(visitors.waits) > looks + 20)
-
-
-def test_visitors_leave_a_release_that_a_compatible_migration_has_broken(site):
-    library = site("postgresql", "flyway", "session_profile=sticky")
-    with regulars(library.rig, *library.data) as visitors:
-        output = library.deploy("rename", data=["migrations=compatible"])
-        assert_says(output, "fails after the migration", "All visitors move to the new one")
-        # They got errors until then, and must get none afterwards.
-        assert visitors.failed
-        visitors.failed.clear()
-        looks = len(visitors.waits)
-        wait_until(lambda: len(visitors.waits) > looks + 20)
-
-
-@pytest.mark.parametrize(
-    ("migration", "said"),
-    [
-        ("add", "Rolled back: app1, app2."),
-        ("rename", "The release stays, because the previous one fails with the migrated database"),
-    ],
-)
-def test_watch_goes_back_across_a_migration_only_to_a_release_that_works(site, migration, said):
-    library = site("postgresql", "flyway")
-    environment = lab_environment(library.rig.topology)
-    with (
-        open_target(str(LAB_INVENTORY), library.data, environment) as target,
-        browsing(target, ["/"]) as noted,
-    ):
-        output = library.deploy(migration, broken="/", data=["watch_seconds=120"], exit_code=1)
-    assert_says(output, "GET /: ", said, "The database keeps these changes", "passes the journey")
-    assert noted.sessions_lost == 0
 
 
 @pytest.mark.parametrize(
@@ -171,3 +163,28 @@ def test_check_says_whether_the_previous_release_survives(
     ended = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert ended.returncode == 0, ended.stdout + ended.stderr
     assert json.loads(ended.stdout)["previous"]["survives"] is survives
+
+
+def test_visitors_keep_their_sessions_if_servers_restart_in_turn(two_servers, site):
+    data = ("session_profile=sticky", "restarts=in_place")
+    assert_sessions_survive_migrations(site(two_servers, "mariadb", "flyway", *data))
+
+
+def test_migration_outlasts_a_failure_on_the_second_server_and_breaks_the_previous_release(
+    two_servers, site
+):
+    library = site(two_servers, "postgresql", "flyway", "session_profile=sticky")
+    with regulars(library.rig, *library.data) as visitors:
+        output = library.deploy("add", broken=ON_APP2, exit_code=1)
+        assert_says(
+            output, "on app1: ran.", "on app1 passes the journey", "app2 passes the journey"
+        )
+        visitors.assert_unharmed()
+
+        output = library.deploy("add", "rename", data=["migrations=compatible"])
+        assert_says(output, "fails after the migration", "All visitors move to the new one")
+        # They got errors until then, and must get none afterwards.
+        assert visitors.failed
+        visitors.failed.clear()
+        looks = len(visitors.waits)
+        wait_until(lambda: len(visitors.waits) > looks + 20)
