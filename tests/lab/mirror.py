@@ -30,8 +30,6 @@ JOURNEY: Written = [
 JAR = "tests/apps/mirror/target/mirror.jar"
 MIRROR = (
     "app_name=mirror",
-    # The mirror needs Java, also on hosts that are configured for light app servers.
-    "java_command=",
     f"app_jar={JAR}",
     "session_namespace=mirror",
     "app_port=9092",

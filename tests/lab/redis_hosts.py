@@ -25,6 +25,7 @@ SETTLE_SECONDS = 90
 
 def three_redis_hosts(
     lbs: int = 1,
+    servers: int = 2,
     light: bool = False,
     suite: str = "trixie",
     newer: frozenset[str] = frozenset(),
@@ -32,7 +33,7 @@ def three_redis_hosts(
     bare: bool = False,
 ) -> Iterator[Rig]:
     """Provide a lab that is bare until a test deploys; hosts in `newer` always run Debian 13."""
-    counts = {"lb": lbs, "app": 2, "redis": 3}
+    counts = {"lb": lbs, "app": servers, "redis": 3}
     name = f"session-test-redis{WORKER}"
     rig = Rig(
         Topology(name, suite, counts, light=light, newer=newer, memory_gb=memory_gb, bare=bare)

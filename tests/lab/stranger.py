@@ -99,7 +99,10 @@ def stranger(
     inventory: Path = LAB_INVENTORY,
 ) -> Iterator[Stranger]:
     """Provide an app next to the lab's own, and remove it from the hosts at the end."""
-    with alone(rig, name, settings, seen, *visitors, inventory=inventory) as app:
+    # It needs Java, also on hosts that are configured for light app servers.
+    with alone(
+        rig, name, ("java_command=", *settings), seen, *visitors, inventory=inventory
+    ) as app:
         try:
             yield app
         finally:

@@ -72,7 +72,6 @@ def test_baseline_is_enforced_and_removed_completely(rig: Rig) -> None:
     assert not any(leftovers.values()), leftovers
 
 
-@pytest.mark.sweep
 def test_host_reverts_baseline_that_blocks_ssh_logins(rig: Rig) -> None:
     # The baseline's StrictModes makes sshd reject this key, because others can write the file.
     set_sshd_option(rig, "StrictModes no")

@@ -91,14 +91,12 @@ def test_deploy_refuses_sshd_with_too_few_sessions(cluster: Rig) -> None:
     assert "its sshd allows 2 sessions per connection" in refused.output, refused.output
 
 
-@pytest.mark.sweep
 def test_status_works_through_proxy_command(behind_bastion: Rig, tmp_path: Path) -> None:
     option = "ProxyCommand ssh -F {config} -W %h:%p {bastion}"
     inventory = inventory_with(behind_bastion, tmp_path, option)
     assert behind_bastion.releases()["app1"] in behind_bastion.status(inventory=inventory).output
 
 
-@pytest.mark.sweep
 def test_deploy_and_verification_name_bastion_that_refuses_login(
     behind_bastion: Rig, tmp_path: Path
 ) -> None:

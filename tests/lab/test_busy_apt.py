@@ -62,12 +62,6 @@ def waiting_deploy(cluster: Rig, lock: str) -> Iterator[Interrupted]:
     assert cluster.run("app2", FIND_PACKAGE)
 
 
-@pytest.mark.parametrize("lock", LOCKS)
-def test_deploy_waits_until_apt_lock_is_free(without_package: Rig, lock: str) -> None:
-    with waiting_deploy(without_package, lock) as deploy:
-        assert deploy.process.poll() is None
-
-
 @retry(
     stop=stop_after_delay(3 * RENEW_SECONDS),
     wait=wait_fixed(0.5),
@@ -78,11 +72,12 @@ def wait_until_deploy_lock_is_renewed(cluster: Rig, host: str) -> bool:
     return int(age) <= RENEW_SECONDS
 
 
-@pytest.mark.sweep
-def test_deploy_renews_its_own_lock_while_it_waits_for_apt(without_package: Rig) -> None:
-    with waiting_deploy(without_package, FRONTEND):
+@pytest.mark.parametrize("lock", LOCKS)
+def test_deploy_waits_for_apt_and_renews_its_own_lock(without_package: Rig, lock: str) -> None:
+    with waiting_deploy(without_package, lock) as deploy:
         without_package.run("app2", f"touch -d '60 seconds ago' {DEPLOY_LOCK}")
         wait_until_deploy_lock_is_renewed(without_package, "app2")
+        assert deploy.process.poll() is None
 
 
 @pytest.mark.parametrize("lock", LOCKS)

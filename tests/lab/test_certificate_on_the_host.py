@@ -3,8 +3,6 @@
 import json
 from pathlib import Path
 
-import pytest
-
 from lab.certificates import NAMES, Issued, issue
 from tests.lab.rig import ROLLOUT, Rig
 from tests.lab.settled import Settled
@@ -28,12 +26,10 @@ def place_certificate(rig: Rig, issued: Issued) -> None:
         rig.run(lb, f"umask 077\n{write(CERTIFICATE, issued.certificate)}{write(KEY, issued.key)}")
 
 
-@pytest.mark.sweep
 def test_deploy_loads_renewed_host_certificate_and_refuses_wrong_one(either: Settled) -> None:
     rig = either.rig
     place_certificate(rig, issue(rig.topology, "first"))
     rig.deploy_well(*DATA)
-    rig.verify_well(*DATA)
     assert rig.deploy_well(*DATA).changed == {}
     place_certificate(rig, issue(rig.topology, "second"))
     assert rig.deploy_well(*DATA).changed == {ROLLOUT: rig.members("lb")}

@@ -4,7 +4,6 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-import pytest
 from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 
 from lab import commands
@@ -45,11 +44,10 @@ def with_firewall(settled: Settled, *data: str) -> Rig:
     )
 
 
-@pytest.mark.sweep
 def test_visitors_notice_nothing_while_firewall_is_enabled_and_extended(
     settled_two: Settled, seen: Seen, tmp_path: Path
 ) -> None:
-    rig, smaller = settled_two.after_any_deploy(), inventory_with(tmp_path, HALF_OF_HOSTS)
+    rig, smaller = settled_two.after_a_deploy(), inventory_with(tmp_path, HALF_OF_HOSTS)
     environment = commands.lab_environment(rig.topology)
     with open_target(str(smaller), (FIREWALL_ON,), environment) as target:
         watched = Watched(target, seen, "firewall")

@@ -17,6 +17,8 @@ from tests.lab.removal import ADMIN
 from tests.lab.rig import Rig, Seen
 from tests.lab.stranger import Stranger, Written, journey, stranger
 
+pytestmark = pytest.mark.light
+
 APP = "guestbook"
 SERVERS = ("app1", "app2")
 SESSION_STARTED, SESSION_ENDED = "Visitors that have come", "Visitors that have left"

@@ -6,11 +6,12 @@ import pytest
 
 from tests.lab.rig import APP, Rig
 
+pytestmark = pytest.mark.light
+
 PRINT_VARIABLES = "echo $SESSION_CLUSTER_WORK $SESSION_CLUSTER_OUTCOME $SESSION_CLUSTER_REASON"
 PROPERTIES_FILE = f"/etc/{APP}/application.yml"
 
 
-@pytest.mark.sweep
 def test_failed_before_roll_command_stops_deploy_before_any_restart(
     cluster: Rig, tmp_path: Path
 ) -> None:

@@ -9,7 +9,7 @@ import pytest
 from tenacity import retry, stop_after_delay, wait_fixed
 
 from tests.lab import releases
-from tests.lab.rig import ACTIVE_UNIT, APP, Rig
+from tests.lab.rig import APP, Rig
 
 STATE, LOGS, CACHE = (f"/var/{kind}/{APP}" for kind in ("lib", "log", "cache"))
 SCRATCH = f"/var/cache/session-cluster/{APP}@*"
@@ -19,15 +19,6 @@ SMALL_TMP = "mount -o remount,size=8m,noexec /tmp"
 USUAL_TMP = "mount -o remount,size=50%,exec /tmp"
 RUN_FROM_TMP = "printf '#!/bin/sh\\necho ran\\n' >/tmp/it && chmod 0700 /tmp/it && /tmp/it || true"
 LOG_PROPERTY = "\nlogging.file.name: logs/app.log\n"
-# The start fails before Java runs, and systemd tries again at once to keep the test fast.
-DROP_IN = f"/etc/systemd/system/{APP}.service.d/need.conf"
-NEEDED_FILE = "/run/what-the-app-needs"
-REQUIRE_FILE = (
-    f"mkdir -p $(dirname {DROP_IN}) && printf "
-    f"'[Service]\\nRestartSec=50ms\\nExecStartPre=/usr/bin/test -e {NEEDED_FILE}\\n' >{DROP_IN} && "
-    f"systemctl daemon-reload && systemctl kill --signal=KILL {ACTIVE_UNIT}"
-)
-FAILURES = 12
 
 
 def run_as_app(cluster: Rig, command: str) -> str:
@@ -46,6 +37,36 @@ def check_readiness(cluster: Rig) -> str:
     return f"curl -fs {cluster.app_url('app1')}/actuator/health/readiness"
 
 
+def write_acting_jar(folder: Path, address: str) -> str:
+    """Write a JAR that tries to use network, D-Bus and secrets at its start; return its setting."""
+    source = Path(__file__).with_name("Acting.java")
+    compile = ["javac", "--release", "17", "-d", str(folder), str(source)]
+    subprocess.run(compile, check=True, timeout=60)
+    jar = folder / "acting.jar"
+    with ZipFile(jar, "w") as archive:
+        archive.writestr("META-INF/MANIFEST.MF", "Manifest-Version: 1.0\r\nMain-Class: Acting\r\n")
+        archive.writestr("about.txt", f"{address} 80 /etc/{APP}/application.yml")
+        for compiled in folder.glob("*.class"):
+            archive.write(compiled, compiled.name)
+    return f"app_jar={jar}"
+
+
+def test_release_is_confined_while_it_is_unpacked(cluster: Rig, tmp_path: Path) -> None:
+    before = cluster.releases()
+    outcome = cluster.deploy(write_acting_jar(tmp_path, cluster.address("lb1")))
+    assert outcome.exit_code == 1 and "No visitor has reached it" in outcome.output
+    assert cluster.releases() == before
+    # As a service, it has access to all of these, and so it exits with an error.
+    for act in ("connected", "asked a service of the host", "read the settings"):
+        assert f"acted: {act}" in outcome.output
+    # While it was unpacked, it had access to none of these: status 2 says that it made no layers.
+    ended = cluster.run("app1", "journalctl -q -o cat -g 'run-.*: Main process exited'")
+    assert "status=2" in ended and "status=1" not in ended
+    written = cluster.run("app1", f"ls {STATE}").split()
+    assert "served" in written and "tried" not in written
+    cluster.run("app1", f"rm {STATE}/served")
+
+
 @pytest.fixture
 def hardened(cluster: Rig) -> Iterator[Rig]:
     """Yield a cluster with a JDK in another folder; app1's /tmp is small and mounted noexec."""
@@ -57,12 +78,8 @@ def hardened(cluster: Rig) -> Iterator[Rig]:
         yield cluster
     finally:
         cluster.run("app1", USUAL_TMP)
-        cluster.deploy_well()
-        for host in ("app1", "app2"):
-            cluster.run(host, f"rm {JDK}")
 
 
-@pytest.mark.sweep
 def test_war_runs_on_hardened_host_with_other_java(hardened: Rig, tmp_path: Path) -> None:
     war = releases.as_war(tmp_path / "site.war", page="beside the classes", properties=LOG_PROPERTY)
     settings = (war, f"java_command={JDK}/bin/java")
@@ -88,47 +105,3 @@ def test_war_runs_on_hardened_host_with_other_java(hardened: Rig, tmp_path: Path
     assert run_as_app(hardened, f"ls {LOGS}/kept {STATE}/kept {CACHE}/kept {log}")
     assert hardened.run("app1", f"grep -c 'Started ImageStudio' {log}").strip() == "2"
     assert not {"it", "left"} & set(run_as_app(hardened, "ls /tmp /var/tmp").split())
-
-
-def write_acting_jar(folder: Path, address: str) -> str:
-    """Write a JAR that tries to use network, D-Bus and secrets at its start; return its setting."""
-    source = Path(__file__).with_name("Acting.java")
-    compile = ["javac", "--release", "17", "-d", str(folder), str(source)]
-    subprocess.run(compile, check=True, timeout=60)
-    jar = folder / "acting.jar"
-    with ZipFile(jar, "w") as archive:
-        archive.writestr("META-INF/MANIFEST.MF", "Manifest-Version: 1.0\r\nMain-Class: Acting\r\n")
-        archive.writestr("about.txt", f"{address} 80 /etc/{APP}/application.yml")
-        for compiled in folder.glob("*.class"):
-            archive.write(compiled, compiled.name)
-    return f"app_jar={jar}"
-
-
-@pytest.mark.sweep
-def test_release_is_confined_while_it_is_unpacked(cluster: Rig, tmp_path: Path) -> None:
-    before = cluster.releases()
-    outcome = cluster.deploy(write_acting_jar(tmp_path, cluster.address("lb1")))
-    assert outcome.exit_code == 1 and "No visitor has reached it" in outcome.output
-    assert cluster.releases() == before
-    # As a service, it has access to all of these, and so it exits with an error.
-    for act in ("connected", "asked a service of the host", "read the settings"):
-        assert f"acted: {act}" in outcome.output
-    # While it was unpacked, it had access to none of these: status 2 says that it made no layers.
-    ended = cluster.run("app1", "journalctl -q -o cat -g 'run-.*: Main process exited'")
-    assert "status=2" in ended and "status=1" not in ended
-    written = cluster.run("app1", f"ls {STATE}").split()
-    assert "served" in written and "tried" not in written
-    cluster.run("app1", f"rm {STATE}/served")
-
-
-def test_app_starts_by_itself_as_soon_as_its_dependency_is_available(cluster: Rig) -> None:
-    try:
-        cluster.run("app1", REQUIRE_FILE)
-        failed = f"test $(systemctl show -p NRestarts --value {ACTIVE_UNIT}) -ge {FAILURES}"
-        wait_until_command_succeeds(cluster, failed)
-        cluster.run("app1", f"touch {NEEDED_FILE}")
-        wait_until_command_succeeds(cluster, check_readiness(cluster))
-    finally:
-        cluster.run("app1", f"rm -f {DROP_IN} {NEEDED_FILE} && systemctl daemon-reload")
-        # A later test's verification would report these crashes for ten minutes.
-        cluster.run("app1", "journalctl --rotate && journalctl --quiet --vacuum-size=1")

@@ -35,7 +35,6 @@ def environment_files(cluster: Rig) -> dict[str, str]:
     return {host: cluster.run(host, f"cat /etc/{APP}/{APP}.env") for host in ("app1", "app2")}
 
 
-@pytest.mark.sweep
 def test_deploy_rolls_back_if_updated_server_dies(
     cluster: Rig, traffic: Traffic, tmp_path: Path
 ) -> None:
@@ -94,11 +93,10 @@ def test_rollback_restores_previous_release_and_settings(cluster: Rig) -> None:
     assert cluster.deploy_well().changed == {}
 
 
-@pytest.mark.sweep
 def test_deploy_rolls_back_servers_that_interrupted_run_has_updated(
     cluster: Rig, tmp_path: Path
 ) -> None:
-    before, jar = cluster.releases(), releases.release(tmp_path / "next.jar")
+    before, jar = cluster.releases(), releases.light(tmp_path / "next.jar")
     with started_deploy(cluster, jar, until=SECOND_TURN) as interrupted:
         interrupted.send(signal.SIGKILL)
     updated = cluster.releases()
@@ -114,7 +112,6 @@ def test_deploy_rolls_back_servers_that_interrupted_run_has_updated(
         assert "Rolled back: app1." in failed.output and cluster.releases() == before
 
 
-@pytest.mark.sweep
 def test_nginx_files_are_restored_after_failed_reload(cluster: Rig) -> None:
     files = "/etc/nginx/conf.d /etc/nginx/sites-available /etc/nginx/nginx.conf"
     list_checksums = f"find {files} -type f -exec sha256sum {{}} + | sort"
@@ -132,19 +129,3 @@ def test_nginx_files_are_restored_after_failed_reload(cluster: Rig) -> None:
     cluster.serves()
     cluster.deploy_well()
     assert cluster.deploy_well().changed == {}
-
-
-@pytest.mark.sweep
-def test_suspended_deploy_changes_nothing_after_it_lost_the_lock(
-    cluster: Rig, tmp_path: Path
-) -> None:
-    jar = releases.release(tmp_path / "next.jar")
-    with started_deploy(cluster, jar, until=SECOND_TURN) as suspended:
-        suspended.process.send_signal(signal.SIGSTOP)
-        cluster.deploy_well(script="unlock.py")
-        cluster.deploy_well(jar)
-        after = cluster.started()
-        suspended.process.send_signal(signal.SIGCONT)
-        assert suspended.finish() == 1
-        assert cluster.started() == after
-    assert cluster.deploy_well(jar).changed == {}

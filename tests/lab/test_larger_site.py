@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 from tenacity import retry, retry_if_exception_type, stop_after_delay, wait_fixed
 
-from lab.lifecycle import bring_down, bring_up
 from lab.topology import Topology
 from tests.lab import releases
 from tests.lab.rig import APP, WORKER, Rig, Seen
@@ -25,34 +24,30 @@ unnoticed = partial(unnoticed_at, "larger site")
 @pytest.fixture(scope="module")
 def larger() -> Iterator[Rig]:
     counts = {"lb": 2, "app": 3, "redis": 1}
-    rig = Rig(Topology(f"session-test-larger{WORKER}", "trixie", counts))
-    bring_down(rig.topology)
-    bring_up(rig.topology)
-    rig.deploy_well()
-    yield rig
-    bring_down(rig.topology)
+    topology = Topology(f"session-test-larger{WORKER}", "trixie", counts, light=True)
+    with Rig(topology).running() as rig:
+        rig.deploy_well()
+        yield rig
 
 
-@pytest.mark.sweep
 @pytest.mark.in_place
 def test_app_servers_are_updated_in_batches(larger: Rig, seen: Seen, tmp_path: Path) -> None:
     with unnoticed(larger, seen, "three servers in batches of two"):
-        output = larger.deploy_well(IN_PAIRS, releases.release(tmp_path / "next.jar")).output
+        output = larger.deploy_well(IN_PAIRS, releases.light(tmp_path / "next.jar")).output
     assert output.count("- Start: ") == 2, output
     assert len(set(larger.releases().values())) == 1
-    another = releases.release(tmp_path / "another.jar")
+    another = releases.light(tmp_path / "another.jar")
     refused = larger.deploy(IN_PAIRS, "rolling_keep=100%", another)
     assert refused.exit_code == 1 and "or lower rolling_keep" in refused.output
 
 
-@pytest.mark.sweep
 @pytest.mark.in_place
 def test_deploy_rolls_back_batch_of_two_failed_servers(
     larger: Rig, seen: Seen, tmp_path: Path
 ) -> None:
-    bad = releases.that_cannot_read_sessions(tmp_path / "bad.jar")
+    bad = releases.light_with_fault(tmp_path / "bad.jar", "cookie")
     with unnoticed(larger, seen, "two of three fail at once"):
-        failed = larger.deploy(IN_PAIRS, bad)
+        failed = larger.deploy(IN_PAIRS, bad, "session_gate_timeout=2")
     assert failed.exit_code == 1
     assert "The release failed on app1 and app2." in failed.output, failed.output
     assert len(set(larger.releases().values())) == 1
@@ -78,9 +73,8 @@ def powered_off(rig: Rig, *names: str) -> Iterator[None]:
             wait_until_up(rig, name)
 
 
-@pytest.mark.sweep
 def test_hotfix_is_deployed_without_dead_hosts(larger: Rig, seen: Seen, tmp_path: Path) -> None:
-    hotfix = releases.release(tmp_path / "hotfix.jar")
+    hotfix = releases.light(tmp_path / "hotfix.jar")
     before = larger.releases()["app3"]
     with powered_off(larger, *DEAD_HOSTS):
         refused = larger.deploy(hotfix)

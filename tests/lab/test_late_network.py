@@ -8,6 +8,8 @@ from tenacity import retry, retry_if_exception_type, stop_after_delay, wait_fixe
 from tests.lab.rig import APP, Rig
 from tests.lab.test_faults import wait_until_ready, wait_until_running
 
+pytestmark = pytest.mark.light
+
 HOSTS = {"lb1": "nginx", "app2": APP, "redis1": "redis-server"}
 # Long after systemd's default limit of five starts would have stopped the retries.
 LATE_SECONDS = 8
@@ -67,7 +69,6 @@ def wait_until_serving(cluster: Rig) -> None:
     cluster.serves()
 
 
-@pytest.mark.sweep
 def test_services_start_by_themselves_once_network_is_available(late_network: Rig) -> None:
     boots = {host: late_network.run(host, "cat /proc/1/stat | cut -d' ' -f22") for host in HOSTS}
     for host in HOSTS:

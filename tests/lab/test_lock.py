@@ -52,15 +52,17 @@ def test_second_deploy_is_refused_and_names_holder_of_lock(hosts: Rig) -> None:
     assert locked_hosts(hosts) == []
 
 
-@pytest.mark.sweep
 def test_second_deploy_waits_for_lock_and_names_its_holder(hosts: Rig) -> None:
     java_opts = new_java_opts()
     with (
         started_deploy(hosts, java_opts, until=FIRST_TURN) as first,
         deploying(hosts, java_opts, "lock_wait=120") as second,
     ):
+        # Otherwise it could end before the second one has started.
+        first.process.send_signal(signal.SIGSTOP)
         lines = second.lines()
         text = next((line for line in lines if "Waiting for the deploy lock" in line), "it ended")
+        first.process.send_signal(signal.SIGCONT)
         assert f": deploy of {APP} " in text and "for 120 s at most" in text
         assert first.finish() == 0
         assert any("No app server is restarted." in line for line in lines)
@@ -68,7 +70,6 @@ def test_second_deploy_waits_for_lock_and_names_its_holder(hosts: Rig) -> None:
     assert locked_hosts(hosts) == []
 
 
-@pytest.mark.sweep
 def test_simultaneous_deploys_both_succeed(hosts: Rig) -> None:
     java_opts = new_java_opts()
     with (
@@ -105,14 +106,18 @@ def test_lock_of_another_machine_is_valid_until_its_lease_expires(hosts: Rig) ->
     assert "ended without releasing the lock" in hosts.deploy_well().output
 
 
-@pytest.mark.sweep
-def test_unlock_frees_lock_and_stops_its_deploy(hosts: Rig) -> None:
-    with started_deploy(hosts, new_java_opts(), until=FIRST_TURN) as first:
-        outcome = hosts.deploy_well(script="unlock.py")
-        assert "freed from " in outcome.output
-        assert first.finish() == 1
-    assert locked_hosts(hosts) == []
-    hosts.deploy_well()
+def test_unlock_frees_lock_and_its_deploy_changes_nothing_more(hosts: Rig) -> None:
+    java_opts = new_java_opts()
+    with started_deploy(hosts, java_opts, until="Start: app2") as suspended:
+        suspended.process.send_signal(signal.SIGSTOP)
+        assert "freed from " in hosts.deploy_well(script="unlock.py").output
+        assert locked_hosts(hosts) == []
+        hosts.deploy_well(java_opts)
+        after = hosts.started()
+        suspended.process.send_signal(signal.SIGCONT)
+        assert suspended.finish() == 1
+    assert (hosts.started(), locked_hosts(hosts)) == (after, [])
+    assert hosts.deploy_well(java_opts).changed == {}
 
 
 def test_audit_log_records_user_changes_and_outcome(cluster: Rig) -> None:

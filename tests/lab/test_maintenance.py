@@ -27,7 +27,6 @@ def test_visitors_get_maintenance_page_and_operators_the_site(cluster: Rig, targ
     assert get_page(cluster, visitor).status_code == 200
 
 
-@pytest.mark.sweep
 def test_maintenance_ends_only_after_successful_deploy(cluster: Rig, target: Target) -> None:
     visitor = target.visitor_addresses(target.cluster.lb[0])[0]
     cluster.deploy_well("maintenance=true")

@@ -9,6 +9,8 @@ from session_cluster.run.gathering import OPENS_IPV6_SOCKET
 from session_cluster.verify.target import Target
 from tests.lab.rig import Rig
 
+pytestmark = pytest.mark.light
+
 # Makes services fail like on such a kernel; processes started by sshd inherit the filter.
 FILTER = "/etc/systemd/system/service.d/no-ipv6.conf"
 ADD_FILTER = (
@@ -39,7 +41,6 @@ def without_ipv6(cluster: Rig) -> Iterator[Rig]:
         cluster.deploy_well()
 
 
-@pytest.mark.sweep
 def test_deploy_and_verification_work_without_ipv6(without_ipv6: Rig, target: Target) -> None:
     for member in target.cluster.members:
         error = target.host(member).run(PRINT_ERROR_NUMBER).stdout

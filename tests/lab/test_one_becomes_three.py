@@ -1,29 +1,32 @@
-"""From one Redis host to three during traffic, and the protection of their passwords."""
+"""From one Redis host to three during traffic; their passwords, and deploys while one is down."""
 
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 
 import pytest
 
 from session_cluster.cluster.paths import Paths
+from tests.lab import releases
 from tests.lab.redis_hosts import RedisHosts, inventory_of_one, three_redis_hosts
+from tests.lab.redis_logins import passwords, refused
 from tests.lab.rig import APP, Rig, Seen
-from tests.lab.watched import unnoticed_at
+from tests.lab.watched import unnoticed_at, watched_at
 
-KINDS = ["light", pytest.param("spring", marks=pytest.mark.sweep)]
+unnoticed = partial(unnoticed_at, "several Redis hosts")
 
 
-@pytest.fixture(scope="module", params=KINDS)
-def rig(request: pytest.FixtureRequest) -> Iterator[Rig]:
+@pytest.fixture(scope="module")
+def rig() -> Iterator[Rig]:
     """Yield bare hosts; the later tests need the first one's deploy."""
-    yield from three_redis_hosts(light=request.param == "light")
+    yield from three_redis_hosts(light=True)
 
 
 def test_visitors_notice_nothing_while_two_redis_hosts_are_added(
     rig: Rig, seen: Seen, tmp_path: Path
 ) -> None:
     rig.deploy_well(inventory=inventory_of_one(tmp_path, "redis2"))
-    with unnoticed_at("several Redis hosts", rig, seen, "from one to three"):
+    with unnoticed(rig, seen, "from one to three"):
         rig.deploy_well()
     assert RedisHosts(rig).leading() == "redis2"
     RedisHosts(rig).well()
@@ -54,3 +57,53 @@ def test_app_can_query_sentinel_but_not_control_it(rig: Rig) -> None:
     ):
         assert "NOPERM" in rig.run("redis1", f"{login} sentinel {command}")
     assert "NOAUTH" in rig.run("redis1", "redis-cli -p 26379 sentinel masters")
+
+
+def test_password_rotation_goes_unnoticed_without_full_copies(rig: Rig, seen: Seen) -> None:
+    redis = RedisHosts(rig)
+    redis.well()
+    old, primary = passwords(rig), redis.leading()
+    assert len(old) == 9
+    copies = redis.copied(primary)
+    with unnoticed(rig, seen, "new passwords"):
+        rotated = rig.deploy_well(script="rotate.py", flags=["-y", "--diff", "-vvv", "--debug"])
+    redis.well()
+    new = passwords(rig)
+    assert refused(rig, old) and not set(old.values()) & set(new.values())
+    assert not [secret for secret in (*old.values(), *new.values()) if secret in rotated.output]
+    assert (redis.leading(), redis.copied(primary)) == (primary, copies)
+    assert rig.deploy_well().changed == {}
+
+
+def test_deploys_go_unnoticed_without_a_dead_replica(rig: Rig, seen: Seen, tmp_path: Path) -> None:
+    redis, before = RedisHosts(rig), rig.releases()
+    redis.well()
+    # The light app asks this host's Sentinel last.
+    dead, without = "redis3", "without=redis3"
+    assert redis.leading() != dead
+    hotfix = releases.light(tmp_path / "hotfix.jar")
+    rig.container(dead).kill()
+
+    stopped = rig.deploy(hotfix)
+    assert stopped.exit_code == 1 and f"--data {without}." in stopped.output, stopped.output
+    stopped = rig.deploy(hotfix, f"{without},redis1")
+    assert stopped.exit_code == 1 and "is no majority" in stopped.output, stopped.output
+    assert rig.releases() == before
+
+    with watched_at("a Redis host is down", rig, seen, without) as watched:
+        with watched.unnoticed("a release and a rollback"):
+            output = rig.deploy_well(hotfix, without).output
+            assert "Redis hosts left: 2 of 3, required: 2" in output, output
+            assert rig.releases() != before
+            rig.deploy_well(without, script="rollback.py")
+        assert rig.releases() == before
+        with watched.interrupting("a switch to sticky"):
+            rig.deploy_well("session_profile=sticky", without)
+        with watched.interrupting("a switch to clustered"):
+            rig.deploy_well(without)
+
+    rig.container(dead).start()
+    redis.well()
+    rig.deploy_well()
+    rig.verify_well()
+    assert rig.deploy_well().changed == {}

@@ -6,12 +6,14 @@ from pathlib import Path
 import pytest
 
 from roles.redis.access import SYSTEM_CAS
-from tests.lab.rig import APP, Rig
+from tests.lab.rig import APP, SPRING, Rig
 
 PASSWORD = "S/e+c=r&t-of-the-stranger"
 INVENTORY = """
 from lab.inventory import lab_groups
 from lab.topology import read_topology
+
+pytestmark = pytest.mark.light
 
 _groups = lab_groups(read_topology())
 lb = _groups["lb"]
@@ -63,7 +65,7 @@ def test_external_redis_stores_sessions_without_ssh_access(
     inventory = tmp_path / "lab.py"
     inventory.write_text(INVENTORY)
     credentials = ("redis_user=somebody", "redis_password_from=STRANGERS", "redis_tls=true")
-    settings = (f"redis_address={external_redis}", "redis_port=7000", *credentials)
+    settings = (*SPRING, f"redis_address={external_redis}", "redis_port=7000", *credentials)
     refused = sticky.deploy(*settings, inventory=inventory)
     assert refused.exit_code == 1 and "STRANGERS is missing or empty" in refused.output
     monkeypatch.setenv("STRANGERS", PASSWORD)

@@ -41,7 +41,6 @@ def large_sessions(cluster: Rig) -> Iterator[None]:
         cluster.run("redis1", f'{ADMIN} EVAL "{EMPTY}" 0')
 
 
-@pytest.mark.sweep
 def test_redis_memory_limit_changes_without_restart(cluster: Rig, traffic: Traffic) -> None:
     before = redis_process(cluster)
     with large_sessions(cluster):
@@ -73,7 +72,6 @@ def test_deploy_announces_restart_of_redis(cluster: Rig) -> None:
     assert cluster.deploy_well().changed == {}
 
 
-@pytest.mark.sweep
 def test_redis_password_changes_without_restart(cluster: Rig) -> None:
     before = redis_process(cluster)
     cluster.run("redis1", f"rm /etc/redis/{APP}.password")

@@ -6,17 +6,14 @@ from pathlib import Path
 
 import pytest
 
-from lab.lifecycle import bring_down, bring_up
 from session_cluster.cluster.paths import Paths
-from tests.lab.redis_faults import Fault, cut_power, freeze, give_power, kill, nothing
+from tests.lab.redis_faults import Fault, cut_power, freeze, give_power, nothing
 from tests.lab.redis_hosts import RedisHosts, inventory_of_one, three_redis_hosts
 from tests.lab.redis_visits import visited_meanwhile
-from tests.lab.rig import Rig, Seen
+from tests.lab.rig import APP, Rig, Seen
 from tests.lab.test_redis_tls import ABOUT_TO_END
 from tests.lab.watched import unnoticed_at
 
-# tests/lab/test_full_site.py covers a part of this in `make test`.
-pytestmark = pytest.mark.sweep
 TLS = "redis_tls=true"
 unnoticed = partial(unnoticed_at, "several Redis hosts with TLS")
 CERTIFICATE_END = (
@@ -26,15 +23,24 @@ CERTIFICATE_END = (
 
 @pytest.fixture(scope="module")
 def rig() -> Iterator[Rig]:
-    for rig in three_redis_hosts():
+    """Yield new hosts; the later tests need the first one's deploy."""
+    yield from three_redis_hosts(servers=1)
+
+
+def test_growing_to_three_hosts_goes_unnoticed(rig: Rig, seen: Seen, tmp_path: Path) -> None:
+    rig.deploy_well(TLS, inventory=inventory_of_one(tmp_path, "redis2"))
+    with unnoticed(rig, seen, "one host becomes three"):
         rig.deploy_well(TLS)
-        yield rig
+    RedisHosts(rig).well()
+    assert RedisHosts(rig).leading() == "redis2"
+    rig.verify_well(TLS)
 
 
+# test_full_site.py kills the primary.
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("fault", "end"),
     [
-        pytest.param(kill, nothing, id="killed"),
         pytest.param(freeze, nothing, id="frozen"),
         pytest.param(cut_power, give_power, id="host down"),
     ],
@@ -42,6 +48,7 @@ def rig() -> Iterator[Rig]:
 def test_no_session_is_lost_when_the_primary_fails(
     rig: Rig, seen: Seen, fault: Fault, end: Fault
 ) -> None:
+    rig.deploy_well(TLS)
     totals = visited_meanwhile(rig, seen, fault, end)
     assert (totals.wrong, totals.lost) == (0, 0), str(totals)
 
@@ -64,14 +71,19 @@ def test_new_passwords_and_certificate_go_unnoticed(rig: Rig, seen: Seen) -> Non
     assert rig.deploy_well(TLS).changed == {}
 
 
-def test_planned_restart_of_primary_goes_unnoticed(rig: Rig, seen: Seen) -> None:
+def test_restart_of_all_redis_hosts_goes_unnoticed(rig: Rig, seen: Seen) -> None:
     redis = RedisHosts(rig)
-    redis.well()
+    # This restarts each host in turn, the primary too.
+    with unnoticed(rig, seen, "planned restarts"):
+        redis.start_with("logfile", "/var/log/redis/older.log")
     primary = redis.leading()
-    with unnoticed(rig, seen, "the primary restarts"):
-        rig.run(primary, "systemctl restart redis-server")
+    with unnoticed(rig, seen, "a deploy restarts all hosts, the primary last"):
+        output = rig.deploy_well(TLS).output
         redis.well()
+    assert "Before the primary restarts, a replica takes over" in output, output
+    assert "Redis is restarted after a failover: logfile" in output, output
     assert redis.leading() != primary
+    assert rig.deploy_well(TLS).changed == {}
 
 
 def test_shrinking_to_a_former_replica_goes_unnoticed(rig: Rig, seen: Seen, tmp_path: Path) -> None:
@@ -83,15 +95,5 @@ def test_shrinking_to_a_former_replica_goes_unnoticed(rig: Rig, seen: Seen, tmp_
         rig.deploy_well(TLS, inventory=inventory)
     rig.verify_well(TLS, inventory=inventory)
     assert rig.deploy_well(TLS, inventory=inventory).changed == {}
-
-
-def test_growing_to_three_hosts_goes_unnoticed(rig: Rig, seen: Seen, tmp_path: Path) -> None:
-    # The hosts that the previous test removed still run a Redis of their own.
-    bring_down(rig.topology)
-    bring_up(rig.topology)
-    rig.deploy_well(TLS, inventory=inventory_of_one(tmp_path, "redis2"))
-    with unnoticed(rig, seen, "one host becomes three"):
-        rig.deploy_well(TLS)
-    RedisHosts(rig).well()
-    assert RedisHosts(rig).leading() == "redis2"
-    rig.verify_well(TLS)
+    assert rig.run(remaining, "systemctl is-enabled redis-sentinel || true").strip() == "disabled"
+    assert rig.run("app1", f"ls /etc/systemd/system | grep -c {APP}-redis || true").strip() == "0"

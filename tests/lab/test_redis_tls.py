@@ -1,7 +1,5 @@
 """TLS between the app and Redis is enabled, renewed and disabled without visitors noticing."""
 
-import pytest
-
 from roles.redis.app_environment import QUICK_CIPHER
 from session_cluster.cluster.paths import Paths
 from tests.lab.redis_hosts import ASK
@@ -20,7 +18,6 @@ CERTIFICATE_END = (
 )
 
 
-@pytest.mark.sweep
 def test_redis_tls_is_enabled_renewed_and_disabled_unnoticed(cluster: Rig, seen: Seen) -> None:
     process = cluster.run("redis1", "systemctl show -p MainPID --value redis-server")
     with unnoticed_at("TLS to Redis", cluster, seen, "enabled"):

@@ -12,6 +12,8 @@ from tests.lab.rig import Rig, Seen
 from tests.lab.stranger import Stranger, journey, stranger
 from tests.lab.test_guestbook import GUEST, GUESTBOOK, logged_events
 
+pytestmark = pytest.mark.light
+
 JAR = "tests/apps/guestbook/target/guestbook.jar"
 LOGIN = [*GUEST[:2], {"get": "/", "shows": "Guest book"}]
 # Creates no session, so all events and keys that appear are the rehearsal's.

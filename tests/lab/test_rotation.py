@@ -1,7 +1,4 @@
-"""Redis gets new passwords without visitors noticing, even if a run is killed halfway.
-
-The sweep includes the killed run, and several Redis hosts (test_several_redis.py).
-"""
+"""Redis gets new passwords without visitors noticing, even if a run is killed halfway."""
 
 import signal
 
@@ -34,7 +31,6 @@ def test_password_rotation_goes_unnoticed_and_revokes_old_passwords(
     cluster.verify_well()
 
 
-@pytest.mark.sweep
 @pytest.mark.in_place
 def test_deploy_completes_an_interrupted_password_rotation(cluster: Rig, traffic: Traffic) -> None:
     old = passwords(cluster)

@@ -51,7 +51,6 @@ def test_redis_password_is_only_in_protected_files(cluster: Rig, password: str) 
     assert hosts_with(cluster, password) == ["app1", "app2", "redis1"]
 
 
-@pytest.mark.sweep
 @pytest.mark.in_place
 def test_properties_stay_protected_after_deploys_and_rollbacks(
     cluster: Rig, tmp_path: Path
@@ -65,7 +64,7 @@ def test_properties_stay_protected_after_deploys_and_rollbacks(
         for host in ("app1", "app2"):
             assert owner_and_mode(cluster, host, PROPERTIES) == f"root:{APP} 640"
 
-    cluster.deploy_well(properties, releases.release(tmp_path / "next.jar"))
+    cluster.deploy_well(properties, releases.light(tmp_path / "next.jar"))
     assert_protected()
     # Earlier versions of the kit left this copy readable for all users.
     cluster.run("app1", f"chmod 0644 /var/lib/session-cluster/{APP}/healthy/properties")
@@ -76,7 +75,6 @@ def test_properties_stay_protected_after_deploys_and_rollbacks(
     assert_protected()
 
 
-@pytest.mark.sweep
 def test_deploy_protects_properties_of_earlier_kit_versions(cluster: Rig) -> None:
     cluster.run("app1", f"chmod 0644 {PROPERTIES} && systemctl restart {APP}")
     cluster.deploy_well()
@@ -95,3 +93,13 @@ def test_app_user_cannot_list_or_empty_redis(cluster: Rig) -> None:
     refused = ("KEYS '*'", "FLUSHALL", "CONFIG SET timeout 1", "GET of-somebody-else")
     for command in (*refused, "CONFIG GET '*auth*'"):
         assert "NOPERM" in cluster.run("redis1", f"{ask} {command} 2>&1 || true"), command
+
+
+def test_deploy_returns_the_app_folder_to_root(cluster: Rig) -> None:
+    owner = f"stat -c '%U:%G %a' /opt/{APP}"
+    assert cluster.run("app1", owner).strip() == "root:root 755"
+    # As an earlier version of the kit left it.
+    cluster.run("app1", f"chown {APP}: /opt/{APP}")
+    cluster.deploy_well()
+    assert cluster.run("app1", owner).strip() == "root:root 755"
+    assert cluster.deploy_well().changed == {}

@@ -1,4 +1,4 @@
-"""Three Redis hosts keep all sessions if the primary fails, and can become one again."""
+"""Three Redis hosts keep all sessions however the primary fails; test_full_site.py kills it."""
 
 from collections.abc import Iterator
 from functools import partial
@@ -21,10 +21,9 @@ from tests.lab.redis_faults import (
     nothing,
     unfreeze_host,
 )
-from tests.lab.redis_hosts import RedisHosts, inventory_of_one, three_redis_hosts
-from tests.lab.redis_logins import passwords, refused
+from tests.lab.redis_hosts import RedisHosts, three_redis_hosts
 from tests.lab.redis_visits import assert_over_in_time, visited_meanwhile
-from tests.lab.rig import APP, Rig, Seen
+from tests.lab.rig import Rig, Seen
 from tests.lab.watched import unnoticed_at, watched_at
 
 pytestmark = pytest.mark.sweep
@@ -39,22 +38,6 @@ def rig() -> Iterator[Rig]:
         yield rig
 
 
-def test_password_rotation_goes_unnoticed_without_full_copies(rig: Rig, seen: Seen) -> None:
-    redis = RedisHosts(rig)
-    redis.well()
-    old, primary = passwords(rig), redis.leading()
-    assert len(old) == 9
-    copies = redis.copied(primary)
-    with unnoticed(rig, seen, "new passwords"):
-        rotated = rig.deploy_well(script="rotate.py", flags=["-y", "--diff", "-vvv", "--debug"])
-    redis.well()
-    new = passwords(rig)
-    assert refused(rig, old) and not set(old.values()) & set(new.values())
-    assert not [secret for secret in (*old.values(), *new.values()) if secret in rotated.output]
-    assert (redis.leading(), redis.copied(primary)) == (primary, copies)
-    assert rig.deploy_well().changed == {}
-
-
 def test_package_upgrade_on_primary_goes_unnoticed(rig: Rig, seen: Seen) -> None:
     redis = RedisHosts(rig)
     redis.well()
@@ -63,19 +46,6 @@ def test_package_upgrade_on_primary_goes_unnoticed(rig: Rig, seen: Seen) -> None
         redis.install_packages_again(primary)
         redis.well()
     assert redis.leading() != primary
-
-
-def test_restart_of_all_redis_hosts_goes_unnoticed(rig: Rig, seen: Seen) -> None:
-    redis = RedisHosts(rig)
-    redis.start_with("logfile", "/var/log/redis/older.log")
-    primary = redis.leading()
-    with unnoticed(rig, seen, "a deploy restarts all hosts, the primary last"):
-        output = rig.deploy_well().output
-        redis.well()
-    assert "Before the primary restarts, a replica takes over" in output, output
-    assert "Redis is restarted after a failover: logfile" in output, output
-    assert redis.leading() != primary
-    assert rig.deploy_well().changed == {}
 
 
 @pytest.mark.parametrize(
@@ -141,16 +111,3 @@ def test_apps_leave_a_primary_that_other_redis_hosts_cannot_reach(rig: Rig, seen
     # Writes to the isolated primary are lost: visitors may see their previous picture.
     assert totals.lost == 0, str(totals)
     assert {entry.seen for entry in totals.bad if entry.verdict is Verdict.WRONG} <= {OLDER_PICTURE}
-
-
-def test_shrinking_to_a_former_replica_goes_unnoticed(rig: Rig, seen: Seen, tmp_path: Path) -> None:
-    redis = RedisHosts(rig)
-    redis.well()
-    remaining = next(host for host in rig.members("redis") if host != redis.leading())
-    inventory = inventory_of_one(tmp_path, remaining)
-    with unnoticed(rig, seen, "three hosts become one, a former replica"):
-        rig.deploy_well(inventory=inventory)
-    rig.verify_well(inventory=inventory)
-    assert rig.deploy_well(inventory=inventory).changed == {}
-    assert rig.run(remaining, "systemctl is-enabled redis-sentinel || true").strip() == "disabled"
-    assert rig.run("app1", f"ls /etc/systemd/system | grep -c {APP}-redis || true").strip() == "0"

@@ -25,7 +25,6 @@ def shared_cluster(cluster: Rig) -> Iterator[Rig]:
     remove_app(cluster, "second")
 
 
-@pytest.mark.sweep
 def test_apps_on_shared_ports_respond_only_to_their_own_names(shared_cluster: Rig) -> None:
     first, second = with_names(FIRST), (*SECOND_APP, *with_names(SECOND))
     shared_cluster.deploy_well(*first)

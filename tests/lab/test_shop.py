@@ -9,10 +9,13 @@ from secrets import token_hex
 
 import pytest
 
+from session_cluster.cluster.paths import Paths
 from tests.lab.releases import with_renamed_class
 from tests.lab.removal import ADMIN
 from tests.lab.rig import Rig, Seen
 from tests.lab.stranger import Stranger, Written, journey, stranger
+
+pytestmark = pytest.mark.light
 
 JAR = "tests/apps/shop/target/shop.jar"
 DATABASE = "/var/lib/shop/data/shop.mv.db"
@@ -49,7 +52,7 @@ def password(monkeypatch: pytest.MonkeyPatch) -> str:
 @pytest.fixture
 def shop(cluster: Rig, password: str, seen: Seen) -> Iterator[Stranger]:
     """Provide the shop next to the lab's own app, and remove it at the end."""
-    with stranger(cluster, "shop", SHOP, seen) as app:
+    with stranger(cluster, "shop", (*SHOP, 'app_folders=["/srv/shop/uploads"]'), seen) as app:
         yield app
 
 
@@ -80,6 +83,17 @@ def test_new_release_of_the_shop_goes_unnoticed(shop: Stranger, password: str) -
     assert shop.rig.run("app1", f"stat -c %U {DATABASE}").strip() == "shop"
     assert is_cached(shop, visitor.name)
     assert_secret_is_protected(shop, password, [*outputs, verified])
+    assert_writes_to_its_further_folder_only(shop.rig)
+
+
+def assert_writes_to_its_further_folder_only(rig: Rig) -> None:
+    rig.run("app1", "install -d -m 0777 /srv/closed")
+    process = f"$(systemctl show -p MainPID --value {Paths('shop').active_unit})"
+    as_app = f"nsenter -m -t {process} setpriv --reuid=shop touch"
+    rig.run("app1", f"{as_app} /srv/shop/uploads/a && test -e /srv/shop/uploads/a")
+    assert "Read-only" in rig.run("app1", f"{as_app} /srv/closed/a 2>&1 || true")
+    for server in rig.members("app"):
+        rig.run(server, "rm -rf /srv/shop /srv/closed")
 
 
 @pytest.mark.sweep
@@ -129,15 +143,3 @@ def test_deploy_reports_missing_secret_before_any_change(
     assert refused.exit_code == 1 and "Traceback" not in refused.output
     assert "journey needs SHOP_PASSWORD in the environment of this machine" in refused.output
     assert deployed.files() == before
-
-
-@pytest.mark.sweep
-def test_app_can_write_to_its_further_folder_only(shop: Stranger) -> None:
-    shop.rig.run("app1", "install -d -m 0777 /srv/closed")
-    shop.deploy_well('app_folders=["/srv/shop/uploads"]')
-    as_app = 'nsenter -m -t "$(pgrep -n -u shop java)" setpriv --reuid=shop touch'
-    shop.rig.run("app1", f"{as_app} /srv/shop/uploads/a && test -e /srv/shop/uploads/a")
-    assert "Read-only" in shop.rig.run("app1", f"{as_app} /srv/closed/a 2>&1 || true")
-    shop.rig.run("app1", "rmdir /srv/closed")
-    for server in ("app1", "app2"):
-        shop.rig.run(server, "rm -rf /srv/shop")

@@ -1,6 +1,6 @@
 """Deploys are killed at every step: the site stays available, and the next deploy completes them.
 
-`make test-all` covers the health check of a server; `make sweep` covers all steps of a rolling
+`make test-all` covers a health check and a switch; `make sweep` covers all steps of a rolling
 deploy and of both switches of the session profile, with the verification after one of them.
 """
 
@@ -21,7 +21,6 @@ CLUSTERED, STICKY = "session_profile=clustered", "session_profile=sticky"
 SECOND_TURN = "Check that the others respond: app1"
 
 
-@pytest.mark.sweep
 @pytest.mark.in_place
 def test_profile_switch_continues_after_kill(cluster: Rig, target: Target, seen: Seen) -> None:
     for profile in (STICKY, CLUSTERED):

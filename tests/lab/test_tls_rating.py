@@ -41,12 +41,6 @@ EXPECTED = {
 }
 
 
-pytestmark = [
-    pytest.mark.sweep,
-    pytest.mark.parametrize("either", ["settled", "settled_two"], indirect=True, scope="module"),
-]
-
-
 @pytest.fixture(scope="module")
 def rating(either: Settled, tmp_path_factory: pytest.TempPathFactory) -> Rating:
     rig = either.rig

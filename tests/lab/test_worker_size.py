@@ -22,7 +22,6 @@ def test_deploy_changes_only_worker_size_in_nginx_conf(cluster: Rig) -> None:
     assert cluster.run("lb1", ORIGINAL_SUM).split()[0] == packages_sum
 
 
-@pytest.mark.sweep
 def test_deploy_restores_lower_worker_size_and_keeps_higher_one(cluster: Rig) -> None:
     def resize(connections: int) -> None:
         new = f"worker_connections {connections};"
