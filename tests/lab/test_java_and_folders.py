@@ -54,7 +54,7 @@ def write_acting_jar(folder: Path, address: str) -> str:
 def test_release_is_confined_while_it_is_unpacked(cluster: Rig, tmp_path: Path) -> None:
     before = cluster.releases()
     outcome = cluster.deploy(write_acting_jar(tmp_path, cluster.address("lb1")))
-    assert outcome.exit_code == 1 and "No visitor has reached it" in outcome.output
+    assert outcome.exit_code == 1 and "Active releases: " in outcome.output
     assert cluster.releases() == before
     # As a service, it has access to all of these, and so it exits with an error.
     for act in ("connected", "asked a service of the host", "read the settings"):

@@ -34,6 +34,6 @@ def test_readiness_check_uses_context_path_and_management_port(cluster: Rig) -> 
     assert wrong.exit_code == 1, wrong.output
     assert "/shop/nowhere answered 404, and waiting does not change that" in wrong.output
     assert "readiness_path" in wrong.output and "readiness_port" in wrong.output
-    assert "No visitor has reached it" in wrong.output
+    assert "Active releases: " in wrong.output
     # nginx has blocked both Actuator paths until now; the app's port no longer has one.
     assert cluster.deploy_well(*SHOP).changed == {ROLLOUT: ["lb1"]}
