@@ -1,7 +1,4 @@
-"""Remove an app from a lab's hosts, while another one stays there.
-
-Its unpacked releases stay too, because unpacking takes the most time.
-"""
+"""Remove an app from a lab's hosts, while another one stays there."""
 
 from session_cluster.cluster.paths import Paths
 from tests.lab.rig import Rig
@@ -10,7 +7,7 @@ ADMIN = "REDISCLI_AUTH=$(cat /etc/redis/admin.password) redis-cli"
 SERVER_COMMANDS = (
     "systemctl stop session-cluster-{app}-archive;"
     " systemctl disable -q --now {app}; rm -rf /etc/systemd/system/{app}[.@]*"
-    " && rm -rf /opt/{app}/current /etc/{app} /var/lib/{app} /var/log/{app} /var/cache/{app}"
+    " && rm -rf /opt/{app} /etc/{app} /var/lib/{app} /var/log/{app} /var/cache/{app}"
     " /var/*/session-cluster*/{app}@* && userdel {app}"
 )
 # The commands for the hosts of each group.
