@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from roles.engine.facts import all_of, by_name, flag, number, part, text
+from roles.firewall.sockets import Socket, read_socket
 
 
 @dataclass(frozen=True)
@@ -12,16 +13,18 @@ class FoundFirewall:
 
     `rules` are the app's own; `files` is the checksum of the files that all apps share, None
     without the kit's firewall. `is_loaded` tells whether the kernel has them, now and after a
-    reboot. `another` is a command that shows a firewall that isn't the kit's. `open_ports` has the
-    process that listens to other hosts on each port; `other_apps` tells for each other app
-    whether it uses the firewall ("asks"), has rules only ("allows") or neither ("unknown").
+    reboot. `another` is a command that shows a firewall that isn't the kit's. `sockets` and
+    `tunnels`, by their protocol, are read only before the host has the kit's firewall. `other_apps`
+    tells for each other app whether it uses the firewall ("asks"), has rules only ("allows") or
+    neither ("unknown").
     """
 
     rules: tuple[str, ...] = all_of("firewall_rule")
     files: str | None = text(name="firewall_files")
     is_loaded: bool = flag("firewall_loaded")
     another: str | None = text(name="other_firewall")
-    open_ports: Mapping[str, str] = by_name("open_port")
+    sockets: tuple[Socket, ...] = all_of("socket", read_socket)
+    tunnels: Mapping[str, str] = by_name("tunnel")
     other_apps: Mapping[str, str] = by_name("other_app")
     ssh_ports: tuple[int, ...] = all_of("ssh_port", int)
     # The port of the app's active slot, which an earlier setting may have chosen.

@@ -6,6 +6,7 @@ from ipaddress import ip_address, ip_network
 
 from roles.firewall.facts import FirewallFacts
 from roles.firewall.settings import FirewallSettings, as_written
+from roles.firewall.sockets import is_service
 
 
 @dataclass(frozen=True)
@@ -44,11 +45,14 @@ def has_firewall(
 def blocked_services(
     settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
 ) -> list[str]:
-    allowed = {each.port for each in services if each.runs}
-    allowed |= {f"{facts.firewall.app_port}/tcp", *settings.firewall_open}
+    found = facts.firewall
+    allowed = {each.port for each in services if each.runs} | {*settings.firewall_open}
+    allowed |= {f"{port}/tcp" for port in (found.app_port, *found.ssh_ports)}
+    apps = (settings.app_name, *found.other_apps)
+    listening = {each.port: each.process for each in found.sockets if is_service(each, apps)}
     return [
         f"{process} at {as_written(port)}"
-        for port, process in facts.firewall.open_ports.items()
+        for port, process in {**listening, **found.tunnels}.items()
         if port not in allowed
     ]
 

@@ -4,6 +4,7 @@ import pytest
 
 from lab.commands import BIN
 from lab.topology import Topology
+from tests.lab.cloud_image import assert_cloud_network_works, give_cloud_listeners
 from tests.lab.installed import InstalledKit, init
 from tests.lab.regulars import regulars
 from tests.lab.rig import CLOUD, WORKER, Rig
@@ -21,8 +22,10 @@ def vm():
 @pytest.mark.core
 def test_one_vm_gets_a_firewall_and_a_watched_release_without_editing_a_file(vm, tmp_path):
     kit = InstalledKit(BIN / "session-cluster", tmp_path)
+    give_cloud_listeners(vm, "app1")
     init(kit, vm, "app1")
     assert "New firewall on " in kit.run("deploy", "-y", SITE)
+    assert_cloud_network_works(vm, "app1")
     assert "contains exactly what the visitor sent" in kit.run("verify", SITE)
     assert "Nothing was changed" in kit.run("deploy", "-y", SITE)
 

@@ -2,14 +2,14 @@
 # The processes that listen on a host. ss runs only once, because it searches all processes for the sockets'
 # owners.
 
-# Prints the processes on `ports`, sshd's ports and, if COUNTS is set, all other ports that are open to other
-# hosts. DHCP and name resolution are left out. UDP clients briefly use a port that the kernel chooses: one of
-# these counts as a service only if it was open at the start of the script too (`earlier`).
+# Prints the processes on `ports`, sshd's ports and, if COUNTS is set, all sockets, for sockets.py. A UDP
+# socket is new if it wasn't open at the start of the script (`earlier`).
 print_listeners() { # print_listeners COUNTS
     ss -Hltunwp | awk -v ports=" $ports " -v counts="$1" '
         # The unit is the first control group that is no slice. ps would take longer than all the rest.
         function unit_of(process, file, line, group, last, place) {
             file = "/proc/" process "/cgroup"
+            close(file)
             while ((getline line < file) > 0) {
                 last = line ~ /^(0:|[0-9]+:name=systemd):/ ? split(line, group, "/") : 0
                 for (place = 2; place <= last; place++)
@@ -32,27 +32,21 @@ print_listeners() { # print_listeners COUNTS
             }
         }
         $1 == "tcp" && /users:\(\("sshd"/ { print "ssh_port", port }
-        !counts || $5 ~ /^(127\.|\[::1\])/ || /"sshd"/ { next }
-        $1 == "udp" && port ~ /^(68|546|5353|5355)$/ { next }
-        $1 == "udp" && /users:/ && port >= own[1] + 0 && port <= own[2] + 0 {
-            match($0, /pid=[0-9]+/)
-            if (/"avahi-daemon"/ || !index(ENVIRON["earlier"], " " $5 " ") ||
-                !index(ENVIRON["earlier"], substr($0, RSTART, RLENGTH) ",")) next
-        }
-        { who = split($0, part, "\"") > 1 ? part[2] : "the kernel" }
-        # A raw socket has its protocol number in place of the port. Some protocols are always allowed, and
-        # the others in this list are only used for sending.
-        $1 == "raw" { if (port !~ /^(1|2|6|17|58|255)$/) print "open_port ip/" port " " who; next }
-        { print "open_port " port "/" $1 " " who }'
+        counts {
+            owner = match($0, /pid=[0-9]+,/) ? substr($0, RSTART + 4, RLENGTH - 5) : 0
+            is_old = index(ENVIRON["earlier"], " " $5 " ") && index(ENVIRON["earlier"], "pid=" owner ",")
+            split($0, part, "\"")
+            print "socket", $1, $2, $5, own[1] "-" own[2], (is_old ? "old" : "new"), unit_of(owner), part[2]
+        }'
 }
 
 # Protocols that the kernel handles without a process.
 print_tunnels() {
-    ip xfrm state 2>/dev/null | awk '$1 == "proto" { print "open_port ip/" ($2 == "ah" ? 51 : 50) " IPsec" }'
+    ip xfrm state 2>/dev/null | awk '$1 == "proto" { print "tunnel ip/" ($2 == "ah" ? 51 : 50) " IPsec" }'
     ip -o -d link show up 2>/dev/null | awk '
-        / (ip6)?gre(tap)? remote / { print "open_port ip/47 a tunnel" }
-        / ipip (ipip )?remote / { print "open_port ip/4 a tunnel" }
-        / sit (ip6ip )?remote / { print "open_port ip/41 a tunnel" }'
+        / (ip6)?gre(tap)? remote / { print "tunnel ip/47 a tunnel" }
+        / ipip (ipip )?remote / { print "tunnel ip/4 a tunnel" }
+        / sit (ip6ip )?remote / { print "tunnel ip/41 a tunnel" }'
 }
 
 print_sockets() {

@@ -14,9 +14,12 @@ from roles.firewall.plan import (
     no_firewall_reason,
 )
 from roles.firewall.settings import FirewallSettings
+from roles.firewall.sockets import read_socket
 from tests.unit.doubles.role import role_facts, role_settings
 
 SSH = {"ssh_ports": (22,), "ssh_from": "198.51.100.7"}
+EXPORTER = read_socket("tcp LISTEN *:9100 32768-60999 new - node_exporter")
+APP = "tcp LISTEN *:8080 32768-60999 new - java"
 settings = partial(role_settings, FirewallSettings)
 
 
@@ -41,8 +44,8 @@ def test_new_host_gets_firewall() -> None:
             {"another": "nft list table ip filter"},
             "another firewall is active (nft list table ip filter)",
         ),
-        ({"open_ports": {"9100/tcp": "node_exporter"}}, "it would block node_exporter at 9100:"),
-        ({"open_ports": {"51820/udp": "the kernel"}}, "the kernel at 51820/udp"),
+        ({"sockets": (EXPORTER,)}, "it would block node_exporter at 9100:"),
+        ({"tunnels": {"ip/50": "IPsec"}}, "IPsec at esp"),
         ({"other_apps": {"blog": "unknown"}}, "blog on the same host has no firewall rules"),
     ],
 )
@@ -55,11 +58,33 @@ def test_auto_enables_no_firewall_that_would_affect_others(
 
 
 def test_ports_of_cluster_and_firewall_open_allow_firewall() -> None:
-    ports = {"8080/tcp": "java", "9100/tcp": "node_exporter"}
-    assert reason(found(open_ports=ports), firewall_open={"9100": ["10.0.0.5"]}) is None
+    host = found(sockets=(read_socket(APP), EXPORTER))
+    assert reason(host, firewall_open={"9100": ["10.0.0.5"]}) is None
     # An app server that moves to another port.
-    moved = role_facts(FirewallFacts, "open_port 8080/tcp java", "port 8080")
+    moved = role_facts(FirewallFacts, f"socket {APP}", "port 8080")
     assert reason(moved, port=9090) is None
+
+
+@pytest.mark.parametrize(
+    ("socket", "unit", "is_service"),
+    [
+        ("udp UNCONN *:45000", "shop@blue.service", False),
+        ("udp UNCONN [::ffff:192.0.2.11]:45000", "shop@green.service", False),
+        ("udp UNCONN *:45000", "shop.service", False),
+        ("udp UNCONN *:45000", "blog@blue.service", False),
+        ("udp UNCONN *:45000", "game@blue.service", True),
+        ("udp UNCONN *:45000", "shop-voice.service", True),
+        ("udp UNCONN *:5060", "shop@blue.service", True),
+        ("udp UNCONN [::ffff:228.8.8.8]:45588", "shop@blue.service", True),
+        ("tcp LISTEN *:50051", "shop@blue.service", True),
+    ],
+)
+def test_random_udp_port_of_the_kits_apps_is_no_service(
+    socket: str, unit: str, is_service: bool
+) -> None:
+    jvm = read_socket(f"{socket} 32768-60999 old {unit} java")
+    host = found(sockets=(jvm,), other_apps={"blog": "allows"})
+    assert bool(reason(host, app_name="shop")) is is_service
 
 
 def test_existing_firewall_stays_enabled_next_to_another() -> None:

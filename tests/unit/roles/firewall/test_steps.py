@@ -92,7 +92,7 @@ def test_off_removes_firewall_unless_other_app_enables_it(calls: Calls) -> None:
 
 
 def test_plan_lists_hosts_with_and_without_new_firewall() -> None:
-    service = "open_port 9100/tcp node_exporter"
+    service = "socket tcp LISTEN *:9100 32768-60999 new - node_exporter"
     enabled, skipped = announced_firewall(deploy(service), HOSTS)
     assert enabled == (
         "New firewall on lb1, app2: it allows only needed connections, and SSH from anywhere."

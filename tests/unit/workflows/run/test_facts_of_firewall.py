@@ -2,7 +2,11 @@
 
 import pytest
 
+from roles.firewall.facts import FirewallFacts
+from roles.firewall.plan import blocked_services
+from roles.firewall.settings import FirewallSettings
 from tests.unit.doubles.folder_host import FolderHost
+from tests.unit.doubles.role import role_settings
 
 SOCKETS = """\
 udp UNCONN 0 0 127.0.0.11:60707 0.0.0.0:*
@@ -19,6 +23,27 @@ tcp LISTEN 0 128 [::]:2222 [::]:* users:(("sshd",pid=215,fd=7))
 tcp LISTEN 0 128 [::1]:25 [::]:* users:(("exim4",pid=3,fd=7))
 tcp LISTEN 0 50 [::ffff:192.0.2.11]:8080 *:* users:(("java",pid=4,fd=7))
 tcp LISTEN 0 50 192.0.2.11%eth0:9100 0.0.0.0:* users:(("node_exporter",pid=4,fd=7))
+"""
+# What images of Debian and Ubuntu run, and a JVM with Actuator at a port of its own.
+NEW_VM = """\
+icmp6 UNCONN 0 0 *%eth0:58 *:* users:(("systemd-network",pid=14,fd=5))
+udp UNCONN 0 0 192.0.2.11%eth0:68 0.0.0.0:* users:(("systemd-network",pid=14,fd=34))
+udp UNCONN 0 0 [fe80::1]%eth0:546 [::]:* users:(("systemd-network",pid=14,fd=33))
+udp UNCONN 0 0 127.0.0.53%lo:53 0.0.0.0:* users:(("systemd-resolve",pid=15,fd=22))
+udp UNCONN 0 0 0.0.0.0:5353 0.0.0.0:* users:(("systemd-resolve",pid=15,fd=15))
+udp UNCONN 0 0 [::]:5355 [::]:* users:(("systemd-resolve",pid=15,fd=13))
+tcp LISTEN 0 4096 0.0.0.0:5355 0.0.0.0:* users:(("systemd-resolve",pid=15,fd=12))
+udp UNCONN 0 0 0.0.0.0:47102 0.0.0.0:* users:(("systemd-timesyn",pid=16,fd=18))
+udp UNCONN 0 0 [::1]:323 [::]:* users:(("chronyd",pid=17,fd=6))
+udp UNCONN 0 0 0.0.0.0:68 0.0.0.0:* users:(("dhclient",pid=18,fd=5))
+udp UNCONN 0 0 0.0.0.0:17 0.0.0.0:* users:(("dhcpcd",pid=19,fd=5))
+icmp6 UNCONN 0 0 *:58 *:* users:(("NetworkManager",pid=20,fd=5))
+udp UNCONN 0 0 0.0.0.0:41000 0.0.0.0:* users:(("avahi-daemon",pid=21,fd=5))
+tcp UNCONN 0 0 0.0.0.0:6 0.0.0.0:* users:(("droplet-agent",pid=22,fd=5))
+??? UNCONN 0 0 0.0.0.0:1 0.0.0.0:* users:(("ping",pid=23,fd=5))
+tcp LISTEN 0 100 [::ffff:127.0.0.1]:18081 *:* users:(("java",pid=24,fd=7))
+tcp LISTEN 0 100 *%lo:2000 *:* users:(("agent",pid=25,fd=7))
+tcp LISTEN 0 4096 *:22 *:* users:(("sshd",pid=26,fd=3),("systemd",pid=1,fd=90))
 """
 # Output of ip: an IPsec association, and a tunnel that is up.
 TUNNELS = """\
@@ -72,24 +97,50 @@ def fake_output(host: FolderHost, command: str, text: str) -> None:
     host.write(f"bin/{command}", script).chmod(0o755)
 
 
+def blocked(host: FolderHost, sockets: str, tunnels: str = "", firewall: str = "auto") -> set[str]:
+    for command, text in {"ss": sockets, "nft": "", "ip": tunnels}.items():
+        fake_output(host, command, text)
+    facts = FirewallFacts(host.facts(firewall=firewall).firewall)
+    return set(blocked_services(role_settings(FirewallSettings), [], facts))
+
+
 def test_services_that_other_hosts_can_reach_are_reported(host: FolderHost) -> None:
-    fake_output(host, "ss", SOCKETS)
-    fake_output(host, "nft", "")
-    fake_output(host, "ip", TUNNELS)
-    found = host.facts(firewall="auto").firewall
-    assert found.open_ports == {
-        "123/udp": "ntpd",
-        "161/udp": "snmpd",
-        "45001/udp": "wireguard-go",
-        "ip/112": "keepalived",
-        "ip/47": "a tunnel",
-        "ip/50": "IPsec",
-        "51820/udp": "the kernel",
-        "8080/tcp": "java",
-        "9100/tcp": "node_exporter",
+    assert blocked(host, SOCKETS, TUNNELS) == {
+        "ntpd at 123/udp",
+        "snmpd at 161/udp",
+        "wireguard-go at 45001/udp",
+        "keepalived at vrrp",
+        "a tunnel at gre",
+        "IPsec at esp",
+        "the kernel at 51820/udp",
+        "java at 8080",
+        "node_exporter at 9100",
     }
-    assert found.ssh_ports[-1] == 2222
-    assert host.facts(firewall="off").firewall.open_ports == {}
+    assert host.facts().firewall.ssh_ports[-1] == 2222
+    assert not blocked(host, SOCKETS, TUNNELS, firewall="off")
+
+
+def test_new_vm_has_no_service_that_a_firewall_would_block(host: FolderHost) -> None:
+    assert not blocked(host, NEW_VM)
+
+
+def test_services_that_resemble_those_of_a_new_vm_are_reported(host: FolderHost) -> None:
+    services = """\
+udp UNCONN 0 0 0.0.0.0:123 0.0.0.0:* users:(("chronyd",pid=17,fd=7))
+udp UNCONN 0 0 192.0.2.11:53 0.0.0.0:* users:(("systemd-resolve",pid=15,fd=23))
+udp UNCONN 0 0 0.0.0.0%eth1:67 0.0.0.0:* users:(("systemd-network",pid=14,fd=35))
+tcp LISTEN 0 5 [::]:5355 [::]:* users:(("my server",pid=30,fd=3))
+udp UNCONN 0 0 *:5353 *:* users:(("unbound",pid=31,fd=3))
+??? UNCONN 0 0 0.0.0.0%eth0:112 0.0.0.0:* users:(("keepalived",pid=32,fd=5))
+"""
+    assert blocked(host, NEW_VM + services) == {
+        "chronyd at 123/udp",
+        "systemd-resolve at 53/udp",
+        "systemd-network at 67/udp",
+        "my server at 5355",
+        "unbound at 5353/udp",
+        "keepalived at vrrp",
+    }
 
 
 @pytest.mark.parametrize(
