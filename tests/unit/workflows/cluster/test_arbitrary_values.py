@@ -11,6 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from roles.app.files import render_environment, render_properties, render_unit, shared_files
+from roles.engine import value_limits
 from roles.engine.errors import RefusedError
 from roles.engine.member import InventoryHost
 from roles.engine.pyinfra_data import CONNECTION_KEYS
@@ -126,11 +127,18 @@ def from_the_command_line(key: str, text: str) -> str | None:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("key", KEYS)
-def test_awkward_values(key: str) -> None:
+def test_awkward_values(key: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    # Counting up to the real limit takes seconds; the next test does it for one key.
+    monkeypatch.setattr(value_limits, "MOST_VALUES", 1000)
     for value in awkward_values():
         from_a_file(key, value)
     for text in AWKWARD_TEXTS:
         from_the_command_line(key, text)
+
+
+def test_value_with_a_million_parts_is_refused() -> None:
+    value = {"a": [[0] * 1000] * 1000}
+    assert "has more than 1,000,000 values" in str(from_a_file("spring_properties", value))
 
 
 @pytest.mark.thorough
