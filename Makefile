@@ -12,12 +12,16 @@ APP_JARS := $(foreach app,$(APPS),tests/apps/$(app)/target/$(app).jar)
 OLD_BOOT_JARS := $(foreach boot,2.7.18 3.1.12,tests/apps/notes/target/$(boot)/notes.jar)
 # Let Python cache its bytecode: compiling takes half of a short run.
 unexport PYTHONDONTWRITEBYTECODE
-# The tests of each lab run in one process, so that its hosts are created only once.
+# The tests of one kind of lab.
 REST_LABS := rest-own rest-two-lbs rest-spring rest-light
-# The test report that setup/timed.sh reads.
-REPORT = $(if $(REPORTS),--junitxml=$(REPORTS)/$@.xml -o junit_family=xunit1)
+# A log to follow during the run, each test's time, and the report that setup/timed.sh reads.
+REPORT = --progress=.lab/reports/$@ $(if $(REPORTS),--junitxml=$(REPORTS)/$@.xml -o junit_family=xunit1)
+# One queue of batches (tests/batches.py). There are more workers than processors, since lab tests often wait.
+WORKERS := 4
+QUEUE = $(PYTEST) -q -n $(WORKERS) --dist loadscope -m "not sweep" $(REPORT)
+TESTS := tests/lab tests/apps tests/browser tests/unit
 
-.PHONY: help demo test test-all test-rest lint unit core-unit site full-site upgrade rest-set-up $(REST_LABS) rest-local jars core-jars lab-images lab-tests app-tests sample-app lab-up lab-down bench evidence sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
+.PHONY: help demo test test-all test-rest core-tests all-tests rest-tests lint unit core-unit site full-site upgrade rest-set-up $(REST_LABS) rest-local jars core-jars lab-images lab-tests app-tests sample-app lab-up lab-down bench evidence sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
 
 help: ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 14
@@ -25,21 +29,26 @@ help: ## Show this list
 demo: ## Start a cluster on this machine and verify it
 	@setup/demo.sh
 
-# The longest targets come first, so that all end at about the same time.
 SET_UP := packages python -- engine lint
-CORE := site full-site core-unit upgrade
 REST_NEEDS := browser jars
 
 test: ## The most important tests of each feature: 15 minutes, including the set-up
-	@PART=core setup/timed.sh $(SET_UP) core-jars -- $(CORE)
+	@PART=core setup/timed.sh $(SET_UP) core-jars -- core-tests
 
-# rest-local runs alone. Linux can give one of its processes as much processor time as all lab hosts together,
-# and next to its JVMs an app server needed two minutes to start.
 test-all: ## All tests except the sweep
-	@PART=core setup/timed.sh $(SET_UP) $(REST_NEEDS) -- rest-local -- $(CORE) $(REST_LABS)
+	@PART=core setup/timed.sh $(SET_UP) $(REST_NEEDS) -- all-tests
 
 test-rest: ## The tests that `make test` leaves out; QUARTER=1 to 4 runs a quarter of them
-	@setup/timed.sh rest-set-up -- rest-local -- $(REST_LABS)
+	@setup/timed.sh rest-set-up -- rest-tests
+
+core-tests:
+	@$(QUEUE) --part=core $(filter-out tests/browser,$(TESTS))
+
+all-tests:
+	@$(QUEUE) $(TESTS)
+
+rest-tests:
+	@$(QUEUE) --part=rest$(QUARTER:%=/%) $(TESTS)
 
 lint: set-up ## Check style, types, shell scripts and licences
 	@.venv/bin/ruff format --check --quiet
@@ -99,10 +108,10 @@ lab-images: set-up engine ## Build the images of the lab's hosts
 	@$(PYTHON) -m lab images
 
 lab-tests: browser engine jars ## The tests that need lab hosts
-	@$(PYTEST) -q -n 2 --dist loadfile -m "not sweep" $(REPORT) tests/lab
+	@$(QUEUE) tests/lab
 
 sweep: browser engine jars ## Exhaustive tests, such as a kill at every step; takes hours
-	@$(PYTEST) -q -m sweep tests/lab
+	@$(PYTEST) -q -m sweep $(REPORT) tests/lab
 
 define app-jar
 tests/apps/$(1)/target/$(1).jar: tests/apps/$(1)/pom.xml $$(shell find tests/apps/$(1)/src -type f)

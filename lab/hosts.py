@@ -1,5 +1,6 @@
 """Start and remove containers that behave like VMs, each with its own SSH host key."""
 
+import os
 from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -37,6 +38,13 @@ CAPABILITIES = ["SYS_ADMIN", "NET_ADMIN", "SYS_PTRACE"]
 # The deploy sets this on a VM, but it can't be set from inside a container.
 SYSCTLS = {"app": {SYSCTL_NAME: str(SENDS_AGAIN)}}
 IPV6_SYSCTLS = {f"net.ipv6.conf.{links}.disable_ipv6": "0" for links in ("all", "default")}
+# Keeps a host from making class archives: the JVM that would make one is not started, and the kit
+# continues without. The options apply to all units that systemd-run names.
+NO_ARCHIVES = (
+    "mkdir /etc/systemd/system/run-.service.d && printf '%s\\n' '[Service]'"
+    " 'ExecCondition=+/bin/sh -c \"! grep -q ArchiveClassesAtExit /run/systemd/transient/%n\"'"
+    " >/etc/systemd/system/run-.service.d/lab.conf"
+)
 
 
 def refuse_too_many(hosts: int) -> None:
@@ -106,6 +114,8 @@ def _create(topology: Topology, host: LabHost, network: Network, image: str) -> 
         host_config=api.create_host_config(
             cap_add=CAPABILITIES,
             cgroupns="host",
+            # In Docker's own group, all hosts together would get the CPU share of one program.
+            cgroup_parent="/" if api.info()["CgroupDriver"] == "cgroupfs" else None,
             binds=["/sys/fs/cgroup:/sys/fs/cgroup:rw"],
             tmpfs={"/run": "", "/run/lock": "", "/tmp": "exec"},
             restart_policy={"Name": "unless-stopped"},
@@ -145,6 +155,8 @@ def _prepare(topology: Topology, container: Container) -> None:
     )
     if topology.memory_gb:
         script += f" && {SHOW_LIMIT}"
+    if os.environ.get("ARCHIVES") == "no":
+        script = f"{NO_ARCHIVES} && {script}"
     ended = execute(str(container.name), script)
     if ended.returncode:
         raise LabError(f"Could not set up {container.name}: {ended.stdout}")

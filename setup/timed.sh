@@ -12,6 +12,7 @@ trap 'trap "" TERM; kill 0; exit 130' INT
 
 run() { # run TARGET: prints its output only if it fails
     local began=$SECONDS result=ok
+    [[ $1 != *-tests ]] || echo "Results appear in .lab/reports/$1.log as the tests end."
     "${MAKE:-make}" --no-print-directory "$1" >"$REPORTS/$1.log" 2>&1 || result=FAILED
     [ "$result" = ok ] || cat "$REPORTS/$1.log"
     printf '%-12s %5d s  %s\n' "$1" "$((SECONDS - began))" "$result" | tee -a "$REPORTS/parts"

@@ -1,8 +1,11 @@
 """Which tests `make test` runs, and which it leaves to `make test-all` and, by quarters, to CI."""
 
-from collections.abc import Iterable
+from collections import Counter
+from pathlib import Path
 
 import pytest
+
+from tests.durations import seconds_of
 
 QUARTERS = 4
 
@@ -14,9 +17,16 @@ def is_core(item: pytest.Item) -> bool:
     return item.get_closest_marker("thorough") is None
 
 
-def quarters(files: Iterable[str]) -> dict[str, int]:
-    """Return the quarter of each test file, 1 to 4; a file's tests share their hosts."""
-    return {file: number % QUARTERS + 1 for number, file in enumerate(sorted(set(files)))}
+def quarters(items: list[pytest.Item]) -> dict[Path, int]:
+    """Return the quarter of each test file, 1 to 4, so that all take about equally long."""
+    files: Counter[Path] = Counter()
+    for item in items:
+        files[item.path] += seconds_of(item)
+    seconds, found = dict.fromkeys(range(1, QUARTERS + 1), 0.0), {}
+    for file in sorted(files, key=lambda file: (-files[file], file)):
+        found[file] = min(seconds, key=seconds.__getitem__)
+        seconds[found[file]] += files[file]
+    return found
 
 
 def select(items: list[pytest.Item], part: str) -> list[pytest.Item]:
@@ -25,5 +35,5 @@ def select(items: list[pytest.Item], part: str) -> list[pytest.Item]:
     if name == "core":
         return [item for item in items if is_core(item)]
     rest = [item for item in items if not is_core(item)]
-    quarter_of = quarters(str(item.path) for item in rest)
-    return [item for item in rest if quarter in ("", str(quarter_of[str(item.path)]))]
+    quarter_of = quarters(rest)
+    return [item for item in rest if quarter in ("", str(quarter_of[item.path]))]

@@ -1,8 +1,9 @@
-"""Provide labs for the tests: bare hosts, and clusters after a first deploy.
+"""Provide labs for the tests: new hosts, and clusters after a first deploy.
 
-Each worker of pytest-xdist has its own labs, because tests mostly wait for hosts.
+A fixture with the scope `session` lasts for one batch of tests (tests/batches.py).
 """
 
+import os
 from collections.abc import Generator, Iterator
 from typing import cast
 from unittest.mock import patch
@@ -25,6 +26,7 @@ from tests.lab.sharing import needs_bare_hosts
 
 SEEN = "what visitors saw"
 THINK_SECONDS = 3
+BARE = pytest.StashKey[bool]()
 # `make test-all` runs only the second one, or both for tests marked BOTH (tests/lab/rig.py).
 EITHER = [
     pytest.param("settled", id="lb=1", marks=pytest.mark.sweep),
@@ -32,9 +34,12 @@ EITHER = [
 ]
 
 
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Run the tests that need bare hosts first."""
-    items.sort(key=needs_bare_hosts, reverse=True)
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Say how the hosts must be, in case this test is the one that creates them."""
+    item.config.stash[BARE] = needs_bare_hosts(item)
+    # Making a class archive takes as much CPU time as two starts of the app.
+    os.environ["ARCHIVES"] = "" if item.get_closest_marker("archives") else "no"
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -73,26 +78,26 @@ def _lab(suite: str, lbs: int = 1, light: bool = False, bare: bool = False) -> I
 
 
 @pytest.fixture(scope="session")
-def bookworm(request: pytest.FixtureRequest) -> Iterator[Rig]:
-    """Provide hosts with Debian 12, without packages if a test of the first deploy runs."""
-    yield from _lab("bookworm", bare=any(map(needs_bare_hosts, request.session.items)))
+def bookworm(pytestconfig: pytest.Config) -> Iterator[Rig]:
+    """Provide hosts with Debian 12; bare ones for the tests of the first deploy."""
+    yield from _lab("bookworm", bare=pytestconfig.stash[BARE])
 
 
 @pytest.fixture(scope="session")
 def light() -> Iterator[Rig]:
-    """Provide hosts with Debian 12 and light app servers, bare until a test deploys."""
+    """Provide hosts with Debian 12 and light app servers."""
     yield from _lab("bookworm", light=True)
 
 
 @pytest.fixture(scope="module")
 def trixie() -> Iterator[Rig]:
-    """Provide hosts with Debian 13, bare until a test deploys."""
+    """Provide hosts with Debian 13."""
     yield from _lab("trixie")
 
 
 @pytest.fixture(scope="session")
 def two_lbs() -> Iterator[Rig]:
-    """Provide Debian 13, two load balancers and light app servers, bare until a test deploys."""
+    """Provide Debian 13, two load balancers and light app servers."""
     yield from _lab("trixie", lbs=2, light=True)
 
 

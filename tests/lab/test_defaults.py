@@ -9,6 +9,7 @@ from tests.lab.installed import InstalledKit, init
 from tests.lab.regulars import regulars
 from tests.lab.rig import CLOUD, WORKER, Rig
 
+pytestmark = pytest.mark.archives
 SITE = "production.py"
 
 

@@ -11,6 +11,7 @@ from tenacity import retry, stop_after_delay, wait_fixed
 from tests.lab import releases
 from tests.lab.rig import APP, Rig
 
+pytestmark = pytest.mark.archives
 STATE, LOGS, CACHE = (f"/var/{kind}/{APP}" for kind in ("lib", "log", "cache"))
 SCRATCH = f"/var/cache/session-cluster/{APP}@*"
 JDK = "/opt/vendors-jdk"

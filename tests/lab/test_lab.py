@@ -13,6 +13,8 @@ from lab.network import machine_has_ipv6
 from lab.topology import PROJECT, Topology
 from tests.lab.rig import WORKER
 
+pytestmark = pytest.mark.light
+
 
 @pytest.fixture(scope="module")
 def two_labs() -> Iterator[tuple[Topology, Topology]]:

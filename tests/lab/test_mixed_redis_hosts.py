@@ -9,6 +9,7 @@ from tests.lab.redis_faults import kill
 from tests.lab.redis_hosts import SETTLE_SECONDS, RedisHosts, three_redis_hosts
 from tests.lab.rig import Rig
 
+pytestmark = pytest.mark.light
 NEWER = "redis1"
 
 

@@ -18,6 +18,8 @@ from tests.lab.redundant_site import check_status, redundant_site
 from tests.lab.rig import APP, Rig
 from tests.lab.test_virtual_ip import settings
 
+pytestmark = pytest.mark.light
+
 
 @pytest.fixture(scope="module")
 def rig() -> Iterator[Rig]:

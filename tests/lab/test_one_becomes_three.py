@@ -13,6 +13,7 @@ from tests.lab.redis_logins import passwords, refused
 from tests.lab.rig import APP, Rig, Seen
 from tests.lab.watched import unnoticed_at, watched_at
 
+pytestmark = pytest.mark.light
 unnoticed = partial(unnoticed_at, "several Redis hosts")
 
 

@@ -15,6 +15,7 @@ from tests.lab.installed import InstalledKit, add_lab_settings, init
 from tests.lab.regulars import regulars
 from tests.lab.rig import ACTIVE_UNIT, APP, CLOUD, WORKER, Rig, wait_until
 
+pytestmark = pytest.mark.archives
 SITE = "production.py"
 NOTES = f"journey={json.dumps(JOURNEY)}"
 STICKY = "session_profile=sticky"

@@ -12,6 +12,7 @@ from tests.lab import prometheus
 from tests.lab.prometheus import FOLDER, PATHS
 from tests.lab.rig import ACTIVE_UNIT, APP, WORKER, Rig, wait_until
 
+pytestmark = pytest.mark.light
 DATA = (f"metrics_folder={FOLDER}", "backup_max_hours=0")
 APPS, HOSTS = ["app1", "app2"], ["lb1", "app1", "app2", "redis1"]
 REDIS = f"REDISCLI_AUTH=$(cat {PATHS.redis_admin_password_file}) redis-cli"

@@ -13,6 +13,7 @@ from tests.lab.test_virtual_ip import settings, wait_for_owner
 from tests.lab.updates import offer_kernel, outdate
 from tests.lab.watched import unnoticed_at
 
+pytestmark = pytest.mark.archives
 PATCH = {"script": "patch.py"}
 # Each connection is idle until its one write, like that of an app with few visitors.
 WRITES_DURING_HANDOVER = f"""for tenths in $(seq 40); do

@@ -22,6 +22,7 @@ from tests.lab.strange import (
     write_ssh_config,
 )
 
+pytestmark = pytest.mark.archives
 # The last number of each address in the example, and the lab's host that replaces it.
 LAB_HOSTS = {"10": "lb1", "11": "app1", "12": "app2", "13": "redis1"}
 HTTP_PORT = 8000

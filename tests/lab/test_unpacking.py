@@ -4,10 +4,13 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+import pytest
+
 from session_cluster.cluster.paths import Paths
 from tests.lab import releases
 from tests.lab.rig import ACTIVE_UNIT, APP, Rig, wait_until
 
+pytestmark = pytest.mark.archives
 HOME = f"/opt/{APP}"
 CURRENT = f"{HOME}/current"
 ARCHIVE = f"{CURRENT}/app.jsa"

@@ -16,6 +16,7 @@ from tests.lab.databases import empty_database, install_databases
 from tests.lab.regulars import regulars
 from tests.lab.rig import CLOUD, JAVA_OPTS, WORKER, Rig
 
+pytestmark = pytest.mark.archives
 INVENTORY = """
 _ssh = {{"ssh_user": "admin", "ssh_key": "{state}/id_ed25519", "_sudo": True,
          "ssh_known_hosts_file": "{state}/known_hosts"}}

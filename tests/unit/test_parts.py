@@ -13,6 +13,7 @@ ROOT = PurePosixPath("/kit")
 def item(path, *marks):
     return SimpleNamespace(
         path=ROOT / path,
+        nodeid=f"{path}::test",
         config=SimpleNamespace(rootpath=ROOT),
         get_closest_marker=lambda name: name if name in marks else None,
     )
@@ -34,6 +35,14 @@ def test_remaining_tests_are_in_exactly_one_quarter():
     quarters = [select([*CORE, *REST], f"rest/{number + 1}") for number in range(QUARTERS)]
     assert all(quarters)
     assert sorted(test.path for part in quarters for test in part) == [test.path for test in REST]
+
+
+def test_long_file_has_a_quarter_to_itself():
+    long = [item("tests/lab/test_a.py") for _ in range(3)]
+    short = [item(f"tests/lab/test_{name}.py") for name in "bcdefghij"]
+    quarters = [select([*long, *short], f"rest/{number + 1}") for number in range(QUARTERS)]
+    assert long in quarters
+    assert [len(quarter) for quarter in quarters] == [3] * QUARTERS
 
 
 @pytest.mark.parametrize("part", ["core", "rest", "rest/1"])
