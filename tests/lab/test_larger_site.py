@@ -13,6 +13,8 @@ from tests.lab import releases
 from tests.lab.rig import APP, WORKER, Rig, Seen
 from tests.lab.watched import unnoticed_at
 
+pytestmark = pytest.mark.light
+
 IN_PAIRS = "rolling_batch=2"
 DEAD_HOSTS = ("app3", "lb2")
 WITHOUT_DEAD_HOSTS = f"without={','.join(DEAD_HOSTS)}"

@@ -12,7 +12,7 @@ from lab.ledger.totals import Totals
 from lab.ledger.traffic import Traffic
 from session_cluster.verify.target import Target
 from tests.lab import releases
-from tests.lab.rig import APP, Rig, Seen
+from tests.lab.rig import Rig, Seen
 
 STICKY = "session_profile=sticky"
 # Ends the turn of a release that never gets ready, and limits the start of the restored one.
@@ -59,9 +59,6 @@ def test_visitors_never_meet_a_bad_release(
     assert f"health check failed: {gate}" in outcome.output
     assert_nothing_lost(traffic.totals)
     assert (cluster.releases(), cluster.started()) == (before, started)
-    # It is unpacked, but only a release that has passed gets a class archive.
-    files = cluster.run("app1", f"cd /opt/{APP}/releases && ls $(ls -t | head -n 1)").split()
-    assert "lib" in files and "app.jsa" not in files, files
     assert cluster.deploy_well().changed == {}
 
 

@@ -64,6 +64,17 @@ def start_lingering_archive_service(rig: Rig, host: str) -> None:
     rig.run(host, f"systemd-run -q --collect -p Wants={unit} sh -c '{outlast}'")
 
 
+def test_jar_that_does_not_start_is_unpacked_without_archive(cluster: Rig, tmp_path: Path) -> None:
+    before = cluster.releases()["app1"]
+    earlier = set(cluster.run("app1", f"ls {HOME}/releases").split())
+    outcome = cluster.deploy(releases.that_does_not_start(tmp_path / "next.jar"))
+    assert outcome.exit_code == 1 and "The release failed on app1 and app2." in outcome.output
+    (installed,) = set(cluster.run("app1", f"ls {HOME}/releases").split()) - earlier
+    assert cluster.releases()["app1"] == before
+    files = cluster.run("app1", f"ls {HOME}/releases/{installed}").split()
+    assert files == ["SHA256SUMS", "app.jar", "java.options", "lib"]
+
+
 def test_release_is_unpacked_in_sandbox_and_unreadable_for_others(
     cluster: Rig, tmp_path: Path
 ) -> None:
