@@ -8,6 +8,7 @@ from lab.topology import Topology
 from tests.lab.installed import InstalledKit
 from tests.lab.rig import WORKER, Rig, wait_until
 
+pytestmark = pytest.mark.light
 NAME = "shop.localhost"
 BY_HAND = f"""
 apt-get install -qq --no-install-recommends nginx redis-server openssl >/dev/null 2>&1
