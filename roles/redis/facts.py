@@ -25,11 +25,14 @@ class FoundRedis:
     clients: tuple[str, ...]
     # Since its start. Its keys may have expired, and its clients may connect only briefly.
     has_traffic: bool = False
+    # The host runs a JVM that isn't the kit's. Spring connects only for its first session.
+    has_jvm: bool = False
 
     @property
     def is_unused(self) -> bool:
-        """Return whether it has neither keys nor clients, as after its installation."""
-        return self.state == "runs" and not (self.keys or self.clients or self.has_traffic)
+        """Return whether nothing suggests that it is needed, as after its installation."""
+        signs = (self.keys, self.clients, self.has_traffic, self.has_jvm)
+        return self.state == "runs" and not any(signs)
 
 
 @dataclass(frozen=True)
@@ -75,6 +78,7 @@ def _found_redis(found: Found) -> FoundRedis | None:
         int(_first(found, "found_keys") or 0),
         tuple(found.get("found_client", ())),
         "found_traffic" in found,
+        "found_jvm" in found,
     )
 
 

@@ -57,8 +57,10 @@ def existing_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -
 
 def _use(found: FoundRedis) -> str:
     keys = "1 key" if found.keys == 1 else f"{found.keys} keys"
+    if not (found.keys or found.clients):
+        return "which clients have used" if found.has_traffic else "which a Java app there may need"
     if not found.clients:
-        return f"with {keys}" if found.keys else "which clients have used"
+        return f"with {keys}"
     named = ", ".join(found.clients[:NAMED])
     more = len(found.clients) - NAMED
     others = f" and {more} more" if more > 0 else ""

@@ -25,7 +25,6 @@ EnvironmentFile=/etc/shop/shop.env
 ExecStart={JAVA} -jar /opt/shop/shop.jar
 END
 systemctl start shop
-redis-cli set session kept
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN={NAME} \\
     -keyout /etc/ssl/shop.key -out /etc/ssl/shop.pem 2>/dev/null
 cat >/etc/nginx/sites-available/shop <<END
@@ -43,10 +42,10 @@ ln -s ../sites-available/shop /etc/nginx/sites-enabled/
 systemctl reload nginx
 """
 VISIT = f"curl -sk -o /dev/null -w '%{{http_code}} ' --resolve {NAME}:443:127.0.0.1 https://{NAME}"
-# The site's answers, process, session, user and files.
+# The site's answers, process, Redis, user and files.
 SITE = f"""
 {VISIT}/note; {VISIT}/admin
-systemctl show -p MainPID shop; redis-cli get session; getent passwd shop
+systemctl show -p MainPID shop; redis-cli ping; getent passwd shop
 find /opt/shop /etc/shop /var/lib/shop /etc/*/*/shop /etc/*/*/shop.service /etc/redis/redis.conf \\
     -printf '%p %u %m %C@\\n'
 """
@@ -93,7 +92,8 @@ def test_init_and_deploy_name_all_obstacles_and_leave_nothing_behind(rig, kit):
         assert "/var/lib/shop, the user shop, /etc/nginx/sites-available/shop" in output
         assert "port 8080 is in use by java (shop.service)" in output
         assert f"has the name {NAME} at port 80" in output
-        assert "a Redis that the kit has not set up, with 1 key" in output
+        # The app hasn't stored a session yet.
+        assert "a Redis that the kit has not set up, which a Java app there may need" in output
     assert rig.files() == before
 
 

@@ -72,6 +72,7 @@ print_found_redis() {
     echo "found_keys $(echo "$keyspace" | sed -n 's/^db[0-9]*:keys=\([0-9]*\).*/\1/p' |
         awk '{ sum += $1 } END { print sum + 0 }')"
     ask_found info stats | sed -n 's/^\(expired_keys\|keyspace_hits\|keyspace_misses\):[1-9].*/found_traffic \1/p'
+    ! pgrep -a -x java | grep -qv -e -Dsession-cluster.port= || echo "found_jvm yes"
     # Leaves out the client's own connection.
     ask_found client list | grep -v ' cmd=client' |
         sed -n 's/.* addr=\([^ ]*\):[0-9]* .*/found_client \1/p' | sort -u

@@ -32,6 +32,7 @@ def test_redis_in_use_is_refused_unless_adopted() -> None:
     ("found", "message"),
     [
         (FoundRedis("runs", 0, (), has_traffic=True), "which clients have used. Use"),
+        (FoundRedis("runs", 0, (), has_jvm=True), "which a Java app there may need. Use"),
         (FoundRedis("runs", 1, ()), "with 1 key. Use"),
         (FoundRedis("runs", 0, ("10.0.0.5",)), "with 0 keys and clients from 10.0.0.5. Use"),
         (FoundRedis("runs", 0, tuple("abcdefg")), "from a, b, c, d, e and 2 more. Use"),

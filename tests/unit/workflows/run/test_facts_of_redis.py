@@ -144,6 +144,7 @@ def add_existing_redis(host: FolderHost, active: bool = True, password: str = ""
     host.write("etc/redis.conf", f"port 7000\ndir {host.folder}/data\n")
     redis_cli = EXISTING_REDIS.replace("$PASSWORD", password)
     host.write("bin/redis-cli", redis_cli).chmod(0o755)
+    host.write("bin/pgrep", "#!/bin/sh\necho 7 java -Dsession-cluster.port=80\n").chmod(0o755)
     host.write("bin/systemctl", f"#!/bin/sh\n[ {int(active)} = 1 ]\n").chmod(0o755)
     return host
 
