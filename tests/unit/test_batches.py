@@ -78,4 +78,5 @@ def test_only_two_workers_run_jvms(tmp_path):
     _, log = run(tmp_path, 3)
     results = [line.split() for line in log.splitlines() if " load " in line]
     assert len({words[5] for words in results}) == 3
-    assert len({words[5] for words in results if "test_own" in words[-1]}) == 2
+    with_jvms = [words for words in results if not words[-1].endswith(("test_c", "test_quick"))]
+    assert len({words[5] for words in with_jvms}) == 2
