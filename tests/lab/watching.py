@@ -24,6 +24,8 @@ def assert_rolled_back(rig, target, pages, fault, folder, *data):
     report = json.loads(next(folder.glob("*-deploy.json")).read_text())
     # nginx logs the status that it has sent, even if the rest of the response never comes.
     cut_off = noted.faults.count(CUT_OFF)
-    assert report["requests"][0]["failed"] == len(noted.errors) - cut_off > 0, noted.faults
+    assert report["requests"][0]["failed"] == len(noted.errors) - cut_off, noted.faults
+    # The light app has one request at a time, so its crash may cut off that one and no other.
+    assert len(noted.errors) > cut_off or (rig.topology.light and fault == "crash")
     assert bool(cut_off) == (fault == "crash")
     assert sum(report["timeline"]["releases"][before["app1"]]["failed"]) == 0
