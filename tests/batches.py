@@ -6,7 +6,7 @@ from itertools import groupby
 
 import pytest
 
-from tests.durations import has_hosts, seconds_of
+from tests.durations import UNIT, has_hosts, seconds_of
 from tests.lab.sharing import lab_of, needs_bare_hosts, starting_state
 
 # A shared lab's tests are divided into batches of about that many seconds. Each costs a new lab.
@@ -43,7 +43,7 @@ def batches(items: list[pytest.Item]) -> list[Batch]:
 
 def _turn(batch: Batch) -> tuple[bool, bool, float]:
     # Unit tests come in small pieces that fill the gaps at the end.
-    return not batch.name.endswith(JVM), not has_hosts(batch.items[0].nodeid), -batch.seconds
+    return not batch.name.endswith(JVM), batch.name.startswith(UNIT), -batch.seconds
 
 
 def _file(item: pytest.Item) -> str:
