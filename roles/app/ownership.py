@@ -22,7 +22,8 @@ RELEASE_MARK = "java.options"
 
 def _files(paths: AppPaths) -> list[str]:
     files = [paths.unit_file, *map(paths.slot_unit_file, SLOTS), paths.environment_file]
-    return [*files, paths.properties_file, paths.slot_beans, paths.follower_script_file]
+    files += [paths.properties_file, paths.slot_beans, paths.slot_defaults]
+    return [*files, paths.follower_script_file]
 
 
 def _links(paths: AppPaths) -> dict[str, str]:

@@ -38,7 +38,7 @@ def app(folder, boot, properties=""):
 
 @pytest.mark.parametrize("boot", ["2.7", "4"])
 def test_app_keeps_its_own_sources_default_beans_and_sessions(slot, tmp_path, boot):
-    jar = app(tmp_path, boot, f"spring.main.sources={EXTRA}")
+    jar = app(tmp_path, boot, f"spring.main.sources={EXTRA}\n{PERSISTENT}=false")
     with slot.running(jar, spring_properties={"shop": {"cart": {"persistent": True}}}) as client:
         client.post("/", data={"text": "my cart"})
         assert client.cookies["JSESSIONID"].endswith(SLOT_ID)

@@ -50,7 +50,10 @@
         !new java.io.File(#manager.pathname).exists() ? {} :
             T(org.springframework.scheduling.support.TaskUtils).decorateTaskWithErrorHandler(
                 T(java.beans.EventHandler).create(T(Runnable), #manager, 'load'), null, true).run(),
-        environment.getProperty('server.servlet.session.persistent', T(Boolean), true) ? {} : #manager.setPathname(null)
+        #switch = 'server.servlet.session.persistent',
+        #isFromJar = ('' + T(org.springframework.boot.origin.OriginLookup).getOrigin(
+            environment.getPropertySources().get('configurationProperties'), #switch)).contains('class path resource'),
+        #isFromJar or environment.getProperty(#switch, T(Boolean), true) ? {} : #manager.setPathname(null)
       },
       #loaded = (#isTomcat ? #manager.activeSessions + #manager.expiredSessions : 0),
       #hasWebServer = containsObject('webServerFactoryCustomizerBeanPostProcessor'),
