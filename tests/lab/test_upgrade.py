@@ -1,6 +1,8 @@
 """Visitors don't notice an upgrade from a released version, which then leaves the hosts alone."""
 
+import json
 import os
+import re
 import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -9,21 +11,23 @@ from pathlib import Path
 import pytest
 
 from lab import commands
+from lab.inventory import lab_groups
+from lab.light import JAVA, JOURNEY
 from lab.topology import PROJECT, Topology
+from roles.engine.version import VERSION
+from session_cluster.cluster.paths import Paths
 from tests.apps.library_releases import library
 from tests.lab import releases
 from tests.lab.databases import empty_database, install_databases
 from tests.lab.regulars import regulars
-from tests.lab.rig import CLOUD, JAVA_OPTS, WORKER, Rig
+from tests.lab.rig import APP, CLOUD, JAVA_OPTS, WORKER, Rig
 
-pytestmark = pytest.mark.archives
-INVENTORY = """
-_ssh = {{"ssh_user": "admin", "ssh_key": "{state}/id_ed25519", "_sudo": True,
-         "ssh_known_hosts_file": "{state}/known_hosts"}}
-lb = [("lb1", {{**_ssh, **{lb1}}})]
-app = [("app1", {{**_ssh, **{app1}}}), ("app2", {{**_ssh, **{app2}}})]
-redis = [("redis1", {{**_ssh, **{redis1}}})]
-"""
+# Only real JVMs show that sessions survive Tomcat's restart. Format 1 can't run light app servers.
+ONE_VM = {"counts": {"app": 1}}
+ONE_OF_EACH = {"counts": {"lb": 1, "app": 1, "redis": 1}}
+LIGHT = {"counts": {"lb": 1, "app": 2, "redis": 1}, "light": True}
+STICKY, CLUSTERED = "session_profile=sticky", "session_profile=clustered"
+NO_WATCH = "watch_seconds=0"
 
 
 def export(commit: str, folder: Path) -> Path:
@@ -32,92 +36,133 @@ def export(commit: str, folder: Path) -> Path:
     archive = ["git", "archive", commit]
     files = subprocess.run(archive, cwd=PROJECT, check=True, capture_output=True).stdout
     subprocess.run(["tar", "-x", "-C", folder], input=files, check=True)
-    return folder
-
-
-@pytest.fixture
-def rig() -> Iterator[Rig]:
-    """Provide bare hosts, to which no version has deployed yet."""
-    counts = {"lb": 1, "app": 2, "redis": 1}
-    rig = Rig(Topology(f"session-upgrade{WORKER}", "bookworm", counts, cloud=CLOUD, memory_gb=2))
-    with rig.running():
-        yield rig
+    # The kit moves the current folder to the end of Python's path, behind this checkout. Under
+    # another name, it stays in front.
+    link = folder.with_name(f"{folder.name}-link")
+    link.symlink_to(folder)
+    return link
 
 
 @dataclass(frozen=True)
 class Site:
-    """The lab's hosts in an inventory that every version reads."""
+    """The lab's hosts in an inventory that every version reads, without the lab's settings."""
 
     rig: Rig
     inventory: Path
 
-    def run(self, kit: Path, script: str, *data: str) -> None:
+    def release(self, name: str) -> str:
+        make = releases.light if self.rig.topology.light else releases.release
+        return make(self.inventory.with_name(name))
+
+    def run(self, kit: Path, script: str, *data: str) -> str:
         """Run a version of the kit; its modules come before those of this checkout."""
+        light = (f"java_command={JAVA}", f"journey={json.dumps(JOURNEY)}")
+        data = (JAVA_OPTS, "smoke_timeout=60", *(light if self.rig.topology.light else ()), *data)
         command = [f"{commands.BIN}/pyinfra", "-y", str(self.inventory), script]
         command += [f"--data={each}" for each in data]
         environment = {**os.environ, "PYTHONPATH": str(kit)}
         ended = subprocess.run(command, cwd=kit, env=environment, capture_output=True, text=True)
         assert ended.returncode == 0, ended.stdout + ended.stderr
+        return ended.stdout + ended.stderr
+
+    def assert_stops(self, older: Path, *data: str) -> None:
+        """Check that a kit of an earlier format leaves the upgraded hosts' apps alone."""
+        started = self.rig.started()
+        with pytest.raises(AssertionError, match=r"is in use by java|step: Is a directory"):
+            self.run(older, "deploy.py", *data)
+        assert self.rig.started() == started
 
 
 @pytest.fixture
-def site(rig: Rig, tmp_path: Path) -> Site:
-    inventory = tmp_path / "site.py"
-    addresses = {
-        host.name: {
-            "ssh_hostname": rig.visible_address(host.name),
-            "address": rig.address(host.name),
-        }
-        for host in rig.topology.hosts
-    }
-    inventory.write_text(INVENTORY.format(state=rig.topology.state, **addresses))
-    return Site(rig, inventory)
+def site(hosts: dict, tmp_path: Path) -> Iterator[Site]:
+    """Provide hosts to which no version has deployed yet."""
+    rig = Rig(Topology(f"session-upgrade{WORKER}", "bookworm", cloud=CLOUD, memory_gb=4, **hosts))
+    with rig.running():
+        keys = ("ssh_hostname", "address", "ssh_user", "ssh_key", "ssh_known_hosts_file", "_sudo")
+        lines = (
+            f"{group} = {[(name, {key: data[key] for key in keys}) for name, data in members]}\n"
+            for group, members in lab_groups(rig.topology).items()
+        )
+        (tmp_path / "site.py").write_text("".join(lines))
+        yield Site(rig, tmp_path / "site.py")
 
 
 @pytest.mark.parametrize(
-    ("commit", "profile"),
+    ("commit", "hosts", "profile"),
     [
-        pytest.param("ed41728", "sticky", marks=pytest.mark.core),
-        pytest.param("ed41728", "clustered", marks=pytest.mark.sweep),
-        pytest.param("7b47fce", "clustered", marks=pytest.mark.sweep),
-        ("fa9026a", "sticky"),
-        ("16bd434", "clustered"),
+        pytest.param("264c74bc", ONE_VM, STICKY, marks=pytest.mark.core, id="264c74bc-sticky"),
+        pytest.param("264c74bc", LIGHT, CLUSTERED, id="264c74bc-clustered"),
     ],
 )
-def test_upgrade_keeps_sessions_and_releases(site, tmp_path, commit, profile):
+def test_upgrade_keeps_a_draining_slot_and_its_revision(site, tmp_path, commit, profile):
     rig, older = site.rig, export(commit, tmp_path / "older")
-    first, second = (releases.release(tmp_path / name) for name in ("1.jar", "2.jar"))
-    data = (f"session_profile={profile}", JAVA_OPTS)
-    site.run(older, "deploy.py", first, *data, "smoke_timeout=60")
+    site.run(older, "deploy.py", site.release("1.jar"), STICKY)
+    assert f'"{VERSION}"' not in rig.run("app1", f"cat {Paths(APP).audit_log}")
+    first = rig.releases()
+    second = (site.release("2.jar"), profile, NO_WATCH)
     with regulars(rig) as visitors:
-        if (commit, profile) == ("ed41728", "sticky"):
-            # The first release lingers, and neither JVM can save its sessions.
-            site.run(older, "deploy.py", second, *data, "smoke_timeout=60")
-            visitors.join(with_api_clients=False)
-            started = rig.started()
-            rig.deploy_well(second, *data, inventory=site.inventory)
-            assert rig.started() == started and "draining" in rig.slots()
-        else:
-            before = rig.releases()
-            site.run(PROJECT, "deploy.py", second, *data, "smoke_timeout=60", "watch_seconds=5")
-            visitors.join()
-            site.run(PROJECT, "rollback.py", *data, "smoke_timeout=60")
-            assert rig.releases() == before
+        site.run(older, "deploy.py", *second)
+        visitors.join()
+        before = rig.slots()
+        output = site.run(PROJECT, "deploy.py", *second)
+        processes = {slot["process"] for slot in rig.slots().values()}
+        assert before["active"]["process"] in processes and len(processes) == 2
+        # If this version gives the app other settings, they start in the draining slot.
+        announced = re.search(r"Restarts .* with the active release|Requests for .* wait", output)
+        assert before["draining"]["process"] in processes or announced, output
+        site.run(PROJECT, "rollback.py", f"release={first['app1']}", profile)
+        assert rig.releases() == first
+
+
+@pytest.mark.parametrize("hosts", [LIGHT], ids=["ed41728-sticky"])
+def test_upgrade_keeps_the_two_instances_of_format_2(site, tmp_path):
+    rig, older = site.rig, export("ed41728", tmp_path / "older")
+    first, second = site.release("1.jar"), site.release("2.jar")
+    site.run(older, "deploy.py", first, STICKY)
+    with regulars(rig) as visitors:
+        # The first release lingers, and neither process can save its sessions.
+        site.run(older, "deploy.py", second, STICKY)
+        visitors.join(with_api_clients=False)
         started = rig.started()
-        with pytest.raises(AssertionError, match=r"is in use by java|step: Is a directory"):
-            site.run(older, "deploy.py", first, *data)
-        assert rig.started() == started
+        site.run(PROJECT, "deploy.py", second, STICKY)
+        assert rig.started() == started and "draining" in rig.slots()
+        site.assert_stops(older, first, STICKY)
+
+
+@pytest.mark.parametrize(
+    ("commit", "hosts", "profile"),
+    [
+        pytest.param("ed41728", LIGHT, CLUSTERED, marks=pytest.mark.sweep, id="ed41728-clustered"),
+        pytest.param("7b47fce", LIGHT, CLUSTERED, marks=pytest.mark.sweep, id="7b47fce-clustered"),
+        pytest.param("fa9026a", LIGHT, STICKY, id="fa9026a-sticky"),
+        pytest.param("16bd434", ONE_OF_EACH, CLUSTERED, id="16bd434-clustered"),
+    ],
+)
+def test_upgrade_with_a_release_can_be_rolled_back(site, tmp_path, commit, profile):
+    rig, older = site.rig, export(commit, tmp_path / "older")
+    first, second = site.release("1.jar"), site.release("2.jar")
+    site.run(older, "deploy.py", first, profile)
+    before = rig.releases()
+    with regulars(rig) as visitors:
+        output = site.run(PROJECT, "deploy.py", second, profile, "watch_seconds=5")
+        # Format 1 had no firewall, and its JVM's Redis client keeps random UDP ports.
+        assert "No firewall" not in output, output
+        visitors.join()
+        site.run(PROJECT, "rollback.py", profile)
+        assert rig.releases() == before
+        site.assert_stops(older, first, profile)
 
 
 @pytest.mark.sweep
+@pytest.mark.parametrize("hosts", [ONE_OF_EACH], ids=["ed41728"])
 def test_migrations_are_compared_with_a_release_of_an_earlier_kit(site, tmp_path):
     rig, older = site.rig, export("ed41728", tmp_path / "older")
     install_databases(rig)
-    data = (*empty_database(rig, "postgresql", "flyway"), JAVA_OPTS)
+    data = empty_database(rig, "postgresql", "flyway")
     first = f"app_jar={library(tmp_path / '1.jar', 'add')}"
     # That version's journey has no step for a login.
     site.run(older, "deploy.py", first, *data, 'journey=[{"get": "/"}]')
     renamed = f"app_jar={library(tmp_path / '2.jar', 'add', 'rename')}"
     with regulars(rig, *data):
-        output = rig.deploy_well(renamed, *data, inventory=site.inventory).output
+        output = site.run(PROJECT, "deploy.py", renamed, *data, NO_WATCH)
     assert "New migration V3__rename.sql" in output and "V2__add.sql" not in output
