@@ -5,7 +5,6 @@ network namespace of the same host, behind two further interfaces. It has no rou
 """
 
 import re
-from shlex import join
 
 from lab.image import installing
 from tests.lab.rig import Rig, wait_until
@@ -51,7 +50,6 @@ ip netns add provider
 ip -n provider link add name lan up type bridge mcast_snooping 0
 ip -n provider address add {IPV4}.1/24 dev lan
 ip -n provider address add {IPV6}:1/64 dev lan nodad
-ip -n provider route add 224.0.0.0/24 dev lan
 for number in 0 1; do
     ip link add cloud$number up type veth peer name port$number netns provider
     ip -n provider link set port$number master lan up
@@ -65,17 +63,6 @@ systemctl daemon-reload
 systemctl restart systemd-networkd systemd-resolved systemd-timesyncd
 systemd-run --quiet --unit cloud-dhclient dhclient -d -sf /bin/true cloud1
 """
-# Arguments: GROUP PORT TTL NAME. Asks the provider's link for a name; prints 1 if somebody answers.
-ASK = r"""
-use Socket qw(:all);
-my ($group, $port, $ttl, $name) = @ARGV;
-socket(my $socket, PF_INET, SOCK_DGRAM, 0) or die $!;
-setsockopt($socket, IPPROTO_IP, IP_MULTICAST_TTL, pack 'i', $ttl) or die $!;
-my $query = pack('n6 (C/a)*', 1, 0, 1, 0, 0, 0, split(/\./, $name), '') . pack('n2', 1, 1);
-send($socket, $query, 0, pack_sockaddr_in($port, inet_aton($group))) or die $!;
-vec(my $reading = '', fileno $socket, 1) = 1;
-print scalar select($reading, undef, undef, 2);
-"""
 
 
 def give_cloud_listeners(rig: Rig, name: str) -> None:
@@ -85,7 +72,7 @@ def give_cloud_listeners(rig: Rig, name: str) -> None:
 
 
 def assert_cloud_network_works(rig: Rig, name: str) -> None:
-    """Check that these services get their answers, and that only neighbours get the host's name."""
+    """Check that these services get their answers."""
 
     def lease_ends() -> float:
         shown = rig.run(name, "cat /proc/uptime; ip -4 address show cloud0")
@@ -96,10 +83,6 @@ def assert_cloud_network_works(rig: Rig, name: str) -> None:
         shown = ("address show cloud0", "route show dev cloud0 proto ra")
         return [IPV6 in rig.run(name, f"ip -6 {each}") for each in shown]
 
-    def answers(group: str, port: int, ttl: int, asked: str) -> bool:
-        question = join(["perl", "-e", ASK, group, str(port), str(ttl), asked])
-        return rig.run(name, f"ip netns exec provider {question}") == "1"
-
     first_end = lease_ends()
     wait_until(lambda: lease_ends() > first_end + 2, 30)
     rig.run(name, "networkctl down cloud0")
@@ -108,6 +91,3 @@ def assert_cloud_network_works(rig: Rig, name: str) -> None:
     wait_until(lambda: all(has_ipv6()), 60)
     look_up = "resolvectl query -4 --cache=no www.provider.test"
     wait_until(lambda: f"{IPV4}.1" in rig.run(name, look_up), 30)
-    wait_until(lambda: answers("224.0.0.251", 5353, 255, f"{name}.local"), 30)
-    wait_until(lambda: answers("224.0.0.252", 5355, 255, name), 30)
-    assert not answers("224.0.0.252", 5355, 254, name)

@@ -26,12 +26,10 @@ SEND = """
 import socket as s, sys, select
 sent = {}
 for case in sys.argv[1:]:
-    address, port, ttl = case.split()
+    address, port = case.split()
     family, *_, target = s.getaddrinfo(address, port)[0]
     sender = s.socket(family, s.SOCK_DGRAM)
-    sender.setsockopt(s.IPPROTO_IP, s.IP_TTL, int(ttl))
     if family == s.AF_INET6:
-        sender.setsockopt(s.IPPROTO_IPV6, s.IPV6_UNICAST_HOPS, int(ttl))
         sender.bind(("fd76::2", 0))
     sender.connect(target)
     sender.send(b"?")
@@ -39,14 +37,13 @@ for case in sys.argv[1:]:
 while refused := select.select(sent, [], [], 2)[0]:
     print(sent.pop(refused[0]))
 """
-PLACES = [f"{address} {port}" for address in ("10.76.0.1", "fd76::1") for port in (5353, 5355)]
 
 
-def test_only_dhcp_and_names_from_the_own_link_get_in() -> None:
+def test_only_dhcp_gets_in() -> None:
     table = shared_firewall_files()[FirewallPaths.firewall_table].partition("include ")[0]
-    # The address, the port and the TTL. DHCPv6 comes from a global address and any port here.
-    wanted = {"fe80::1%neighbour 546 64", *(f"{place} 255" for place in PLACES)}
-    others = {"fd76::1 546 64", "10.76.0.1 53 255", *(f"{place} 254" for place in PLACES)}
+    # The address and the port. DHCPv6 comes from a global address and any port here.
+    wanted = {"fe80::1%neighbour 546"}
+    others = {"fd76::1 546", "10.76.0.1 53", "10.76.0.1 5353", "fd76::1 5355"}
     host = ["unshare", "--map-root-user", "--net", "sh", "-c", LINK, "-", table]
     command = [*host, sys.executable, "-c", SEND, *wanted, *others]
     ended = subprocess.run(command, capture_output=True, text=True, timeout=60)
