@@ -10,11 +10,11 @@ from bench.playbook import Model, playbook, read_model
 from bench.repeating import repeat
 from bench.site import Site, fresh_hosts, removed_afterwards
 from lab.phases import Phases
-from lab.topology import SUITES, Topology
+from lab.topology import ALL, SUITES, Topology
 from roles.site import Profile
 
 FOUR = Topology(
-    "session-bench-ansible", SUITES[0], {"lb": 1, "app": 2, "redis": 1}, python=True, bare=True
+    "session-bench-ansible", SUITES[0], {"lb": 1, "app": 2, "redis": 1}, python=True, bare=ALL
 )
 # One Redis host: the playbook doesn't support Sentinel.
 TWELVE = replace(FOUR, counts={"lb": 2, "app": 9, "redis": 1}, light=True)

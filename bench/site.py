@@ -12,7 +12,7 @@ from lab.commands import BIN, LAB_INVENTORY, lab_environment, printed_changes
 from lab.hosts import remove_hosts
 from lab.inventory import lab_groups
 from lab.lifecycle import bring_down, bring_up
-from lab.topology import SUITES, Topology, read_topology
+from lab.topology import ALL, SUITES, Topology, read_topology
 from roles.site import Profile
 from session_cluster.verify.target import Target, open_target
 
@@ -116,7 +116,7 @@ def fresh_hosts(topology: Topology) -> Iterator[Site]:
 
 def light_kit(name: str, counts: Mapping[str, int]) -> Kit:
     """Start the missing hosts of a lab with light app servers, and deploy."""
-    topology = Topology(name, SUITES[0], counts, light=True, bare=True)
+    topology = Topology(name, SUITES[0], counts, light=True, bare=ALL)
     _start(topology)
     kit = Kit(topology)
     # Without visitors, all servers can be updated at once.

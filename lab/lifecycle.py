@@ -21,7 +21,7 @@ def _image(topology: Topology, host: LabHost) -> str:
     suite = topology.suite_of(host)
     image = ensure_image(suite)
     is_light = topology.light and host.group == "app"
-    if not topology.bare:
+    if not topology.is_bare(host):
         image = ensure_image_of_group(image, suite, host.group)
     elif is_light:
         # Installing them on fifty hosts at once would take minutes.

@@ -14,6 +14,8 @@ GROUPS = ("lb", "app", "redis")
 DEFAULT_TOPOLOGY = "lb=1,app=2,redis=1"
 # Short names that TOPOLOGY accepts.
 TOPOLOGIES = {"one": "app=1", "ha": "lb=2,app=3,redis=3"}
+# The most hosts that a group can have.
+ALL = 99
 DEFAULT_NAME = "session-cluster"
 # The address family that the inventory uses for the hosts.
 Family = Literal["ipv4", "ipv6"]
@@ -50,7 +52,8 @@ class Topology:
     With `light`, app servers run a small process instead of a JVM (lab/light.py). With `python`,
     Python is installed on the hosts, as in cloud images; the kit does not need it. `newer` has the
     names of hosts that already run the newest suite. lab/ubuntu.py explains `like_ubuntu`.
-    Hosts already have the packages of their role (lab/packages.py), unless they are `bare`.
+    Hosts already have the packages of their role (lab/packages.py), except the first `bare` ones
+    of each group.
     """
 
     name: str
@@ -63,7 +66,7 @@ class Topology:
     cloud: Cloud = Cloud()
     memory_gb: int | None = None
     like_ubuntu: bool = False
-    bare: bool = False
+    bare: int = 0
 
     @property
     def hosts(self) -> list[LabHost]:
@@ -84,6 +87,9 @@ class Topology:
 
     def suite_of(self, host: LabHost) -> str:
         return SUITES[-1] if host.name in self.newer else self.suite
+
+    def is_bare(self, host: LabHost) -> bool:
+        return host.number // len(GROUPS) < self.bare
 
     def container(self, host: LabHost) -> str:
         """Return the name of a host's container."""
@@ -121,7 +127,7 @@ def read_topology(environment: Mapping[str, str] = os.environ) -> Topology:
         cloud=Cloud(bool(environment.get("NAT")), *ports),
         memory_gb=int(memory) if memory else None,
         like_ubuntu=like_ubuntu,
-        bare=True,
+        bare=ALL,
     )
 
 

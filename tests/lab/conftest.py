@@ -70,7 +70,7 @@ def _restarts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -
         monkeypatch.setattr(exchange, "TIMEOUT", httpx.Timeout(PATIENCE_SECONDS, connect=10))
 
 
-def _lab(suite: str, lbs: int = 1, light: bool = False, bare: bool = False) -> Iterator[Rig]:
+def _lab(suite: str, lbs: int = 1, light: bool = False, bare: int = 0) -> Iterator[Rig]:
     name = f"session-test-{suite}-{lbs}{'light' * light}{WORKER}"
     rig = Rig.of(name, suite, lbs, light, bare)
     with rig.running():
@@ -79,8 +79,8 @@ def _lab(suite: str, lbs: int = 1, light: bool = False, bare: bool = False) -> I
 
 @pytest.fixture(scope="session")
 def bookworm(pytestconfig: pytest.Config) -> Iterator[Rig]:
-    """Provide hosts with Debian 12; bare ones for the tests of the first deploy."""
-    yield from _lab("bookworm", bare=pytestconfig.stash[BARE])
+    """Provide hosts with Debian 12; a bare one of each group for the tests of the first deploy."""
+    yield from _lab("bookworm", bare=1 if pytestconfig.stash[BARE] else 0)
 
 
 @pytest.fixture(scope="session")

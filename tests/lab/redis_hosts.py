@@ -30,9 +30,9 @@ def three_redis_hosts(
     suite: str = "trixie",
     newer: frozenset[str] = frozenset(),
     memory_gb: int | None = None,
-    bare: bool = False,
+    bare: int = 0,
 ) -> Iterator[Rig]:
-    """Provide a lab that is bare until a test deploys; hosts in `newer` always run Debian 13."""
+    """Provide a lab without a deploy; hosts in `newer` always run Debian 13."""
     counts = {"lb": lbs, "app": servers, "redis": 3}
     name = f"session-test-redis{WORKER}"
     rig = Rig(

@@ -64,9 +64,7 @@ class Rig(Lab):
     """A lab, usually with one load balancer, two app servers and one Redis host."""
 
     @classmethod
-    def of(
-        cls, name: str, suite: str, lbs: int = 1, light: bool = False, bare: bool = False
-    ) -> "Rig":
+    def of(cls, name: str, suite: str, lbs: int = 1, light: bool = False, bare: int = 0) -> "Rig":
         """Return the lab with that name."""
         return cls(Topology(name, suite, {"lb": lbs, "app": 2, "redis": 1}, light=light, bare=bare))
 

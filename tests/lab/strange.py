@@ -38,7 +38,7 @@ RSA_KEY = "/etc/ssh/ssh_host_rsa_key"
 
 
 def set_up(rig: Rig) -> None:
-    """Set up a lab's bare hosts."""
+    """Set up a lab's new hosts."""
     rig.run(WITHOUT_SFTP, "sed -i '/^Subsystem/d' /etc/ssh/sshd_config")
     rig.run(KNOWN_BY_RSA, f"ssh-keygen -q -t rsa -b 2048 -N '' -f {RSA_KEY}")
     for host in rig.topology.hosts:

@@ -73,7 +73,7 @@ class Site:
 
 @pytest.fixture
 def two_lbs_on_bookworm() -> Iterator[Rig]:
-    """Yield bare Debian 12 hosts with two load balancers."""
+    """Yield new Debian 12 hosts with two load balancers."""
     rig = Rig.of(f"session-test-acme{WORKER}", "bookworm", lbs=2)
     with rig.running():
         yield rig

@@ -30,10 +30,10 @@ SITE = (
 
 @pytest.fixture(scope="module")
 def rig() -> Iterator[Rig]:
-    """Yield bare hosts of 1 GB: two load balancers, two app servers and three Redis hosts."""
+    """Yield 1 GB hosts: two load balancers, two app servers, three Redis hosts; one each bare."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("SHOP_PASSWORD", token_hex(16))
-        yield from three_redis_hosts(lbs=2, memory_gb=1, bare=True)
+        yield from three_redis_hosts(lbs=2, memory_gb=1, bare=1)
 
 
 @pytest.fixture

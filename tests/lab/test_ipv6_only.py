@@ -19,7 +19,7 @@ pytestmark = pytest.mark.skipif(not machine_has_ipv6(), reason="this machine's k
 
 @pytest.fixture
 def ipv6_cluster() -> Iterator[Rig]:
-    """Yield bare hosts whose addresses in the inventory are IPv6."""
+    """Yield new hosts whose addresses in the inventory are IPv6."""
     counts = {"lb": 1, "app": 2, "redis": 1}
     rig = Rig(Topology(f"session-test-six{WORKER}", "bookworm", counts, "ipv6"))
     with rig.running():

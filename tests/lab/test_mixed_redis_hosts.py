@@ -15,7 +15,7 @@ NEWER = "redis1"
 
 @pytest.fixture(scope="module")
 def rig() -> Iterator[Rig]:
-    """Yield bare hosts; the second test needs the first one's deploy."""
+    """Yield new hosts; the second test needs the first one's deploy."""
     yield from three_redis_hosts(light=True, suite="bookworm", newer=frozenset({NEWER}))
 
 

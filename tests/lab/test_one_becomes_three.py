@@ -19,7 +19,7 @@ unnoticed = partial(unnoticed_at, "several Redis hosts")
 
 @pytest.fixture(scope="module")
 def rig() -> Iterator[Rig]:
-    """Yield bare hosts; the later tests need the first one's deploy."""
+    """Yield new hosts; the later tests need the first one's deploy."""
     yield from three_redis_hosts(light=True)
 
 

@@ -23,7 +23,7 @@ STICKY = "session_profile=sticky"
 
 @pytest.fixture(scope="module")
 def rig():
-    small = {"cloud": CLOUD, "memory_gb": 1, "like_ubuntu": True, "bare": True}
+    small = {"cloud": CLOUD, "memory_gb": 1, "like_ubuntu": True, "bare": 2}
     with Rig(Topology(f"session-vm{WORKER}", "trixie", {"app": 2}, **small)).running() as rig:
         yield rig
 

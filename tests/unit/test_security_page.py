@@ -31,6 +31,7 @@ def test_cited_test_exists(cited):
     assert functions_of(cited)
 
 
+@pytest.mark.thorough
 def test_no_cited_test_is_left_to_the_sweep():
     files = {each.partition("::")[0] for each in ON_HOSTS}
     command = [sys.executable, "-m", "pytest", "--collect-only", "-q", "-m", "not sweep", *files]

@@ -112,6 +112,7 @@ def test_every_folder_has_the_defaults_and_finds_files_next_to_the_inventory(
     assert given == str(site.parent / "shop.jar")
 
 
+@pytest.mark.thorough
 def test_host_keys_are_in_known_hosts_outside_a_checkout(site: Path) -> None:
     (site.parent / "known_hosts").touch()
     assert data_of(site, site.parent)["ssh_known_hosts_file"] == "known_hosts"
@@ -126,6 +127,7 @@ def test_settings_of_the_current_folder_precede_the_defaults(site: Path) -> None
     assert data["session_profile"] == "sticky" and data["session_timeout"] == "30m"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("script", ["deploy.py", "status.py", "unlock.py", "restore.py"])
 def test_pyinfra_outside_the_kits_folder_is_refused(tmp_path: Path, script: str) -> None:
     (tmp_path / "site.py").write_text('app = ["@local"]\n')

@@ -195,6 +195,7 @@ def test_url_is_shown_without_its_login(url, server, name):
     assert (address(url), database_name(url)) == (server, name)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("sites", "options", "message"),
     [

@@ -43,6 +43,7 @@ def init(given: Mapping[str, str], typed: str | None = None) -> Result:
     return CliRunner().invoke(cli, ["init", *options], input=typed)
 
 
+@pytest.mark.thorough
 def test_site_without_questions_can_be_deployed(folder: Path) -> None:
     login = {"login": "smoke", "password_from": "SMOKE_PASSWORD", "shows": "Log out"}
     result = init({**APP, **HOSTS, **login, "domain": "shop.example"})
@@ -76,6 +77,7 @@ def test_questions_are_repeated_until_the_answer_is_valid(
     assert 'session_profile = "sticky"' in (folder / "group_data/production.py").read_text()
 
 
+@pytest.mark.thorough
 def test_app_with_only_a_login_needs_no_change(folder, monkeypatch):
     monkeypatch.setenv("TEST_PASSWORD", "sesame")
     build(folder, "spring-boot-2.7.18")
@@ -94,6 +96,7 @@ def test_app_with_only_a_login_needs_no_change(folder, monkeypatch):
     assert login.user == "ubuntu" and settings.journey[-1].path == "/account"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("rules", "login", "path", "warns"),
     [("", "smoke", "/login", False), ("", "", "", True), ("/actuator/**", "smoke", "", False)],

@@ -21,6 +21,7 @@ def test_chance_is_fishers_exact_test():
     assert chance(3, 4, 1, 4) == pytest.approx(17 / 70)
 
 
+@pytest.mark.thorough
 def test_at_most_one_of_a_thousand_healthy_releases_is_rolled_back():
     random, alarms = Random(42), 0
     for seed in range(1000):
