@@ -17,7 +17,7 @@ REST_LABS := rest-own rest-two-lbs rest-spring rest-light
 # A log to follow during the run, each test's time, and the report that setup/timed.sh reads.
 REPORT = --progress=.lab/reports/$@ $(if $(REPORTS),--junitxml=$(REPORTS)/$@.xml -o junit_family=xunit1)
 # One queue of batches (tests/batches.py). There are more workers than processors, since lab tests often wait.
-WORKERS := 4
+WORKERS := 3
 QUEUE = $(PYTEST) -q -n $(WORKERS) --dist loadscope -m "not sweep" $(REPORT)
 TESTS := tests/lab tests/apps tests/browser tests/unit
 

@@ -8,12 +8,11 @@ import pytest
 from roles.redis.access import SYSTEM_CAS
 from tests.lab.rig import APP, SPRING, Rig
 
+pytestmark = pytest.mark.light
 PASSWORD = "S/e+c=r&t-of-the-stranger"
 INVENTORY = """
 from lab.inventory import lab_groups
 from lab.topology import read_topology
-
-pytestmark = pytest.mark.light
 
 _groups = lab_groups(read_topology())
 lb = _groups["lb"]
