@@ -150,7 +150,8 @@ def test_upgrade_with_a_release_can_be_rolled_back(site, tmp_path, commit, profi
         visitors.join()
         site.run(PROJECT, "rollback.py", profile)
         assert rig.releases() == before
-        site.assert_stops(older, first, profile)
+        # Otherwise version 0.1.0 refuses to restart a single server, before it meets the new state.
+        site.assert_stops(older, first, profile, "allow_downtime=true")
 
 
 @pytest.mark.sweep
