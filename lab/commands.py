@@ -43,21 +43,28 @@ def lab_environment(topology: Topology) -> dict[str, str]:
     return {**os.environ, **chosen, "ADDRESSES": topology.family, "LIGHT": "yes" * topology.light}
 
 
+def run_process(
+    command: Sequence[str], environment: Mapping[str, str]
+) -> "subprocess.CompletedProcess[str]":
+    """Run a command in the checkout, and wait for its end."""
+    return subprocess.run(
+        command,
+        cwd=PROJECT,
+        env=environment,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+
+
 def _run(
     topology: Topology,
     command: Sequence[str],
     read_changes: Callable[[str], Mapping[str, Sequence[str]]] = lambda stdout: {},
 ) -> Outcome:
     started = time.monotonic()
-    ended = subprocess.run(
-        command,
-        cwd=PROJECT,
-        env=lab_environment(topology),
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        check=False,
-    )
+    ended = run_process(command, lab_environment(topology))
     seconds = time.monotonic() - started
     output = ended.stdout + ended.stderr
     return Outcome(ended.returncode, output, seconds, read_changes(ended.stdout))

@@ -10,6 +10,17 @@ COMMON = (
     *packages.FIREWALL_PACKAGES,
     *packages.REDIS_CLIENT_PACKAGES,
     packages.TIME_PACKAGES[0],
+    "needrestart",
+)
+# These cost CPU time, and do nothing that a test looks at: needrestart's scan after each run of
+# apt, systemd's generators (half of each daemon-reload), and sudo's account check and log line.
+# Bare hosts keep them.
+LEAN = (
+    "rm /etc/apt/apt.conf.d/99needrestart"
+    " && mkdir -p /etc/systemd/system-generators"
+    " && for each in $(ls /lib/systemd/system-generators); do"
+    " ln -s /dev/null /etc/systemd/system-generators/$each; done"
+    " && echo 'Defaults !pam_acct_mgmt, !log_allowed' >/etc/sudoers.d/lean"
 )
 # The packages of each group, and whether they are named after a service that would start at boot.
 # As after a deploy's own installation, no service runs before it is configured.
@@ -22,7 +33,7 @@ OF_GROUP = {
 
 def ensure_common_image(bare: str, suite: str) -> str:
     """Return the tag of the image with the packages that several roles need. Raises LabError."""
-    return ensure_image_upon(bare, f"{suite}-common", installing(*COMMON))
+    return ensure_image_upon(bare, f"{suite}-common", f"{installing(*COMMON)} && {LEAN}")
 
 
 def ensure_image_of_group(bare: str, suite: str, group: str) -> str:

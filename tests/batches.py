@@ -10,7 +10,9 @@ from tests.durations import UNIT, has_hosts, seconds_of
 from tests.lab.sharing import lab_of, needs_bare_hosts, starting_state
 
 # A shared lab's tests are divided into batches of about that many seconds. Each costs a new lab.
-LONGEST = 500
+LONGEST = 800
+# Tests with these markers share a lab only with each other.
+OTHER_HOSTS = ("archives", "one_server")
 # Ends the name of a batch that runs JVMs.
 JVM = "+jvm"
 LOCAL_JVMS = ("tests/apps/", "tests/browser/")
@@ -53,7 +55,7 @@ def _file(item: pytest.Item) -> str:
 def _place(item: pytest.Item) -> str:
     if not has_hosts(item.nodeid) or lab_of(item) == "own":
         return _file(item)
-    return lab_of(item) + "-archives" * bool(item.get_closest_marker("archives"))
+    return "-".join([lab_of(item), *filter(item.get_closest_marker, OTHER_HOSTS)])
 
 
 def _runs_jvms(item: pytest.Item) -> bool:

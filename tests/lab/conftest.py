@@ -23,11 +23,12 @@ from tests.lab.regulars import PATIENCE_SECONDS
 from tests.lab.rig import WORKER, Rig, Seen
 from tests.lab.settled import Settled
 from tests.lab.sharing import needs_bare_hosts
+from tests.lab.warm import WarmStarts
 
 SEEN = "what visitors saw"
 THINK_SECONDS = 3
-BARE = pytest.StashKey[bool]()
-# `make test-all` runs only the second one, or both for tests marked BOTH (tests/lab/rig.py).
+STARTING_TEST = pytest.StashKey[pytest.Item]()
+# `make test-all` runs only the second one.
 EITHER = [
     pytest.param("settled", id="lb=1", marks=pytest.mark.sweep),
     pytest.param("settled_two", id="lb=2"),
@@ -37,42 +38,16 @@ EITHER = [
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
     """Say how the hosts must be, in case this test is the one that creates them."""
-    item.config.stash[BARE] = needs_bare_hosts(item)
+    item.config.stash[STARTING_TEST] = item
     # Making a class archive takes as much CPU time as two starts of the app.
     os.environ["ARCHIVES"] = "" if item.get_closest_marker("archives") else "no"
 
 
-@pytest.fixture(scope="session", autouse=True)
-def _unhurried() -> Iterator[None]:
-    """Slow down the visitors, because the hosts of several labs share this machine."""
-    with patch.object(stay, "THINK_SECONDS", THINK_SECONDS):
-        yield
-
-
-@pytest.hookimpl(wrapper=True)
-def pytest_runtest_makereport(
-    item: pytest.Item,
-) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Add the hosts' logs to the report of a failed test, because they are deleted with the lab."""
-    report = yield
-    if report.failed and report.when == "call":
-        for rig in rigs_among(getattr(item, "funcargs", {}).values()):
-            report.sections.append((f"logs of {rig.topology.name}", last_lines(rig)))
-    return report
-
-
-@pytest.fixture(autouse=True)
-def _restarts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let app servers restart in place, for tests with that marker."""
-    if request.node.get_closest_marker("in_place"):
-        monkeypatch.setenv("RESTARTS", "in_place")
-        # Their requests are held for a whole start, which is slow next to other labs.
-        monkeypatch.setattr(exchange, "TIMEOUT", httpx.Timeout(PATIENCE_SECONDS, connect=10))
-
-
-def _lab(suite: str, lbs: int = 1, light: bool = False, bare: int = 0) -> Iterator[Rig]:
+def _lab(config: pytest.Config, suite: str, lbs: int = 1, light: bool = False) -> Iterator[Rig]:
+    first = config.stash[STARTING_TEST]
     name = f"session-test-{suite}-{lbs}{'light' * light}{WORKER}"
-    rig = Rig.of(name, suite, lbs, light, bare)
+    servers = 1 if first.get_closest_marker("one_server") else 2
+    rig = Rig.of(name, suite, lbs, servers, light=light, bare=int(needs_bare_hosts(first)))
     with rig.running():
         yield rig
 
@@ -80,25 +55,25 @@ def _lab(suite: str, lbs: int = 1, light: bool = False, bare: int = 0) -> Iterat
 @pytest.fixture(scope="session")
 def bookworm(pytestconfig: pytest.Config) -> Iterator[Rig]:
     """Provide hosts with Debian 12; a bare one of each group for the tests of the first deploy."""
-    yield from _lab("bookworm", bare=1 if pytestconfig.stash[BARE] else 0)
+    yield from _lab(pytestconfig, "bookworm")
 
 
 @pytest.fixture(scope="session")
-def light() -> Iterator[Rig]:
+def light(pytestconfig: pytest.Config) -> Iterator[Rig]:
     """Provide hosts with Debian 12 and light app servers."""
-    yield from _lab("bookworm", light=True)
+    yield from _lab(pytestconfig, "bookworm", light=True)
 
 
 @pytest.fixture(scope="module")
-def trixie() -> Iterator[Rig]:
+def trixie(pytestconfig: pytest.Config) -> Iterator[Rig]:
     """Provide hosts with Debian 13."""
-    yield from _lab("trixie")
+    yield from _lab(pytestconfig, "trixie")
 
 
 @pytest.fixture(scope="session")
-def two_lbs() -> Iterator[Rig]:
+def two_lbs(pytestconfig: pytest.Config) -> Iterator[Rig]:
     """Provide Debian 13, two load balancers and light app servers."""
-    yield from _lab("trixie", lbs=2, light=True)
+    yield from _lab(pytestconfig, "trixie", lbs=2, light=True)
 
 
 @pytest.fixture(scope="session")
@@ -131,6 +106,41 @@ def either(request: pytest.FixtureRequest) -> Settled:
     """Provide one load balancer with Debian 12, then two with Debian 13."""
     settled: Settled = request.getfixturevalue(request.param)
     return settled
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _unhurried() -> Iterator[None]:
+    """Slow down the visitors, because the hosts of several labs share this machine."""
+    with patch.object(stay, "THINK_SECONDS", THINK_SECONDS):
+        yield
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _warm_starts() -> Iterator[None]:
+    """Run pyinfra in forked processes. Tests of the installed kit start it as users do."""
+    with WarmStarts() as warm, warm.used():
+        yield
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(
+    item: pytest.Item,
+) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    """Add the hosts' logs to the report of a failed test, because they are deleted with the lab."""
+    report = yield
+    if report.failed and report.when == "call":
+        for rig in rigs_among(getattr(item, "funcargs", {}).values()):
+            report.sections.append((f"logs of {rig.topology.name}", last_lines(rig)))
+    return report
+
+
+@pytest.fixture(autouse=True)
+def _restarts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let app servers restart in place, for tests with that marker."""
+    if request.node.get_closest_marker("in_place"):
+        monkeypatch.setenv("RESTARTS", "in_place")
+        # Their requests are held for a whole start, which is slow next to other labs.
+        monkeypatch.setattr(exchange, "TIMEOUT", httpx.Timeout(PATIENCE_SECONDS, connect=10))
 
 
 @pytest.fixture

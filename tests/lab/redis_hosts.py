@@ -78,7 +78,7 @@ class RedisHosts:
 
     @retry(
         stop=stop_after_delay(SETTLE_SECONDS),
-        wait=wait_fixed(0.5),
+        wait=wait_fixed(2),
         retry=retry_if_result(lambda healthy: not healthy) | retry_if_exception_type(LabError),
     )
     def well(self) -> bool:

@@ -1,4 +1,4 @@
-"""A deployed site with two load balancers, three app servers and three Redis hosts."""
+"""A deployed site with two load balancers, several app servers and three Redis hosts."""
 
 import subprocess
 from collections.abc import Iterator
@@ -10,8 +10,8 @@ from tests.lab.rig import WORKER, Rig
 from tests.lab.test_virtual_ip import settings
 
 
-def redundant_site(light: bool = True) -> Iterator[Rig]:
-    counts = {"lb": 2, "app": 3, "redis": 3}
+def redundant_site(servers: int = 2, light: bool = True) -> Iterator[Rig]:
+    counts = {"lb": 2, "app": servers, "redis": 3}
     name = f"session-test-ha{'light' * light}{WORKER}"
     rig = Rig(Topology(name, "bookworm", counts, light=light))
     bring_down(rig.topology)

@@ -8,13 +8,12 @@ from pathlib import Path
 from typing import Any
 
 import httpx
-import pytest
 from tenacity import (
     Retrying,
     retry_if_exception_type,
     retry_if_not_result,
     stop_after_delay,
-    wait_fixed,
+    wait_incrementing,
 )
 
 from lab import commands
@@ -34,10 +33,6 @@ Seen = Callable[[str, Traffic], None]
 # workers, or a part of the tests.
 WORKER = os.environ.get("PYTEST_XDIST_WORKER", "") + os.environ.get("LABS_OF", "")
 APP = "image-studio"
-# Runs a test with `either` on one load balancer with Debian 12, and on two with Debian 13.
-BOTH = pytest.mark.parametrize(
-    "either", ["settled", "settled_two"], ids=["lb=1", "lb=2"], indirect=True, scope="module"
-)
 # A provider's usual rules.
 CLOUD = Cloud(nat=True, open_ports=(22, 80))
 ROLLOUT = ROLLOUT_STEP
@@ -56,7 +51,9 @@ JAR_BOOT3 = "sample-app/target-boot3/sample-app.jar"
 def wait_until(condition: Callable[[], object], seconds: int = 240) -> None:
     """Wait for a condition, also on a host that is down for a while."""
     failures = retry_if_not_result(bool) | retry_if_exception_type()
-    Retrying(retry=failures, stop=stop_after_delay(seconds), wait=wait_fixed(0.5))(condition)
+    # Each look at a host takes CPU time from what the test waits for.
+    pauses = wait_incrementing(start=0.5, increment=0.5, max=3)
+    Retrying(retry=failures, stop=stop_after_delay(seconds), wait=pauses)(condition)
 
 
 @dataclass(frozen=True)
@@ -64,9 +61,9 @@ class Rig(Lab):
     """A lab, usually with one load balancer, two app servers and one Redis host."""
 
     @classmethod
-    def of(cls, name: str, suite: str, lbs: int = 1, light: bool = False, bare: int = 0) -> "Rig":
-        """Return the lab with that name."""
-        return cls(Topology(name, suite, {"lb": lbs, "app": 2, "redis": 1}, light=light, bare=bare))
+    def of(cls, name: str, suite: str, lbs: int = 1, servers: int = 2, **hosts: Any) -> "Rig":
+        """Return the lab with that name; `hosts` are further fields of its topology."""
+        return cls(Topology(name, suite, {"lb": lbs, "app": servers, "redis": 1}, **hosts))
 
     @contextmanager
     def running(self) -> Iterator["Rig"]:
@@ -107,9 +104,9 @@ class Rig(Lab):
         assert outcome.exit_code == 0, "\n".join(outcome.output.splitlines()[-60:])
         return outcome
 
-    def verify_well(self, *data: str, inventory: Path = LAB_INVENTORY) -> Outcome:
-        """Run the verification, which must succeed."""
-        outcome = commands.verify(self.topology, *data, inventory=inventory)
+    def verify_well(self, *data: str, inventory: Path = LAB_INVENTORY, only: str = "") -> Outcome:
+        """Run the verification, which must succeed; `only` selects checks like pytest's -k."""
+        outcome = commands.verify(self.topology, *data, inventory=inventory, flags=["-k", only])
         assert outcome.exit_code == 0, outcome.output
         return outcome
 

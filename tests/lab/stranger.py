@@ -50,9 +50,9 @@ class Stranger(Watched):
         """Deploy the app, which must succeed."""
         return self.rig.deploy_well(*self.settings, *data, inventory=self.inventory, **options)
 
-    def verify_well(self, *data: str) -> Outcome:
+    def verify_well(self, *data: str, only: str = "") -> Outcome:
         """Verify the app, which must succeed."""
-        return self.rig.verify_well(*self.settings, *data, inventory=self.inventory)
+        return self.rig.verify_well(*self.settings, *data, inventory=self.inventory, only=only)
 
     @contextmanager
     def visitor_at(self, server: str, steps: Written) -> Iterator[Visitor]:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+import pytest
 from tenacity import retry, stop_after_delay, wait_fixed
 
 from lab import commands
@@ -17,6 +18,7 @@ from session_cluster.visits.walk import new_picture
 from tests.lab.removal import ADMIN
 from tests.lab.rig import Rig
 
+pytestmark = pytest.mark.one_server
 SIZES = (1_000, 400_000, 5_000_000)
 # Unused sessions expire after so many seconds, which is before the restore.
 EXPIRY_SECONDS = 60

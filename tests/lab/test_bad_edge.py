@@ -9,7 +9,7 @@ import pytest
 from lab.certificates import NAMES, issue
 from tests.lab.rig import APP, Rig
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 SERVER_NAMES = f"server_names={json.dumps(NAMES)}"
 BLOG = "/etc/nginx/sites-enabled/blog"

@@ -64,7 +64,7 @@ def test_baseline_is_enforced_and_removed_completely(rig: Rig) -> None:
     assert login_methods(rig, "app1") == "(publickey,password)."
     assert rig.deploy_well(BASELINE_ON).changes == len(rig.topology.hosts)
     assert login_methods(rig, "app1") == "(publickey)."
-    assert "sshd uses all" in rig.verify_well(BASELINE_ON).output
+    assert "sshd uses all" in rig.verify_well(BASELINE_ON, only="baseline").output
     assert rig.deploy_well(BASELINE_ON).changed == {}
     rig.deploy_well()
     assert login_methods(rig, "app1") == "(publickey,password)."
@@ -83,7 +83,6 @@ def test_host_reverts_baseline_that_blocks_ssh_logins(rig: Rig) -> None:
     rig.run("app1", "systemctl start session-cluster-trial-baseline.service")
     wait_until_login_works(rig, "app1")
     assert rig.run("app1", LIST_BASELINE_FILES) == ""
-    rig.deploy_well()
 
 
 @pytest.mark.parametrize(

@@ -81,7 +81,8 @@ def test_all_commands_work_through_bastion(behind_bastion: Rig, tmp_path: Path) 
     behind_bastion.deploy_well(f"release={running}", inventory=inventory, script="rollback.py")
     assert running in behind_bastion.status(inventory=inventory).output
     behind_bastion.deploy_well(inventory=inventory, script="unlock.py")
-    assert "served by app1 and app2" in behind_bastion.verify_well(inventory=inventory).output
+    verified = behind_bastion.verify_well(inventory=inventory, only="sessions")
+    assert "served by app1 and app2" in verified.output
 
 
 def test_deploy_refuses_sshd_with_too_few_sessions(cluster: Rig) -> None:

@@ -10,7 +10,7 @@ from roles.engine.steps.lock import RENEW_SECONDS
 from tests.lab.interrupting import Interrupted, deploying
 from tests.lab.rig import APP, Rig
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 FRONTEND, LISTS = "/var/lib/dpkg/lock-frontend", "/var/lib/apt/lists/lock"
 # The tests of package_lists.sh cover all of apt's locks, so one is enough for a deploy.
@@ -32,22 +32,22 @@ HOLDER_PID = "$(systemctl show -p MainPID --value holder)"
 
 @pytest.fixture
 def without_package(cluster: Rig) -> Rig:
-    """Return a cluster in which app2 lacks a package that it needs."""
-    cluster.run("app2", "apt-get remove -qq curl")
+    """Return a cluster in which app1 lacks a package that it needs."""
+    cluster.run("app1", "apt-get remove -qq curl")
     return cluster
 
 
 @contextmanager
 def lock_held(cluster: Rig, lock: str) -> Iterator[str]:
-    """Hold a lock of apt on app2; yield the holder's description that a deploy prints."""
-    cluster.run("app2", f"systemd-run -q --unit=holder perl -e '{HOLD_LOCK}' {lock}")
+    """Hold a lock of apt on app1; yield the holder's description that a deploy prints."""
+    cluster.run("app1", f"systemd-run -q --unit=holder perl -e '{HOLD_LOCK}' {lock}")
     try:
         is_held = f"grep -qs POSIX /proc/{HOLDER_PID}/fdinfo/*"
-        cluster.run("app2", f"while systemctl is-active -q holder && ! {is_held}; do :; done")
-        process = cluster.run("app2", f"echo {HOLDER_PID}").strip()
+        cluster.run("app1", f"while systemctl is-active -q holder && ! {is_held}; do :; done")
+        process = cluster.run("app1", f"echo {HOLDER_PID}").strip()
         yield f"unattended-upgr (process {process}), which holds {lock}"
     finally:
-        cluster.run("app2", "systemctl stop holder")
+        cluster.run("app1", "systemctl stop holder")
 
 
 @contextmanager
@@ -59,7 +59,7 @@ def waiting_deploy(cluster: Rig, lock: str) -> Iterator[Interrupted]:
             assert any(message in line for line in deploy.lines()), "the deploy did not wait"
             yield deploy
         assert deploy.finish() == 0
-    assert cluster.run("app2", FIND_PACKAGE)
+    assert cluster.run("app1", FIND_PACKAGE)
 
 
 @retry(
@@ -75,8 +75,8 @@ def wait_until_deploy_lock_is_renewed(cluster: Rig, host: str) -> bool:
 @pytest.mark.parametrize("lock", LOCKS)
 def test_deploy_waits_for_apt_and_renews_its_own_lock(without_package: Rig, lock: str) -> None:
     with waiting_deploy(without_package, lock) as deploy:
-        without_package.run("app2", f"touch -d '60 seconds ago' {DEPLOY_LOCK}")
-        wait_until_deploy_lock_is_renewed(without_package, "app2")
+        without_package.run("app1", f"touch -d '60 seconds ago' {DEPLOY_LOCK}")
+        wait_until_deploy_lock_is_renewed(without_package, "app1")
         assert deploy.process.poll() is None
 
 
@@ -88,18 +88,18 @@ def test_deploy_gives_up_on_apt_lock_after_configured_time(without_package: Rig,
     assert f"gave up after 1 s waiting for {holder}: nothing was installed" in outcome.output
     assert "or raise apt_lock_timeout" in outcome.output
     assert "Traceback" not in outcome.output
-    assert not without_package.run("app2", FIND_PACKAGE)
+    assert not without_package.run("app1", FIND_PACKAGE)
     without_package.serves()
 
 
 def test_deploy_succeeds_with_unavailable_package_source(without_package: Rig) -> None:
     source = "/etc/apt/sources.list.d/dead.list"
-    without_package.run("app2", f"echo 'deb file:/nowhere stable main' >{source}")
+    without_package.run("app1", f"echo 'deb file:/nowhere stable main' >{source}")
     try:
         outcome = without_package.deploy_well()
     finally:
-        without_package.run("app2", f"rm {source}")
+        without_package.run("app1", f"rm {source}")
     assert "some package lists could not be refreshed; using the existing ones:" in outcome.output
     assert "E: The repository 'file:/nowhere stable Release' does not have" in outcome.output
-    assert outcome.changed == {INSTALL_STEP: ["app2"]}
-    assert without_package.run("app2", FIND_PACKAGE)
+    assert outcome.changed == {INSTALL_STEP: ["app1"]}
+    assert without_package.run("app1", FIND_PACKAGE)

@@ -34,7 +34,7 @@ def test_deploy_loads_renewed_host_certificate_and_refuses_wrong_one(either: Set
     place_certificate(rig, issue(rig.topology, "second"))
     assert rig.deploy_well(*DATA).changed == {ROLLOUT: rig.members("lb")}
     # The verification compares the file on each load balancer with the served certificate.
-    rig.verify_well(*DATA)
+    rig.verify_well(*DATA, only="certificate or modes")
     place_certificate(rig, issue(rig.topology, "elsewhere", names=("elsewhere.example",)))
     before = rig.files()
     refused = rig.deploy(*DATA)

@@ -6,7 +6,7 @@ from roles.app.spring import SHUTDOWN_SECONDS, SPARE_SECONDS
 from tests.lab.rig import ACTIVE_UNIT, APP, Rig, wait_until
 from tests.lab.test_faults import wait_until_ready
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 DROP_IN = f"/etc/systemd/system/{APP}.service.d/slow.conf"
 ONE_PHASE_SECONDS = SHUTDOWN_SECONDS + SPARE_SECONDS

@@ -9,7 +9,7 @@ from lab import commands
 from lab.topology import PROJECT
 from tests.lab.rig import APP, Rig, wait_until
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 
 def logs(rig: Rig, *options: str) -> str:
@@ -39,9 +39,10 @@ def test_redis_may_stay_open_only_while_a_slot_drains(cluster: Rig) -> None:
     with cluster.client() as visitor:
         visitor.post(cluster.page, content="a note")
     cluster.deploy_well(*sticky)
-    assert "Redis stays open to the app servers" in cluster.verify_well(*sticky).output
+    verified = cluster.verify_well(*sticky, only="firewall")
+    assert "Redis stays open to the app servers" in verified.output
     cluster.stop_draining(*sticky)
-    refused = commands.verify(cluster.topology, *sticky)
+    refused = commands.verify(cluster.topology, *sticky, flags=["-k", "firewall"])
     assert refused.exit_code == 1 and "draining has ended: deploy again" in refused.output
     cluster.deploy_well(*sticky)
-    assert "Redis stays open" not in cluster.verify_well(*sticky).output
+    assert "Redis stays open" not in cluster.verify_well(*sticky, only="firewall").output

@@ -21,7 +21,7 @@ from tests.lab.watched import Watched
 FIREWALL_ON = "firewall=on"
 # Opens one more port for a monitoring server, here the Redis host.
 OPEN_FOR_MONITOR = 'firewall_open={{"9100": ["{}"]}}'
-# Another option of the JVM, so that each app server is restarted.
+# With another option of the JVM, the first deploy with the firewall restarts each app server.
 OTHER_JAVA_OPTS = f"{JAVA_OPTS} -Dwalled=yes"
 HALF_OF_HOSTS = "lb, app = lb[:1], app[:1]\n"
 SHOW_RULES = "nft -s list table inet session_cluster"
@@ -37,10 +37,10 @@ def inventory_with(folder: Path, lines: str) -> Path:
     return inventory
 
 
-def with_firewall(settled: Settled, *data: str) -> Rig:
+def with_firewall(settled: Settled) -> Rig:
     """Return the lab with a firewall on every host."""
     return settled.after_a_deploy(
-        FIREWALL_ON, OPEN_FOR_MONITOR.format(settled.rig.address("redis1")), *data
+        FIREWALL_ON, OPEN_FOR_MONITOR.format(settled.rig.address("redis1")), OTHER_JAVA_OPTS
     )
 
 
@@ -55,8 +55,8 @@ def test_visitors_notice_nothing_while_firewall_is_enabled_and_extended(
             output = rig.deploy_well(FIREWALL_ON, inventory=smaller).output
         assert "New firewall on lb1, app1, redis1: it allows only needed connections" in output
         with watched.unnoticed("extended to all hosts during a rolling restart"):
-            with_firewall(settled_two, OTHER_JAVA_OPTS)
-    rig.verify_well(FIREWALL_ON, OTHER_JAVA_OPTS, OPEN_FOR_MONITOR.format(rig.address("redis1")))
+            with_firewall(settled_two)
+    rig.verify_well(FIREWALL_ON, OPEN_FOR_MONITOR.format(rig.address("redis1")), only="firewall")
 
 
 def is_needed(rig: Rig, connection: Way) -> bool:
@@ -113,14 +113,14 @@ def test_firewall_that_locks_out_operator_is_refused_or_reverted(
     use_proxy = "for group in _groups.values():\n    for _, data in group:\n"
     use_proxy += f"        data['ssh_config_file'] = {str(tmp_path / 'config')!r}\n"
     inventory = inventory_with(tmp_path, use_proxy)
-    failed = rig.deploy(FIREWALL_ON, f'ssh_allow=["{first}"]', inventory=inventory)
+    failed = rig.deploy(FIREWALL_ON, OTHER_JAVA_OPTS, f'ssh_allow=["{first}"]', inventory=inventory)
     assert failed.exit_code == 1
     assert f"The host reverts the change within {TRIAL_SECONDS} s" in failed.output, failed.output
 
     @retry(
         retry=retry_if_result(lambda is_open: not is_open),
         stop=stop_after_delay(2 * TRIAL_SECONDS),
-        wait=wait_fixed(1),
+        wait=wait_fixed(3),
     )
     def wait_until_ssh_is_open_to_all() -> bool:
         return all(SSH_FOR_ALL in rig.run(name, SHOW_RULES) for name in names)

@@ -7,7 +7,7 @@ import pytest
 from session_cluster.cluster.paths import Paths
 from tests.lab.rig import APP, Rig
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 FILES = (
     Paths.redis_conf,

@@ -20,7 +20,6 @@ from tests.lab.stranger import Stranger, Written, journey, stranger
 pytestmark = pytest.mark.light
 
 APP = "guestbook"
-SERVERS = ("app1", "app2")
 SESSION_STARTED, SESSION_ENDED = "Visitors that have come", "Visitors that have left"
 PRINCIPAL_NAME = "FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME"
 USER_INDEX = f"guestbook:index:org.springframework.session.{PRINCIPAL_NAME}:"
@@ -81,7 +80,8 @@ def login_page(app: Stranger) -> str:
 
 def logged_events(app: Stranger) -> dict[str, int]:
     """Return how many starts and ends of sessions each server has logged."""
-    journals = {server: app.rig.run(server, f"journalctl -q -u {APP} -o cat") for server in SERVERS}
+    show = f"journalctl -q -u {APP} -o cat"
+    journals = {server: app.rig.run(server, show) for server in app.rig.members("app")}
     return {
         f"{server}: {event}": journal.count(event)
         for server, journal in journals.items()

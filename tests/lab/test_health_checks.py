@@ -17,6 +17,7 @@ from tests.lab.rig import Rig, Seen
 from tests.lab.test_unnoticed import assert_nothing_lost
 
 pytestmark = pytest.mark.light
+IN_PLACE = pytest.mark.in_place
 STICKY = "session_profile=sticky"
 IMPATIENT = ("smoke_timeout=2", "session_gate_timeout=2")
 # Visitors notice a lost session only with their next request, after the current download.
@@ -40,38 +41,33 @@ def assert_interrupted_at_most_twice(totals: Totals) -> None:
     assert totals.most_interruptions <= 2, str(totals)
 
 
-# test_unnoticed.py and test_slots.py have the other two.
-@pytest.mark.parametrize("check", ["readiness", "sessions"])
+# test_unnoticed.py and test_slots.py have `start` and `smoke` next to the running release.
+@pytest.mark.parametrize(
+    ("check", "failed_on"),
+    [
+        ("readiness", "app1 and app2"),
+        pytest.param("sessions", "app1 and app2", marks=pytest.mark.sweep),
+        pytest.param("start", "app1", marks=IN_PLACE),
+        pytest.param("sessions", "app1", marks=IN_PLACE),
+        pytest.param("readiness", "app1", marks=[IN_PLACE, pytest.mark.sweep]),
+        pytest.param("smoke", "app1", marks=[IN_PLACE, pytest.mark.sweep]),
+    ],
+)
 def test_visitors_never_meet_a_bad_release(
-    cluster: Rig, traffic: Traffic, tmp_path: Path, check: str
+    cluster: Rig, traffic: Traffic, tmp_path: Path, check: str, failed_on: str
 ) -> None:
     before, started = cluster.releases(), cluster.started()
     with traffic:
         outcome = cluster.deploy(BAD[check](tmp_path / "bad.jar"), *IMPATIENT)
     assert outcome.exit_code == 1
-    assert "The release failed on app1 and app2." in outcome.output
-    assert f"health check failed: {check}: " in outcome.output, outcome.output
-    assert_nothing_lost(traffic.totals)
-    assert (cluster.releases(), cluster.started()) == (before, started)
-    assert cluster.deploy_well().changed == {}
-
-
-@pytest.mark.in_place
-@pytest.mark.parametrize("check", BAD)
-def test_bad_release_is_rolled_back_unnoticed(
-    cluster: Rig, traffic: Traffic, tmp_path: Path, check: str
-) -> None:
-    before, started = cluster.releases(), cluster.started()
-    with traffic:
-        outcome = cluster.deploy(BAD[check](tmp_path / "bad.jar"), *IMPATIENT)
-    assert outcome.exit_code == 1
-    assert "The release failed on app1." in outcome.output
+    assert f"The release failed on {failed_on}." in outcome.output
     assert f"health check failed: {check}: " in outcome.output, outcome.output
     assert ("root cause: Unrecognized VM option" in outcome.output) == (check == "start")
     assert "Active releases: " in outcome.output
     assert_nothing_lost(traffic.totals)
     assert cluster.releases() == before
-    assert cluster.started()["app2"] == started["app2"]
+    restarted = {name for name, process in cluster.started().items() if process != started[name]}
+    assert restarted == ({"app1"} if failed_on == "app1" else set())
     assert cluster.deploy_well().changed == {}
 
 

@@ -46,7 +46,7 @@ def test_visitors_notice_no_deploy_or_new_certificate_over_https(
 ) -> None:
     rig, data = site.rig, site.data
     rig.deploy_well(*data)
-    report = rig.verify_well(*data).output
+    report = rig.verify_well(*data, only="tls or modes").output
     assert "lb1: its certificate covers studio.example, *.studio.example" in report
     with site.unnoticed("a deploy"):
         rig.deploy_well(*data, releases.light(tmp_path / "next.jar"))

@@ -11,7 +11,7 @@ from tenacity import retry, stop_after_delay, wait_fixed
 from tests.lab import releases
 from tests.lab.rig import APP, Rig
 
-pytestmark = pytest.mark.archives
+pytestmark = [pytest.mark.archives, pytest.mark.one_server]
 STATE, LOGS, CACHE = (f"/var/{kind}/{APP}" for kind in ("lib", "log", "cache"))
 SCRATCH = f"/var/cache/session-cluster/{APP}@*"
 JDK = "/opt/vendors-jdk"
@@ -74,8 +74,7 @@ def hardened(cluster: Rig) -> Iterator[Rig]:
     java = "$(dirname $(dirname $(readlink -f /usr/bin/java)))"
     try:
         cluster.run("app1", SMALL_TMP)
-        for host in ("app1", "app2"):
-            cluster.run(host, f"ln -sfn {java} {JDK}")
+        cluster.run("app1", f"ln -sfn {java} {JDK}")
         yield cluster
     finally:
         cluster.run("app1", USUAL_TMP)

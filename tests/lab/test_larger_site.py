@@ -43,6 +43,7 @@ def test_app_servers_are_updated_in_batches(larger: Rig, seen: Seen, tmp_path: P
     assert refused.exit_code == 1 and "or lower rolling_keep" in refused.output
 
 
+@pytest.mark.sweep
 @pytest.mark.in_place
 def test_deploy_rolls_back_batch_of_two_failed_servers(
     larger: Rig, seen: Seen, tmp_path: Path
@@ -85,12 +86,12 @@ def test_hotfix_is_deployed_without_dead_hosts(larger: Rig, seen: Seen, tmp_path
         with unnoticed(larger, seen, "a hotfix without dead hosts", WITHOUT_DEAD_HOSTS):
             output = larger.deploy_well(hotfix, WITHOUT_DEAD_HOSTS).output
         assert "App servers left: 2 of 3" in output and "Skips lb2:" in output
-        larger.verify_well(WITHOUT_DEAD_HOSTS)
+        larger.verify_well(WITHOUT_DEAD_HOSTS, only="sessions or healthy")
         assert larger.deploy_well(hotfix, WITHOUT_DEAD_HOSTS).changed == {}
     running = larger.releases()
     assert running["app3"] == before != running["app1"] == running["app2"]
     with unnoticed(larger, seen, "dead hosts are back and updated"):
         larger.deploy_well(hotfix)
     assert len(set(larger.releases().values())) == 1
-    larger.verify_well()
+    larger.verify_well(only="sessions")
     assert larger.deploy_well(hotfix).changed == {}

@@ -8,9 +8,9 @@ from tenacity import retry, retry_if_exception_type, stop_after_delay, wait_fixe
 from tests.lab.rig import APP, Rig
 from tests.lab.test_faults import wait_until_ready, wait_until_running
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
-HOSTS = {"lb1": "nginx", "app2": APP, "redis1": "redis-server"}
+HOSTS = {"lb1": "nginx", "app1": APP, "redis1": "redis-server"}
 # Long after systemd's default limit of five starts would have stopped the retries.
 LATE_SECONDS = 8
 SCRIPT = f"""#!/bin/sh
@@ -75,11 +75,11 @@ def test_services_start_by_themselves_once_network_is_available(late_network: Ri
         late_network.container(host).exec_run("systemctl reboot", detach=True)
     for host, unit in HOSTS.items():
         wait_until_running(late_network, host, unit, boots[host])
-    wait_until_ready(late_network, "app2")
+    wait_until_ready(late_network, "app1")
     wait_until_serving(late_network)
     for host in HOSTS:
         address = late_network.run(host, "getent ahostsv4 $(hostname) | cut -d' ' -f1 | uniq")
         assert address == "127.0.1.1\n", f"{host}: {address}"
     # Redis was started before its address existed, which is the case under test.
     assert int(late_network.run("redis1", "systemctl show -p NRestarts --value redis-server")) > 0
-    late_network.verify_well()
+    late_network.verify_well(only="ports or sessions")

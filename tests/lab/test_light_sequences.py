@@ -7,6 +7,7 @@ from tests.lab.sequences import SEQUENCES, assert_sessions_survive_and_slots_mat
 pytestmark = pytest.mark.light
 
 
-@pytest.mark.parametrize(("store", "events"), SEQUENCES)
+# The sweep has all of them, in test_sequences.py.
+@pytest.mark.parametrize(("store", "events"), SEQUENCES[:2])
 def test_sessions_survive_and_slots_match_the_model(settled, store, events, tmp_path):
     assert_sessions_survive_and_slots_match(settled, store, events, tmp_path)

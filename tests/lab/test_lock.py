@@ -39,20 +39,7 @@ def locked_hosts(cluster: Rig) -> list[str]:
     return [host for host in HOSTS if cluster.run(host, f"ls {STATE}/lock 2>/dev/null || true")]
 
 
-def test_second_deploy_is_refused_and_names_holder_of_lock(hosts: Rig) -> None:
-    with started_deploy(hosts, new_java_opts(), until=FIRST_TURN) as first:
-        assert locked_hosts(hosts) == list(HOSTS)
-        first.process.send_signal(signal.SIGSTOP)
-        second = hosts.deploy()
-        first.process.send_signal(signal.SIGCONT)
-        assert second.exit_code == 1
-        assert "another run holds the deploy lock (" in second.output
-        assert f"deploy of {APP}" in second.output
-        assert first.finish() == 0
-    assert locked_hosts(hosts) == []
-
-
-def test_second_deploy_waits_for_lock_and_names_its_holder(hosts: Rig) -> None:
+def test_second_deploy_is_refused_or_waits_and_names_holder_of_lock(hosts: Rig) -> None:
     java_opts = new_java_opts()
     with (
         started_deploy(hosts, java_opts, until=FIRST_TURN) as first,
@@ -60,9 +47,13 @@ def test_second_deploy_waits_for_lock_and_names_its_holder(hosts: Rig) -> None:
     ):
         # Otherwise it could end before the second one has started.
         first.process.send_signal(signal.SIGSTOP)
-        lines = second.lines()
+        assert locked_hosts(hosts) == list(HOSTS)
+        refused, lines = hosts.deploy(), second.lines()
         text = next((line for line in lines if "Waiting for the deploy lock" in line), "it ended")
         first.process.send_signal(signal.SIGCONT)
+        assert refused.exit_code == 1
+        assert "another run holds the deploy lock (" in refused.output
+        assert f"deploy of {APP}" in refused.output
         assert f": deploy of {APP} " in text and "for 120 s at most" in text
         assert first.finish() == 0
         assert any("No app server is restarted." in line for line in lines)
@@ -80,18 +71,6 @@ def test_simultaneous_deploys_both_succeed(hosts: Rig) -> None:
     assert locked_hosts(hosts) == []
 
 
-def test_next_deploy_takes_over_lock_of_killed_deploy(hosts: Rig) -> None:
-    with started_deploy(hosts, new_java_opts(), until=FIRST_TURN) as first:
-        first.send(signal.SIGKILL)
-    assert locked_hosts(hosts) == list(HOSTS)
-    outcome = hosts.deploy_well()
-    assert "the previous run ended without releasing the lock (" in outcome.output
-    assert locked_hosts(hosts) == []
-    assert {"abandoned", "succeeded"} <= {
-        str(line["outcome"]) for line in audit_log(hosts, "lb1")[-3:]
-    }
-
-
 def test_lock_of_another_machine_is_valid_until_its_lease_expires(hosts: Rig) -> None:
     with started_deploy(hosts, new_java_opts(), until=FIRST_TURN) as first:
         first.send(signal.SIGKILL)
@@ -103,7 +82,10 @@ def test_lock_of_another_machine_is_valid_until_its_lease_expires(hosts: Rig) ->
     assert "90 s after its last renewal" in refused.output
     for host in HOSTS:
         hosts.run(host, f"touch -d '95 seconds ago' {STATE}/lock")
-    assert "ended without releasing the lock" in hosts.deploy_well().output
+    assert "the previous run ended without releasing the lock (" in hosts.deploy_well().output
+    assert locked_hosts(hosts) == []
+    outcomes = {str(line["outcome"]) for line in audit_log(hosts, "lb1")[-3:]}
+    assert {"abandoned", "succeeded"} <= outcomes
 
 
 def test_unlock_frees_lock_and_its_deploy_changes_nothing_more(hosts: Rig) -> None:

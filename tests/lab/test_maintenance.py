@@ -7,7 +7,7 @@ from session_cluster.verify.target import Target
 from session_cluster.visits.clients import trusting
 from tests.lab.rig import ROLLOUT, Rig
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 RETRY_AFTER = "60"
 
@@ -23,13 +23,7 @@ def test_visitors_get_maintenance_page_and_operators_the_site(cluster: Rig, targ
     assert answers[visitor].headers["Retry-After"] == RETRY_AFTER
     assert "The site is being worked on" in answers[visitor].text
     assert cluster.deploy_well("maintenance=true", bypass).changed == {}
-    cluster.deploy_well()
-    assert get_page(cluster, visitor).status_code == 200
-
-
-def test_maintenance_ends_only_after_successful_deploy(cluster: Rig, target: Target) -> None:
-    visitor = target.visitor_addresses(target.cluster.lb[0])[0]
-    cluster.deploy_well("maintenance=true")
+    # It ends only after a successful deploy.
     failed = cluster.deploy("app_java_opts=-XX:NoSuchOption")
     assert failed.exit_code == 1
     assert get_page(cluster, visitor).status_code == 503

@@ -127,10 +127,11 @@ def test_release_that_breaks_the_schema_and_fails_is_reported_and_a_hotfix_repai
     assert_says(output, "::rename::library on app1: ran.", "on app1 fails the journey now")
     assert_says(output, "Visitors get errors. Deploy a release that works with this database")
     first = f"app_jar={library.folder}/library-none.jar"
-    verified = commands.verify(library.rig.topology, *library.data, first)
+    verified = commands.verify(library.rig.topology, *library.data, first, flags=["-k", "sessions"])
     assert verified.exit_code == 1 and "the app's error page" in verified.output, verified.output
     library.deploy("rename")
-    library.rig.verify_well(*library.data, f"app_jar={library.folder}/library-rename-none.jar")
+    repaired = f"app_jar={library.folder}/library-rename-none.jar"
+    library.rig.verify_well(*library.data, repaired, only="sessions")
 
 
 @pytest.mark.sweep
@@ -148,7 +149,11 @@ def test_next_run_completes_a_breaking_migration_whose_run_has_died(rig, site, t
 
 
 @pytest.mark.parametrize(
-    ("server", "migration", "survives"), [("postgresql", "add", True), ("mariadb", "rename", False)]
+    ("server", "migration", "survives"),
+    [
+        pytest.param("postgresql", "add", True, marks=pytest.mark.sweep),
+        ("mariadb", "rename", False),
+    ],
 )
 def test_check_says_whether_the_previous_release_survives(
     rig, tmp_path, server, migration, survives
@@ -165,6 +170,7 @@ def test_check_says_whether_the_previous_release_survives(
     assert json.loads(ended.stdout)["previous"]["survives"] is survives
 
 
+@pytest.mark.sweep
 def test_visitors_keep_their_sessions_if_servers_restart_in_turn(two_servers, site):
     data = ("session_profile=sticky", "restarts=in_place")
     assert_sessions_survive_migrations(site(two_servers, "mariadb", "flyway", *data))

@@ -16,7 +16,7 @@ NEWER = "redis1"
 @pytest.fixture(scope="module")
 def rig() -> Iterator[Rig]:
     """Yield new hosts; the second test needs the first one's deploy."""
-    yield from three_redis_hosts(light=True, suite="bookworm", newer=frozenset({NEWER}))
+    yield from three_redis_hosts(servers=1, light=True, suite="bookworm", newer=frozenset({NEWER}))
 
 
 @retry(stop=stop_after_delay(SETTLE_SECONDS), wait=wait_fixed(0.5), reraise=True)

@@ -90,7 +90,7 @@ def test_each_alert_fires_for_its_fault(rig: Rig, tmp_path: Path) -> None:
         rig.run(host, f"date -d '27 hours ago' '+backup_time %s' >{PATHS.state}/backups")
     expect("BackupOverdue")
     short = issue(rig.topology, "short", not_after=datetime.now(UTC) + timedelta(days=5))
-    rig.deploy_well(*data, *short.data, "without=app3")
+    rig.deploy_well(*data, *short.data, "without=app2")
     expect("CertificateExpires", "ServerOutOfRotation")
     rig.run("app1", f"echo '# edited' >>{PATHS.properties_file}")
     expect("Drift")

@@ -9,7 +9,7 @@ from session_cluster.run.gathering import OPENS_IPV6_SOCKET
 from session_cluster.verify.target import Target
 from tests.lab.rig import Rig
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 # Makes services fail like on such a kernel; processes started by sshd inherit the filter.
 FILTER = "/etc/systemd/system/service.d/no-ipv6.conf"
@@ -20,7 +20,7 @@ ADD_FILTER = (
 )
 REMOVE_FILTER = f"rm -f {FILTER} && systemctl daemon-reload && systemctl restart ssh"
 PRINT_ERROR_NUMBER = OPENS_IPV6_SOCKET.replace("exit 1", "print $!+0")
-# Restarts the app servers one after the other.
+# Restarts the app.
 OTHER_OPTIONS = "app_java_opts=-Dnothing=else"
 
 
@@ -38,7 +38,6 @@ def without_ipv6(cluster: Rig) -> Iterator[Rig]:
         # Running processes keep the filter until they are restarted.
         cluster.run("redis1", "systemctl restart redis-server")
         cluster.run("lb1", "systemctl restart nginx")
-        cluster.deploy_well()
 
 
 def test_deploy_and_verification_work_without_ipv6(without_ipv6: Rig, target: Target) -> None:

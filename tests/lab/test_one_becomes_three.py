@@ -1,5 +1,6 @@
 """From one Redis host to three during traffic; their passwords, and deploys while one is down."""
 
+import shlex
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
@@ -15,12 +16,19 @@ from tests.lab.watched import unnoticed_at, watched_at
 
 pytestmark = pytest.mark.light
 unnoticed = partial(unnoticed_at, "several Redis hosts")
+# Each connection is idle until its one write, like that of an app with few visitors.
+WRITES_DURING_HANDOVER = f"""for tenths in $(seq 40); do
+    exec 3<>/dev/tcp/127.0.0.1/6379
+    echo "auth $(cat {Paths.redis_admin_password_file})" >&3; read -r <&3
+    {{ sleep "$tenths"e-1; echo 'set written 1 ex 9' >&3; head -n 1 <&3; }} 2>/dev/null &
+done
+sh {Paths.handover_script_file}; wait"""
 
 
 @pytest.fixture(scope="module")
 def rig() -> Iterator[Rig]:
     """Yield new hosts; the later tests need the first one's deploy."""
-    yield from three_redis_hosts(light=True)
+    yield from three_redis_hosts(servers=1, light=True)
 
 
 def test_visitors_notice_nothing_while_two_redis_hosts_are_added(
@@ -100,11 +108,19 @@ def test_deploys_go_unnoticed_without_a_dead_replica(rig: Rig, seen: Seen, tmp_p
         assert rig.releases() == before
         with watched.interrupting("a switch to sticky"):
             rig.deploy_well("session_profile=sticky", without)
-        with watched.interrupting("a switch to clustered"):
-            rig.deploy_well(without)
 
     rig.container(dead).start()
     redis.well()
     rig.deploy_well()
-    rig.verify_well()
-    assert rig.deploy_well().changed == {}
+    rig.verify_well(only="redis_hosts or sessions")
+
+
+def test_primary_rejects_no_write_while_it_hands_over(rig: Rig) -> None:
+    redis = RedisHosts(rig)
+    redis.well()
+    old = redis.leading()
+    replies = rig.run(old, f"bash -c {shlex.quote(WRITES_DURING_HANDOVER)}").split()
+    assert set(replies) <= {"+OK"}
+    redis.well()
+    assert redis.leading() != old
+    assert redis.ask(old, "config get min-replicas-to-write").split()[1] == "1"

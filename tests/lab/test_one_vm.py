@@ -15,7 +15,6 @@ from tests.lab.installed import InstalledKit, add_lab_settings, init
 from tests.lab.regulars import regulars
 from tests.lab.rig import ACTIVE_UNIT, APP, CLOUD, WORKER, Rig, wait_until
 
-pytestmark = pytest.mark.archives
 SITE = "production.py"
 NOTES = f"journey={json.dumps(JOURNEY)}"
 STICKY = "session_profile=sticky"
@@ -53,38 +52,6 @@ def test_init_names_the_ports_that_are_closed_between_hosts(rig, tmp_path):
     assert "can't connect to port 80" in output
 
 
-def test_releases_on_one_vm_of_1_gb_keep_requests_and_sessions(kit, rig):
-    # As much as a real VM's kernel and services use.
-    rig.run("app1", "head -c 150M /dev/zero >/run/system")
-    for profile in ("sticky", "clustered"):
-        data = f"session_profile={profile}"
-        run(kit, "deploy -y", data)
-        run(kit, "drain -y", data, "allow_session_loss=true")
-        with regulars(rig):
-            output = run(kit, "deploy -y", data, "release_label=small")
-            run(kit, "rollback -y", data)
-        assert profile == "clustered" or "MB of memory are needed" in output, output
-    rig.run("app1", "rm /run/system")
-    kit.run("deploy", "-y", SITE)
-
-
-def test_host_that_runs_short_of_memory_stops_the_draining_slot(kit, rig):
-    for label in ("old", "new"):
-        run(kit, "deploy -y", STICKY, "restarts=side_by_side", f"release_label={label}")
-    rig.wait_for_archive("app1")
-    active = rig.slots()["active"]
-    # Takes memory in small steps until only one JVM is left.
-    hog = (
-        f"while (`pgrep -c -u {APP} java` > 1 && @taken < 2000) {{"
-        " `grep MemAvailable /proc/meminfo` =~ /(\\d+)/; my $free = $1 / 1024;"
-        ' push @taken, "x" x (($free > 160 ? 16 : $free > 40) << 20); select $a, $a, $a, 0.1 }'
-    )
-    rig.run("app1", f"perl -e '{hog}'")
-    wait_until(lambda: rig.slots() == {"active": active})
-    rig.run("app1", "journalctl | grep 'stops, because the host is short of memory'")
-    kit.run("deploy", "-y", SITE)
-
-
 def test_closed_port_is_the_only_failure_of_verify_and_status(kit, rig):
     with rig.in_cloud(replace(CLOUD, open_ports=(22,))):
         output = kit.run("verify", SITE, exit_code=1)
@@ -116,7 +83,6 @@ def test_printed_command_opens_the_hosts_own_firewall(kit, rig, block, undo):
 
 
 def test_update_of_a_library_restarts_no_service_of_the_site(kit, rig):
-    rig.wait_for_archive("app1")
     processes = f"systemctl show -p MainPID {ACTIVE_UNIT} nginx redis-server"
     before = rig.run("app1", processes)
     output = rig.run("app1", "apt-get install -qy --reinstall libc6")
@@ -128,27 +94,54 @@ def test_sudo_rs_gets_its_password_for_every_kind_of_command(kit, rig):
     rules, password = "/etc/sudoers.d/admin", {"SUDO": "open sesame"}
     rig.run("app1", f"echo admin:open sesame | chpasswd && sed -i s/NOPASSWD/PASSWD/ {rules}")
     try:
-        for command in ("deploy -y", "verify", "backup"):
+        for command in ("deploy -y", "verify -k test_hosts", "backup"):
             run(kit, command, "sudo_password_from=SUDO", "baseline=true", **password)
     finally:
         rig.run("app1", f"sed -i s/PASSWD/NOPASSWD/ {rules}")
+
+
+def test_releases_on_one_vm_of_1_gb_keep_requests_and_sessions(kit, rig):
+    # As much as a real VM's kernel and services use.
+    rig.run("app1", "head -c 150M /dev/zero >/run/system")
+    for profile in ("clustered", "sticky"):
+        data = f"session_profile={profile}"
+        run(kit, "deploy -y", data)
+        run(kit, "drain -y", data, "allow_session_loss=true")
+        with regulars(rig):
+            output = run(kit, "deploy -y", data, "release_label=small")
+            run(kit, "rollback -y", data)
+    assert "MB of memory are needed" in output, output
+    rig.run("app1", "rm /run/system")
+
+
+def test_host_that_runs_short_of_memory_stops_the_draining_slot(kit, rig):
+    run(kit, "deploy -y", STICKY, "restarts=side_by_side", "release_label=new")
+    active = rig.slots()["active"]
+    # Takes memory in small steps until only one JVM is left.
+    hog = (
+        f"while (`pgrep -c -u {APP} java` > 1 && @taken < 2000) {{"
+        " `grep MemAvailable /proc/meminfo` =~ /(\\d+)/; my $free = $1 / 1024;"
+        ' push @taken, "x" x (($free > 160 ? 16 : $free > 40) << 20); select $a, $a, $a, 0.1 }'
+    )
+    rig.run("app1", f"perl -e '{hog}'")
+    wait_until(lambda: rig.slots() == {"active": active})
+    rig.run("app1", "journalctl | grep 'stops, because the host is short of memory'")
 
 
 def test_newer_java_is_installed_for_a_jar_that_needs_it(kit, rig, tmp_path):
     jar = releases.for_java(tmp_path / "new.jar", 25)
     run(kit, "deploy -y", jar)
     assert "java-25" in rig.run("app1", f"systemctl show -p ExecStart {ACTIVE_UNIT}")
-    run(kit, "verify")
-    rig.wait_for_archive("app1")
+    run(kit, "verify -k packages")
     assert "Nothing was changed" in run(kit, "deploy -y", jar)
 
 
-@pytest.mark.parametrize("boot", ["2.7", "3.1"])
+@pytest.mark.parametrize("boot", ["2.7", pytest.param("3.1", marks=pytest.mark.sweep)])
 def test_older_spring_boot_works_in_both_profiles(kit, tmp_path, boot):
     app = (f"app_jar={notes(tmp_path, boot, 'redis')}", NOTES)
     for profile in ("sticky", "clustered"):
         run(kit, "deploy -y", *app, f"session_profile={profile}")
-        run(kit, "verify", *app, f"session_profile={profile}")
+        run(kit, "verify -k sessions", *app, f"session_profile={profile}")
     run(kit, "rotate -y", *app)
 
 
@@ -176,4 +169,4 @@ def test_second_server_is_one_line(kit, rig):
     with rig.in_cloud(replace(CLOUD, private_ports=(22,))):
         assert f"port 6379 from {private} to" in run(kit, "deploy -y", exit_code=1)
     run(kit, "deploy -y")
-    assert f"served by {rig.visible_address('app1')} and {public}" in run(kit, "verify")
+    assert f"served by {rig.visible_address('app1')} and {public}" in run(kit, "verify -k sessions")

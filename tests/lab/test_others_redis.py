@@ -8,7 +8,7 @@ import pytest
 from roles.redis.access import SYSTEM_CAS
 from tests.lab.rig import APP, SPRING, Rig
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 PASSWORD = "S/e+c=r&t-of-the-stranger"
 INVENTORY = """
 from lab.inventory import lab_groups
@@ -51,8 +51,7 @@ def external_redis(sticky: Rig) -> Iterator[str]:
         script += f" && cat >{name} <<'END' &&\n{text}\nEND\ntrue"
     sticky.run("redis1", f"{script} && systemd-run -q --unit=stranger redis-server /srv/stranger/c")
     ca_file = "/usr/local/share/ca-certificates/stranger.crt"
-    for server in ("app1", "app2"):
-        sticky.run(server, f"echo '{begin}{certificate}' >{ca_file} && update-ca-certificates")
+    sticky.run("app1", f"echo '{begin}{certificate}' >{ca_file} && update-ca-certificates")
     yield address
     sticky.deploy_well("session_profile=sticky")
     sticky.run("redis1", "systemctl stop stranger && rm -r /srv/stranger")
@@ -69,13 +68,13 @@ def test_external_redis_stores_sessions_without_ssh_access(
     assert refused.exit_code == 1 and "STRANGERS is missing or empty" in refused.output
     monkeypatch.setenv("STRANGERS", PASSWORD)
     deployed = sticky.deploy_well(*settings, inventory=inventory)
-    verified = sticky.verify_well(*settings, inventory=inventory)
+    verified = sticky.verify_well(*settings, inventory=inventory, only="sessions or healthy")
     assert "sessionAttr:uploadedImage contains exactly what the visitor sent" in verified.output
     assert PASSWORD not in deployed.output + verified.output
     # The health checks and the verification have removed their keys.
     cli = f"REDISCLI_AUTH='{PASSWORD}' redis-cli --user somebody -h {external_redis} -p 7000"
     cli += f" --tls --cacert {SYSTEM_CAS}"
-    assert sticky.run("app2", f"{cli} --scan").strip() == ""
-    assert sticky.run("app2", f"{cli} ping").strip() == "PONG"
+    assert sticky.run("app1", f"{cli} --scan").strip() == ""
+    assert sticky.run("app1", f"{cli} ping").strip() == "PONG"
     assert f"{external_redis}" in sticky.run("app1", f"grep REDIS_HOST /etc/{APP}/{APP}.env")
     assert sticky.deploy_well(*settings, inventory=inventory).changed == {}

@@ -97,6 +97,10 @@ def visit(rig, times):
             client.post("/note", content="a note")
 
 
+def test_healthy_site_is_ok(rig):
+    assert status(rig).startswith("OK")
+
+
 def test_site_down_tells_sites_apart_and_lasts(rig):
     cases = shlex.quote(Path(__file__).with_name("alerts.yml").read_text())
     script = f"printf %s {cases} >/tmp/alerts.yml && promtool test rules /tmp/alerts.yml 2>&1; true"
@@ -111,7 +115,6 @@ def test_outage_is_noticed(rig, outage):
     hosts, fault, cure, problem = OUTAGES[outage]
     visit(rig, 40)
     prometheus.write_metrics(rig, HOSTS)
-    assert status(rig).startswith("OK")
     wait_until(lambda: not alerts(rig), 60)
     try:
         for host in hosts:

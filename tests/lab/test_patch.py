@@ -1,37 +1,30 @@
 """Updates and reboots go unnoticed wherever there are two hosts of a kind."""
 
-import shlex
 from collections.abc import Iterator
 
 import pytest
 
-from session_cluster.cluster.paths import Paths
 from tests.lab.redis_hosts import RedisHosts
 from tests.lab.redundant_site import redundant_site
-from tests.lab.rig import APP, Rig, Seen
+from tests.lab.rig import APP, WORKER, Rig, Seen
 from tests.lab.test_virtual_ip import settings, wait_for_owner
-from tests.lab.updates import offer_kernel, outdate
+from tests.lab.updates import offer_kernel, outdate, without_debians_updates
 from tests.lab.watched import unnoticed_at
 
-pytestmark = pytest.mark.archives
 PATCH = {"script": "patch.py"}
-# Each connection is idle until its one write, like that of an app with few visitors.
-WRITES_DURING_HANDOVER = f"""for tenths in $(seq 40); do
-    exec 3<>/dev/tcp/127.0.0.1/6379
-    echo "auth $(cat {Paths.redis_admin_password_file})" >&3; read -r <&3
-    {{ sleep "$tenths"e-1; echo 'set written 1 ex 9' >&3; head -n 1 <&3; }} 2>/dev/null &
-done
-sh {Paths.handover_script_file}; wait"""
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def rig() -> Iterator[Rig]:
-    yield from redundant_site()
+    with Rig.of(f"session-test-patch{WORKER}", "bookworm", lbs=2, light=True).running() as rig:
+        rig.deploy_well(*settings(rig))
+        with without_debians_updates(rig):
+            yield rig
 
 
 @pytest.fixture
 def spring() -> Iterator[Rig]:
-    yield from redundant_site(light=False)
+    yield from redundant_site(servers=3, light=False)
 
 
 def boots(rig: Rig) -> dict[str, int]:
@@ -40,6 +33,7 @@ def boots(rig: Rig) -> dict[str, int]:
     }
 
 
+@pytest.mark.light
 def test_patch_stops_at_an_unhealthy_host_and_continues_later(rig: Rig, seen: Seen) -> None:
     data, holder = settings(rig), wait_for_owner(rig)
     offer_kernel(rig, "app1", "app2", holder)
@@ -59,19 +53,10 @@ def test_patch_stops_at_an_unhealthy_host_and_continues_later(rig: Rig, seen: Se
     assert rig.deploy_well(*data).changed == {}
 
 
-def test_primary_rejects_no_write_while_it_hands_over(rig: Rig) -> None:
-    redis = RedisHosts(rig)
-    redis.well()
-    old = redis.leading()
-    replies = rig.run(old, f"bash -c {shlex.quote(WRITES_DURING_HANDOVER)}").split()
-    assert set(replies) <= {"+OK"}
-    redis.well()
-    assert redis.leading() != old
-    assert redis.ask(old, "config get min-replicas-to-write").split()[1] == "1"
-
-
 @pytest.mark.sweep
+@pytest.mark.archives
 def test_updates_of_java_nginx_redis_and_the_kernel_go_unnoticed(spring: Rig, seen: Seen) -> None:
+    spring.run("app2", "dpkg --purge needrestart")
     data, archive = settings(spring), f"/opt/{APP}/current/app.jsa"
     for group, package in (
         ("lb", "nginx"),

@@ -6,19 +6,19 @@ import pytest
 
 from lab.commands import Outcome
 from tests.lab.rig import APP, Rig
-from tests.lab.updates import TOOLS
+from tests.lab.updates import TOOLS, without_debians_updates
 
 pytestmark = pytest.mark.light
-CLEAN = """rm -rf /srv/updates /etc/apt/sources.list.d/lab-* /run/reboot-required
-dpkg --purge --force-all lab-a lab-b lab-c lab-d; apt-get update -qq"""
+CLEAN = "rm -f /run/reboot-required; dpkg --purge --force-all lab-a lab-b lab-c lab-d"
 FOUR = "for each in a b c d; do build lab-$each 1; done; dpkg -i lab-*_1.deb\n"
 ONE_FIX = FOUR + "build lab-a 2; offer fixes Debian-Security lab-a_2.deb"
 
 
 @pytest.fixture
 def rig(deployed: Rig) -> Iterator[Rig]:
-    yield deployed
-    for host in ("app1", "app2", "redis1"):
+    with without_debians_updates(deployed):
+        yield deployed
+    for host in deployed.members("app"):
         deployed.run(host, CLEAN)
 
 

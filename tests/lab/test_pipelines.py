@@ -14,6 +14,7 @@ from lab.topology import PROJECT
 from tests.lab.installed import InstalledKit, build_wheel, write_site
 from tests.lab.rig import Rig
 
+pytestmark = pytest.mark.one_server
 PAGE = (PROJECT / "docs/pipelines.md").read_text(encoding="utf-8")
 GITHUB, GITLAB = map(yaml.safe_load, re.findall(r"```yaml\n(.+?)```", PAGE, re.DOTALL))
 # What GitHub's machines have.
@@ -33,7 +34,9 @@ def gitlab_script(key: str) -> tuple[str, dict[str, str]]:
     return "\n".join(job["script"]), {**job["variables"], "SSH_KEY": "/site/key"}
 
 
-@pytest.mark.parametrize("pipeline", [github_script, gitlab_script])
+@pytest.mark.parametrize(
+    "pipeline", [github_script, pytest.param(gitlab_script, marks=pytest.mark.sweep)]
+)
 def test_pipeline_deploys_and_reports(cluster: Rig, tmp_path: Path, pipeline: Any) -> None:
     site = tmp_path / "site"
     site.mkdir()

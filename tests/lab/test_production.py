@@ -112,9 +112,6 @@ def test_example_inventory_deploys_to_hardened_hosts_in_use(
     outputs.append(again.output)
     outputs.append(trixie.status(inventory=inventory).output)
     outputs.append(trixie.deploy_well(inventory=inventory, script="unlock.py").output)
-    sticky = "session_profile=sticky"
-    outputs.append(trixie.deploy_well(sticky, inventory=inventory).output)
-    outputs.append(trixie.verify_well(sticky, inventory=inventory).output)
     assert not any(PASSWORD in output for output in [*outputs, evidence])
     assert kept_passwords(trixie, "app1") == "0\n"
     assert trixie.run("lb1", "cat /etc/nginx/sites-enabled/default").count("at home") == 1

@@ -60,4 +60,4 @@ def test_connection_without_proxy_line_gets_no_response(site: Mirror) -> None:
 
 
 def test_verification_succeeds_with_proxy_protocol(site: Mirror) -> None:
-    site.app.verify_well()
+    site.app.verify_well(only="not test_hosts and not test_releases")

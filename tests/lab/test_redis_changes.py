@@ -9,7 +9,7 @@ from lab.ledger.traffic import Traffic
 from tests.lab.removal import ADMIN
 from tests.lab.rig import APP, Rig
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 CONFIGURE = "Configure Redis and wait until it answers"
 RESTART = "Redis on redis1 restarts"
@@ -77,4 +77,4 @@ def test_redis_password_changes_without_restart(cluster: Rig) -> None:
     cluster.run("redis1", f"rm /etc/redis/{APP}.password")
     cluster.deploy_well()
     assert redis_process(cluster) == before
-    cluster.verify_well()
+    cluster.verify_well(only="sessions")

@@ -33,7 +33,7 @@ def test_growing_to_three_hosts_goes_unnoticed(rig: Rig, seen: Seen, tmp_path: P
         rig.deploy_well(TLS)
     RedisHosts(rig).well()
     assert RedisHosts(rig).leading() == "redis2"
-    rig.verify_well(TLS)
+    rig.verify_well(TLS, only="test_redis or sessions or modes")
 
 
 # test_full_site.py kills the primary.
@@ -93,7 +93,7 @@ def test_shrinking_to_a_former_replica_goes_unnoticed(rig: Rig, seen: Seen, tmp_
     inventory = inventory_of_one(tmp_path, remaining)
     with unnoticed(rig, seen, "three hosts become one, a former replica"):
         rig.deploy_well(TLS, inventory=inventory)
-    rig.verify_well(TLS, inventory=inventory)
+    rig.verify_well(TLS, inventory=inventory, only="ports or sessions")
     assert rig.deploy_well(TLS, inventory=inventory).changed == {}
     assert rig.run(remaining, "systemctl is-enabled redis-sentinel || true").strip() == "disabled"
     assert rig.run("app1", f"ls /etc/systemd/system | grep -c {APP}-redis || true").strip() == "0"

@@ -1,5 +1,7 @@
 """TLS between the app and Redis is enabled, renewed and disabled without visitors noticing."""
 
+import pytest
+
 from roles.redis.app_environment import QUICK_CIPHER
 from session_cluster.cluster.paths import Paths
 from tests.lab.redis_hosts import ASK
@@ -18,14 +20,15 @@ CERTIFICATE_END = (
 )
 
 
+@pytest.mark.one_server
 def test_redis_tls_is_enabled_renewed_and_disabled_unnoticed(cluster: Rig, seen: Seen) -> None:
     process = cluster.run("redis1", "systemctl show -p MainPID --value redis-server")
     with unnoticed_at("TLS to Redis", cluster, seen, "enabled"):
         enabled = cluster.deploy_well(TLS)
     assert enabled.changed["Enable the Redis protocols that the app servers need"] == ["redis1"]
     assert cluster.deploy_well(TLS).changed == {}
-    verified = cluster.verify_well(TLS).output
-    assert "app2: can't connect without TLS to port 6379 of redis1" in verified
+    verified = cluster.verify_well(TLS, only="redis_tls").output
+    assert "app1: can't connect without TLS to port 6379 of redis1" in verified
     assert "Redis uses TLS; its certificate expires in 39" in verified
     cluster.run("redis1", ABOUT_TO_END)
     old_end = cluster.run("redis1", CERTIFICATE_END)
@@ -36,7 +39,7 @@ def test_redis_tls_is_enabled_renewed_and_disabled_unnoticed(cluster: Rig, seen:
     # The apps must reconnect, and support the cipher that is fast in a JVM that has just started.
     cluster.run("redis1", f"{ASK} config set tls-ciphersuites {QUICK_CIPHER}")
     cluster.run("redis1", f"{ASK} client kill type normal")
-    cluster.verify_well(TLS)
+    cluster.verify_well(TLS, only="sessions")
     with unnoticed_at("TLS to Redis", cluster, seen, "disabled"):
         cluster.deploy_well()
     assert cluster.deploy_well().changed == {}

@@ -8,7 +8,7 @@ from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
 from session_cluster.cluster.paths import Paths
 from tests.lab.rig import APP, Rig
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 ADMIN = f"REDISCLI_AUTH=$(cat {Paths.redis_admin_password_file}) redis-cli"
 NAMESPACE = "spring:session"

@@ -12,7 +12,7 @@ from tests.lab.rig import Rig, Seen
 from tests.lab.stranger import Stranger, journey, stranger
 from tests.lab.test_guestbook import GUEST, GUESTBOOK, logged_events
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 JAR = "tests/apps/guestbook/target/guestbook.jar"
 LOGIN = [*GUEST[:2], {"get": "/", "shows": "Guest book"}]

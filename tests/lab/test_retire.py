@@ -75,4 +75,4 @@ def test_removed_server_is_reported_retired_and_added_again(cluster: Rig, tmp_pa
     cluster.deploy_well()
     assert len(set(cluster.releases().values())) == 1
     assert cluster.started()["app1"] == started["app1"]
-    cluster.verify_well()
+    cluster.verify_well(only="sessions")

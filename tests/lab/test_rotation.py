@@ -28,7 +28,7 @@ def test_password_rotation_goes_unnoticed_and_revokes_old_passwords(
     assert refused(cluster, old)
     assert not [secret for secret in (*old.values(), *new.values()) if secret in rotated.output]
     assert cluster.deploy_well().changed == {}
-    cluster.verify_well()
+    cluster.verify_well(only="sessions or modes")
 
 
 @pytest.mark.in_place

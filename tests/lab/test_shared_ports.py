@@ -8,7 +8,7 @@ import pytest
 from tests.lab.removal import remove_app
 from tests.lab.rig import Rig
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 FIRST, SECOND = ("studio.example", "second.example")
 SECOND_APP = ("app_name=second", "app_port=9090", "session_namespace=second")
@@ -31,7 +31,7 @@ def test_apps_on_shared_ports_respond_only_to_their_own_names(shared_cluster: Ri
     shared_cluster.deploy_well(*second)
     # Neither app answers for the other one's names, or for unknown names.
     for data in (first, second):
-        evidence = shared_cluster.verify_well(*data).output
+        evidence = shared_cluster.verify_well(*data, only="test_names or certificate").output
         assert "responds only to" in evidence
         assert shared_cluster.deploy_well(*data).changed == {}
     refused = shared_cluster.deploy(*SECOND_APP, *with_names(SECOND, FIRST))

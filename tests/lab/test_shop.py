@@ -15,7 +15,7 @@ from tests.lab.removal import ADMIN
 from tests.lab.rig import Rig, Seen
 from tests.lab.stranger import Stranger, Written, journey, stranger
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 JAR = "tests/apps/shop/target/shop.jar"
 DATABASE = "/var/lib/shop/data/shop.mv.db"
@@ -70,7 +70,7 @@ def is_cached(shop: Stranger, item: str) -> bool:
 
 def test_new_release_of_the_shop_goes_unnoticed(shop: Stranger, password: str) -> None:
     outputs = [shop.deploy_well(flags=["-y", "--diff", "-vvv", "--debug"]).output]
-    verified = shop.verify_well().output
+    verified = shop.verify_well(only="sessions").output
     assert "the journey's last step always correct" in verified
     for attribute in ("SPRING_SECURITY_CONTEXT", "cart"):
         assert f"sessionAttr:{attribute}" in verified, verified
@@ -118,7 +118,7 @@ def test_shop_rolls_back_and_switches_to_sticky(shop: Stranger, password: str) -
     with shop.interrupting("a switch to sticky"):
         outputs.append(shop.deploy_well("session_profile=sticky").output)
     shop.verify_well("session_profile=sticky")
-    with shop.visitor_at("app2", PRODUCT) as visitor:
+    with shop.visitor_at("app1", PRODUCT) as visitor:
         visitor.arrive()
     assert is_cached(shop, visitor.name)
     assert_secret_is_protected(shop, password, outputs)

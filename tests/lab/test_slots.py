@@ -1,6 +1,7 @@
 """Blue-green rollouts with light app servers: units, ports, killed runs and other servers."""
 
 import json
+from itertools import cycle
 from pathlib import Path
 
 import pytest
@@ -37,7 +38,7 @@ def test_release_and_rollback_next_to_the_running_one_go_unnoticed(
         outcome = cluster.deploy_well(releases.light(tmp_path / "new.jar"))
         assert ports(cluster) == PORTS - port
         new = cluster.releases()["app1"]
-        cluster.verify_well()
+        cluster.verify_well(only="ports or releases")
         cluster.deploy_well(script="rollback.py")
     assert "blue-green, next to what runs there" in outcome.output
     assert_nothing_lost(traffic.totals)
@@ -76,16 +77,17 @@ def test_visitors_never_meet_a_release_that_fails(
     assert cluster.deploy_well().changed == {}
 
 
+@pytest.mark.one_server
 def test_site_with_one_server_stays_up(cluster: Rig, traffic: Traffic, tmp_path: Path) -> None:
-    cluster.deploy_well("without=app2")
     with traffic:
-        cluster.deploy_well(releases.light(tmp_path / "one.jar"), "without=app2")
+        cluster.deploy_well(releases.light(tmp_path / "one.jar"))
     assert_nothing_lost(traffic.totals)
     # With restarts in place, the servers return to their own port.
     cluster.deploy_well(IN_PLACE)
     assert ports(cluster) == {"8080"}
 
 
+@pytest.mark.one_server
 def test_status_logs_and_drop_ins_know_both_slots(sticky, tmp_path):
     folder, old = f"/etc/systemd/system/{APP}.service.d", sticky.releases()["app1"]
     options = r"[Service]\nExecStartPre=/bin/sh -c 'echo from a drop-in; sleep 1'\n"
@@ -99,10 +101,11 @@ def test_status_logs_and_drop_ins_know_both_slots(sticky, tmp_path):
     assert f": draining, {old}" in status and f": active, {new}" in status
     sticky.run("app1", f"journalctl -u {APP} | grep 'from a drop-in'")
     sticky.run("app1", f"journalctl -u '{APP}@*' | grep '/{new}.*from a drop-in'")
-    assert "its other slot is draining" in sticky.verify_well(*data).output
+    assert "its other slot is draining" in sticky.verify_well(*data, only="releases").output
     assert sticky.deploy_well(*data).changed == {}
 
 
+@pytest.mark.one_server
 def test_rollback_returns_at_once_to_a_release_that_still_runs(
     sticky: Rig, target: Target, tmp_path: Path, seen: Seen
 ) -> None:
@@ -117,6 +120,7 @@ def test_rollback_returns_at_once_to_a_release_that_still_runs(
     assert sticky.deploy_well(STICKY).changed == {}
 
 
+@pytest.mark.one_server
 def test_rollback_to_a_release_that_still_runs_needs_its_journey(sticky, tmp_path):
     sticky.deploy_well(releases.light(tmp_path / "kept.jar"), STICKY)
     before = sticky.started()
@@ -142,6 +146,7 @@ def test_app_that_cannot_run_twice_on_a_host_restarts_in_place(
 
 
 @pytest.mark.parametrize("profile", ["sticky", "clustered"])
+@pytest.mark.one_server
 def test_host_stops_a_draining_slot_after_its_last_session(cluster, tmp_path, profile):
     lasting = ("linger=1h", "session_timeout=10s")
     cluster.deploy_well(f"session_profile={profile}", *lasting)
@@ -166,18 +171,28 @@ def test_removed_server_keeps_its_visitors_and_added_one_moves_none(sticky, tmp_
 STEPS = ["Start", "Run the health checks", "Record as healthy", "Cut over", "Drain"]
 
 
-@pytest.mark.parametrize("then", ["deploy.py", "rollback.py"])
-def test_next_run_completes_after_a_kill_at_each_step(sticky, then):
+@pytest.mark.parametrize(
+    "scripts",
+    [
+        ("deploy.py", "rollback.py"),
+        pytest.param(("rollback.py", "deploy.py"), marks=pytest.mark.sweep),
+    ],
+    ids=" and ".join,
+)
+def test_next_run_completes_after_a_kill_at_each_step(sticky, scripts):
     with regulars(sticky) as visitors:
-        for number, step in enumerate(STEPS):
-            sticky.deploy_well(STICKY, f"release_label=good{number}")
+        for number, (step, then) in enumerate(zip(STEPS, cycle(scripts))):
+            if then == "rollback.py":
+                sticky.deploy_well(STICKY, f"release_label=good{number}")
             assert killed_at(sticky, step, STICKY, f"release_label=killed{number}")
             sticky.deploy_well(STICKY, script=then)
             visitors.assert_unharmed()
     converge(sticky, STICKY)
 
 
-@pytest.mark.parametrize("step", STEPS[1:4])
+@pytest.mark.parametrize(
+    "step", [STEPS[2], *(pytest.param(STEPS[n], marks=pytest.mark.sweep) for n in (1, 3))]
+)
 def test_site_serves_after_a_kill_and_reboots(cluster, step):
     assert killed_at(cluster, step, "release_label=killed")
     for name, unit in (("app1", APP), ("app2", APP), ("lb1", "nginx")):

@@ -6,11 +6,13 @@ from tests.lab import releases
 from tests.lab.interrupting import killed_at
 from tests.lab.regulars import regulars
 from tests.lab.rig import APP, wait_until
+from tests.lab.updates import without_debians_updates
 
 pytestmark = pytest.mark.light
-STICKY, ALONE = "session_profile=sticky", "without=app2"
+STICKY = "session_profile=sticky"
 
 
+@pytest.mark.one_server
 def test_rollback_works_while_the_release_keeps_crashing(sticky):
     before = sticky.started()
     with regulars(sticky):
@@ -27,6 +29,7 @@ def test_rollback_works_while_the_release_keeps_crashing(sticky):
     assert not any("crashes" in str(sticky.slots(name)) for name in before)
 
 
+@pytest.mark.one_server
 def test_crash_of_the_draining_slot_leaves_the_active_one_alone(sticky):
     sticky.deploy_well(STICKY, "release_label=next")
     before, process = sticky.started(), sticky.slots()["draining"]["process"]
@@ -36,16 +39,16 @@ def test_crash_of_the_draining_slot_leaves_the_active_one_alone(sticky):
     assert sticky.started() == before
 
 
+@pytest.mark.one_server
 def test_single_server_with_files_holds_requests_also_if_the_run_dies(sticky, tmp_path):
-    sticky.deploy_well(STICKY, ALONE)
     sticky.run("app1", f"touch /var/lib/{APP}/upload")
     try:
         with regulars(sticky) as visitors:
-            output = sticky.deploy_well(STICKY, ALONE, "release_label=files").output
+            output = sticky.deploy_well(STICKY, "release_label=files").output
             assert "app1 restarts in place: the app has files" in output
             assert "wait for one restart" in output
             bad = releases.light_that_answers_500(tmp_path / "bad.jar")
-            assert killed_at(sticky, "Run the health checks", STICKY, ALONE, bad)
+            assert killed_at(sticky, "Run the health checks", STICKY, bad)
             # They are served when the hosts have given up on the run.
             visitors.join()
     finally:
@@ -54,7 +57,7 @@ def test_single_server_with_files_holds_requests_also_if_the_run_dies(sticky, tm
 
 
 def test_patch_keeps_the_sessions_of_both_slots_over_a_reboot(sticky):
-    with regulars(sticky) as visitors:
+    with regulars(sticky) as visitors, without_debians_updates(sticky):
         sticky.deploy_well(STICKY, "release_label=patched")
         visitors.join()
         sticky.run("app1", "touch /run/reboot-required")

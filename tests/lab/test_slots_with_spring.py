@@ -10,11 +10,15 @@ from tests.lab import releases
 from tests.lab.regulars import regulars
 from tests.lab.rig import APP, wait_until
 
-STICKY, ALONE = "session_profile=sticky", "without=app2"
+STICKY = "session_profile=sticky"
+
+
+def faults_with(profile):
+    return STICKY, f"app_jar={FAULTS}", NOTES, f"spring_profiles={profile}", "readiness_path=/"
 
 
 def test_sessions_begun_with_401_survive_with_only_the_session_cookie(settled):
-    app = (STICKY, f"app_jar={FAULTS}", NOTES, "spring_profiles=unsaved", "readiness_path=/")
+    app = faults_with("unsaved")
     sticky, cookies = settled.after_a_deploy(*app, "release_label=first"), []
     for label in ("first", "second", "hotfix"):
         sticky.deploy_well(*app, f"release_label={label}")
@@ -28,17 +32,12 @@ def test_sessions_begun_with_401_survive_with_only_the_session_cookie(settled):
                 assert client.post("/challenge", headers={"Cookie": cookie}).status_code == 200
 
 
-@pytest.mark.parametrize("fault", ["unsaveable", "unserializable", "unloadable"])
+@pytest.mark.one_server
+@pytest.mark.parametrize(
+    "fault", [pytest.param("unsaveable", marks=pytest.mark.sweep), "unserializable", "unloadable"]
+)
 def test_sessions_that_a_restart_would_end_are_drained_or_counted(settled, fault, tmp_path):
-    profile = "unsaved" if fault == "unloadable" else fault
-    app = (
-        STICKY,
-        ALONE,
-        f"app_jar={FAULTS}",
-        NOTES,
-        f"spring_profiles={profile}",
-        "readiness_path=/",
-    )
+    app = faults_with("unsaved" if fault == "unloadable" else fault)
     sticky = settled.after_a_deploy(*app)
     new = releases.with_renamed_class(tmp_path / "new.jar", FAULTS, "faults/Pad", "Pod")
     with regulars(sticky, *app, lost=4) as visitors:
@@ -52,17 +51,10 @@ def test_sessions_that_a_restart_would_end_are_drained_or_counted(settled, fault
         assert ("Sessions that end: 5 on app1" in output) == (fault != "unloadable")
 
 
+@pytest.mark.one_server
 def test_app_with_a_log_file_runs_twice_only_for_sessions_that_cannot_be_loaded(settled, tmp_path):
     log = f'spring_properties={{"logging.file.name": "/var/log/{APP}/app.log"}}'
-    app = (
-        STICKY,
-        ALONE,
-        f"app_jar={FAULTS}",
-        NOTES,
-        "spring_profiles=unsaved",
-        "readiness_path=/",
-        log,
-    )
+    app = (*faults_with("unsaved"), log)
     sticky = settled.after_a_deploy(*app)
     new = releases.with_renamed_class(tmp_path / "new.jar", FAULTS, "faults/Pad", "Pod")
     with regulars(sticky, *app):

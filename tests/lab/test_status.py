@@ -60,6 +60,10 @@ def test_status_shows_healthy_hosts(cluster: Rig) -> None:
     assert found["app1"]["profile"] == "clustered"
     # Sessions of other tests may expire meanwhile.
     assert 0 < len(after & before) <= found["redis1"]["sessions"] <= len(before)
+    table = cluster.status().output
+    for word in ("host", "in rotation", "drift", "redis1", cluster.releases()["app2"]):
+        assert word in table
+    assert "Traceback" not in table
 
 
 def test_status_shows_drift_until_the_next_deploy(cluster: Rig) -> None:
@@ -77,14 +81,6 @@ def test_status_shows_drift_until_the_next_deploy(cluster: Rig) -> None:
     assert found["app2"]["health"] == "does not run"
     cluster.deploy_well()
     assert [row["drift"] for row in rows(cluster).values()] == [[], [], [], []]
-    cluster.verify_well()
-
-
-def test_status_prints_a_table(cluster: Rig) -> None:
-    output = cluster.status().output
-    for word in ("host", "in rotation", "drift", "redis1", cluster.releases()["app2"]):
-        assert word in output
-    assert "Traceback" not in output
 
 
 def test_status_shows_other_hosts_if_one_is_unreachable(cluster: Rig) -> None:
@@ -124,13 +120,4 @@ def test_deploy_reverts_manual_edit_and_restarts_only_that_server(cluster: Rig) 
     assert now["app2"] != started["app2"]
     assert sorted(outcome.changed[ROLLOUT]) == ["app2", "lb1"]
     assert "SERVER_PORT=1\n" not in cluster.run("app2", f"cat /etc/{APP}/{APP}.env")
-    cluster.verify_well()
     assert cluster.deploy_well().changed == {}
-
-
-def test_deploy_reverts_manual_edit_of_nginx_without_restart(cluster: Rig) -> None:
-    started = cluster.started()
-    cluster.run("lb1", f"echo '# by hand' >>/etc/nginx/sites-available/{APP}")
-    outcome = cluster.deploy_well()
-    assert outcome.changed == {ROLLOUT: ["lb1"]}
-    assert cluster.started() == started

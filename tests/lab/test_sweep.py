@@ -30,7 +30,7 @@ def test_profile_switch_continues_after_kill(cluster: Rig, target: Target, seen:
         seen(f"{profile} killed at {SECOND_TURN}", traffic)
         totals = traffic.totals
         assert (totals.failed, totals.wrong) == (0, 0), f"{profile}: {totals}"
-        cluster.verify_well(profile)
+        cluster.verify_well(profile, only="sessions")
 
 
 @pytest.mark.in_place

@@ -18,11 +18,11 @@ TLS_1_3 = {"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POL
 # Findings that are acceptable here, each with the reason.
 WAIVERS = {
     "cert_revocation": "the lab's authority keeps no list of what it has revoked",
-    "BREACH": "pages are compressed; the secrets in one are the app's to mask (docs/nginx.md)",
     "security_headers": "what an app's pages may do is the app's to say",
 }
-# Acceptable findings that only appear with some versions or on some machines.
+# Acceptable findings that only appear with some apps or versions, or on some machines.
 OCCASIONAL_WAIVERS = {
+    "BREACH": "pages are compressed; the secrets in one are the app's to mask (docs/nginx.md)",
     "cipher_order": "every cipher is a good one, so a phone may choose what it does fast (Mozilla)",
     "engine_problem": "the scanner can't ask for Russia's own ciphers, which nobody offers here",
     "secure_renego": "it asks without a name, and such a handshake is refused",

@@ -56,7 +56,11 @@ def test_second_app_does_not_affect_visitors_of_the_first(
         cluster.deploy_well(*SECOND, "session_profile=sticky")
         cluster.deploy_well(*SECOND, script="rollback.py")
         after = first_app(cluster)
-        list(pool.map(lambda app: cluster.verify_well(*app), (first, SECOND)))
+        list(
+            pool.map(
+                lambda app: cluster.verify_well(*app, only="sessions or healthy"), (first, SECOND)
+            )
+        )
     seen(
         "a second app is added while the first one rolls; then it fails, switches and rolls back",
         traffic,

@@ -10,7 +10,7 @@ from session_cluster.cluster.paths import Paths
 from tests.lab import releases
 from tests.lab.rig import ACTIVE_UNIT, APP, Rig, wait_until
 
-pytestmark = pytest.mark.archives
+pytestmark = [pytest.mark.archives, pytest.mark.one_server]
 HOME = f"/opt/{APP}"
 CURRENT = f"{HOME}/current"
 ARCHIVE = f"{CURRENT}/app.jsa"
@@ -68,7 +68,7 @@ def test_jar_that_does_not_start_is_unpacked_without_archive(cluster: Rig, tmp_p
     before = cluster.releases()["app1"]
     earlier = set(cluster.run("app1", f"ls {HOME}/releases").split())
     outcome = cluster.deploy(releases.that_does_not_start(tmp_path / "next.jar"))
-    assert outcome.exit_code == 1 and "The release failed on app1 and app2." in outcome.output
+    assert outcome.exit_code == 1 and "The release failed on app1." in outcome.output
     (installed,) = set(cluster.run("app1", f"ls {HOME}/releases").split()) - earlier
     assert cluster.releases()["app1"] == before
     files = cluster.run("app1", f"ls {HOME}/releases/{installed}").split()
@@ -78,9 +78,8 @@ def test_jar_that_does_not_start_is_unpacked_without_archive(cluster: Rig, tmp_p
 def test_release_is_unpacked_in_sandbox_and_unreadable_for_others(
     cluster: Rig, tmp_path: Path
 ) -> None:
-    start_lingering_archive_service(cluster, "app2")
+    start_lingering_archive_service(cluster, "app1")
     with unreadable_for_others(cluster, "app1"):
         cluster.deploy_well(releases.release(tmp_path / "unpacked.jar"))
-    for host in ("app1", "app2"):
-        assert_unpacked(cluster, host)
-        assert int(cluster.run(host, UNPACKED)) >= 2
+    assert_unpacked(cluster, "app1")
+    assert int(cluster.run("app1", UNPACKED)) >= 2

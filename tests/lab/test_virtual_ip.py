@@ -78,7 +78,7 @@ def wait_for_owner(rig: Rig) -> str:
 @pytest.fixture(scope="module")
 def rig(settled_two: Settled) -> Rig:
     """Provide two load balancers that share an address."""
-    settled_two.after_a_deploy()
+    settled_two.after_any_deploy()
     return settled_two.after_a_deploy(*settings(settled_two.rig))
 
 
@@ -103,7 +103,7 @@ def visited_meanwhile(rig: Rig, seen: Seen, fault: Fault, end: Fault) -> Totals:
 def test_release_goes_unnoticed_at_virtual_address(rig: Rig, seen: Seen, tmp_path: Path) -> None:
     owner = wait_for_owner(rig)
     assert rig.deploy_well(*settings(rig)).changed == {}
-    rig.verify_well(*settings(rig))
+    rig.verify_well(*settings(rig), only="virtual_ip or units")
     assert rig.status("--data", settings(rig)[0]).output.count("has the virtual address") == 1
     release = releases.light(tmp_path / "next.jar")
     with unnoticed(rig, seen, "a new release", *settings(rig)):

@@ -1,6 +1,6 @@
 """A Spring release that fails after its cutover is rolled back.
 
-test_watch_with_alarm.py has all cases with light app servers. The sweep repeats them here, for the
+test_watch_with_alarm.py has further cases with light app servers. The sweep has all of them, for the
 figures in docs/benchmarks.md.
 """
 
@@ -24,4 +24,4 @@ def test_faulty_release_is_rolled_back(settled, target, tmp_path, profile, fault
     rig = settled.after_a_deploy(*data)
     faulty = releases.with_fault(tmp_path / "faulty.jar", fault)
     assert_rolled_back(rig, target, PAGES, fault, tmp_path, *data, *faulty)
-    rig.verify_well(*data)
+    rig.verify_well(*data, only="healthy or releases")

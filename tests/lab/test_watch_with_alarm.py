@@ -1,25 +1,29 @@
-"""The watch rolls back each kind of faulty release, in both profiles; with light app servers."""
+"""The watch rolls back faulty releases in both profiles; with light app servers."""
 
 import pytest
 
 from tests.lab import releases
 from tests.lab.browsers import browsing
-from tests.lab.watching import SAID, assert_rolled_back
+from tests.lab.watching import assert_rolled_back
 
 pytestmark = pytest.mark.light
 STICKY = "session_profile=sticky"
 PAGES = ["/note", "/compose", "/note", "/note"]
 
 
-@pytest.mark.parametrize("fault", SAID)
-@pytest.mark.parametrize("data", [(), (STICKY,)], ids=["clustered", "sticky"])
+# test_watch.py has a failing page in `clustered`, and in the sweep each fault in each profile.
+@pytest.mark.parametrize(
+    ("data", "fault"),
+    [((), "crash"), ((STICKY,), "share")],
+    ids=["clustered-crash", "sticky-share"],
+)
 def test_faulty_release_is_rolled_back(settled, target, tmp_path, data, fault):
     rig = settled.after_a_deploy(*data)
     faulty = releases.light_with_fault(tmp_path / "faulty.jar", fault)
     assert_rolled_back(rig, target, PAGES, fault, tmp_path, *data, faulty)
     if fault == "crash":
         # The crash must not count against the release that serves again.
-        rig.verify_well(*data)
+        rig.verify_well(*data, only="healthy")
 
 
 @pytest.mark.in_place

@@ -9,7 +9,7 @@ from tests.lab.browsers import browsing
 from tests.lab.interrupting import started_deploy
 from tests.lab.rig import wait_until
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 WATCH = "Watch the release"
 
 
@@ -59,4 +59,4 @@ def test_release_stays_if_the_run_dies(cluster, tmp_path):
         deploy.send(signal.SIGKILL)
     wait_until(lambda: is_alone(cluster))
     assert cluster.releases() != before
-    cluster.verify_well(release)
+    cluster.verify_well(release, only="healthy or releases")

@@ -7,7 +7,7 @@ from tests.lab import releases
 from tests.lab.removal import ADMIN
 from tests.lab.rig import Rig
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 # The service that deletes cache entries looks for new prefixes only every few seconds.
 WAIT_FOR_PREFIX = "timeout 30 sh -c 'until pgrep -f price[s]: >/dev/null; do sleep 0.2; done'"

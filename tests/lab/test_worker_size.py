@@ -4,7 +4,7 @@ import pytest
 
 from tests.lab.rig import ROLLOUT, Rig
 
-pytestmark = pytest.mark.light
+pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
 NGINX_CONF = "/etc/nginx/nginx.conf"
 # Prints the checksum that the file has without the changes of the deploy.

@@ -1,5 +1,8 @@
 """Offer updates to lab hosts."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+
 from tests.lab.rig import Rig
 
 # `build NAME VERSION [FIELD]` makes a package from the folder NAME_VERSION, and `offer SOURCE LABEL
@@ -28,6 +31,26 @@ KERNEL = """build linux-image-lab 1; dpkg -i linux-image-lab_1.deb
 mkdir -p linux-image-lab-2_2/boot; touch linux-image-lab-2_2/boot/vmlinuz-2
 build linux-image-lab-2 2; build linux-image-lab 2 'Depends: linux-image-lab-2'
 offer kernel Debian-Security linux-image-*_2.deb"""
+
+# The only source that is left is for security updates, and offers none.
+HIDE_DEBIANS = """mkdir -p /root/debian /var/lib/apt/lab/partial
+mv /etc/apt/sources.list* /root/debian; mkdir /etc/apt/sources.list.d
+echo 'Dir::State::Lists "/var/lib/apt/lab";' >/etc/apt/apt.conf.d/lab-lists
+build lab-unused 1; offer unused Debian-Security lab-unused_1.deb"""
+RESTORE_DEBIANS = """rm -rf /srv/updates /var/lib/apt/lab /etc/apt/apt.conf.d/lab-lists
+rm -r /etc/apt/sources.list.d; mv /root/debian/* /etc/apt"""
+
+
+@contextmanager
+def without_debians_updates(rig: Rig) -> Iterator[None]:
+    """Hide Debian's sources, whose lists take apt seconds to read each time."""
+    for host in rig.topology.hosts:
+        rig.run(host.name, TOOLS + HIDE_DEBIANS)
+    try:
+        yield
+    finally:
+        for host in rig.topology.hosts:
+            rig.run(host.name, RESTORE_DEBIANS)
 
 
 def offer_kernel(rig: Rig, *hosts: str) -> None:
