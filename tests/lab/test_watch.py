@@ -1,7 +1,7 @@
 """A Spring release that fails after its cutover is rolled back.
 
-test_watch_with_alarm.py has further cases with light app servers. The sweep has all of them, for the
-figures in docs/benchmarks.md.
+test_watch_with_alarm.py has further cases with light app servers. The sweep has all of them, for
+the figures in docs/benchmarks.md.
 """
 
 from itertools import product
