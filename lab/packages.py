@@ -14,10 +14,9 @@ COMMON = (
 )
 # These cost CPU time, and do nothing that a test looks at: needrestart's scan after each run of
 # apt, systemd's generators (half of each daemon-reload), and sudo's account check and log line.
-# Bare hosts keep them.
+NO_SCAN = "rm /etc/apt/apt.conf.d/99needrestart"
 LEAN = (
-    "rm /etc/apt/apt.conf.d/99needrestart"
-    " && mkdir -p /etc/systemd/system-generators"
+    "mkdir -p /etc/systemd/system-generators"
     " && for each in $(ls /lib/systemd/system-generators); do"
     " ln -s /dev/null /etc/systemd/system-generators/$each; done"
     " && echo 'Defaults !pam_acct_mgmt, !log_allowed' >/etc/sudoers.d/lean"
@@ -33,7 +32,7 @@ OF_GROUP = {
 
 def ensure_common_image(bare: str, suite: str) -> str:
     """Return the tag of the image with the packages that several roles need. Raises LabError."""
-    return ensure_image_upon(bare, f"{suite}-common", f"{installing(*COMMON)} && {LEAN}")
+    return ensure_image_upon(bare, f"{suite}-common", f"{installing(*COMMON)} && {NO_SCAN}")
 
 
 def ensure_image_of_group(bare: str, suite: str, group: str) -> str:
@@ -41,4 +40,6 @@ def ensure_image_of_group(bare: str, suite: str, group: str) -> str:
     common = ensure_common_image(bare, suite)
     names, are_services = OF_GROUP[group]
     disabling = f" && systemctl disable --quiet {' '.join(names)}" if are_services else ""
-    return ensure_image_upon(common, f"{suite}-{group}", installing(*names) + disabling)
+    return ensure_image_upon(
+        common, f"{suite}-{group}", f"{installing(*names)}{disabling} && {LEAN}"
+    )

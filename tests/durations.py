@@ -1,4 +1,4 @@
-"""How long each test took in a committed run, which orders and divides the work."""
+"""Reads and writes the tests' durations, which order and divide the work."""
 
 from collections.abc import Mapping
 from functools import cache

@@ -1,4 +1,4 @@
-"""What a host has at the paths that are named after the app, and who has made it.
+"""Reads the files and folders that are named after the app, and tells whether the kit made them.
 
 Each text file of the kit says "Made by the deploy", in all released versions. The mark is written
 with the file, so there is no list that an interrupted run could leave behind or outdated.

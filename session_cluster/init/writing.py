@@ -1,7 +1,6 @@
 """Asks about a new site, writes its files, and checks the app and the hosts."""
 
-from collections.abc import Iterator, Mapping
-from os import environ
+from collections.abc import Mapping
 from os.path import lexists
 from pathlib import Path
 from shlex import quote
@@ -10,21 +9,15 @@ from tempfile import TemporaryDirectory
 import click
 
 from roles.app.artifact import Artifact
-from roles.app.configuration import Configuration
 from roles.app.dependencies import (
     actuator_starter,
-    keeps_own_sessions,
-    own_session_store,
     session_starters,
 )
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from session_cluster.cluster.cluster import GROUPS, Cluster, build_cluster
-from session_cluster.cluster.database import ddl_warnings
-from session_cluster.cluster.jar_checks import actuator_warnings, refuse_packaged_contradictions
-from session_cluster.cluster.journey import variables
-from session_cluster.cluster.redis_use import redis_warnings
 from session_cluster.init.addresses import find_addresses
+from session_cluster.init.advice import app_errors, explain_sticky, site_warnings
 from session_cluster.init.answers import (
     Answers,
     ask_artifact,
@@ -37,12 +30,10 @@ from session_cluster.init.answers import (
 from session_cluster.init.app import (
     description,
     is_fixed,
-    missing_libraries,
-    open_properties,
     own_places,
     own_profiles,
 )
-from session_cluster.init.database import LOCK_ADVICE, ask_database, job_sentences, missing_database
+from session_cluster.init.database import ask_database
 from session_cluster.init.files import Site, render_site
 from session_cluster.init.hosts import Hosts
 from session_cluster.init.readiness import deploy_error, host_errors
@@ -71,13 +62,13 @@ def write_site(inventory: Path, supplied: Mapping[str, str | None], adds_keys: b
     click.echo(description(artifact))
     site = _ask_site(answers, artifact)
     cluster = _read_like_a_deploy(site, inventory.name)
-    to_do = list(_app_errors(site, artifact, cluster))
+    to_do = list(app_errors(site, artifact, cluster))
     _write(site, inventory)
     (inventory.parent / "known_hosts").touch()
     click.echo(f"Wrote {inventory} and {settings}.")
     if not site.groups["redis"] and not answers.is_given("redis"):
-        _explain_sticky(artifact, cluster)
-    for line in [*_warnings(artifact, cluster), *to_do]:
+        explain_sticky(artifact, cluster)
+    for line in [*site_warnings(artifact, cluster), *to_do]:
         click.echo(f"\n{line}")
     # The hosts come last, because they may need an answer or take a while.
     for error in check_hosts(site, artifact, inventory, adds_keys, is_app_ready=not to_do):
@@ -137,52 +128,6 @@ def _read_like_a_deploy(site: Site, inventory: str) -> Cluster:
     with TemporaryDirectory(prefix="site-") as folder:
         _write(site.with_addresses(placeholders), Path(folder, inventory))
         return build_cluster(read_inventory(f"{folder}/{inventory}"))
-
-
-def _explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
-    if keeps_own_sessions(artifact):
-        click.echo(f"The sessions stay where {own_session_store(artifact)} stores them.")
-        return
-    for lines in missing_libraries(artifact, session_starters(artifact)):
-        click.echo(
-            "The app has no Spring Session, so its sessions are in memory (sticky), and a crash "
-            f"ends them. To use clustered later:\n{lines}"
-        )
-    clustered = cluster.settings.model_copy(update={"session_profile": "clustered"})
-    for warning in redis_warnings(artifact, clustered):
-        click.echo(f"In clustered: {warning}\n")
-
-
-def _warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
-    """Yield what to know about the site and its app, although it can be deployed."""
-    settings = cluster.settings
-    if settings.server_names:
-        yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": session-cluster docs tls'
-    yield from actuator_warnings(artifact, settings)
-    yield from missing_database(artifact, settings)
-    yield from ddl_warnings(artifact, settings)
-    configuration = Configuration(artifact, settings, {})
-    if jobs := list(job_sentences(artifact, configuration, len(cluster.app))):
-        yield "\n".join([*jobs, LOCK_ADVICE])
-
-
-def _app_errors(site: Site, artifact: Artifact, cluster: Cluster) -> Iterator[str]:
-    """Yield what to change in the app, in its settings and in this machine's environment."""
-    actuator = () if site.readiness_path else actuator_starter(artifact)
-    sessions = session_starters(artifact) if cluster.redis else ()
-    yield from missing_libraries(artifact, [*actuator, *sessions])
-    yield from open_properties(artifact)
-    try:
-        refuse_packaged_contradictions(artifact, cluster.settings)
-    except RefusedError as error:
-        yield str(error)
-    yield from redis_warnings(artifact, cluster.settings)
-    for name in variables(cluster.settings.journey):
-        if name not in environ:
-            yield f"Put the test user's password into the variable {name}."
-    for name in cluster.settings.app_secrets:
-        if name not in environ:
-            yield f"Put the database's password into the variable {name}."
 
 
 def check_hosts(

@@ -1,5 +1,6 @@
 """`session-cluster check` passes sound apps, and names the cause in faulty ones."""
 
+import fnmatch
 import json
 import os
 import subprocess
@@ -51,31 +52,41 @@ def test_sample_app_has_no_problem():
     assert 0 < session["attributes"]["uploadedImage"] < session["redis_bytes_per_request"]
 
 
-# For each profile: the stages in which the journey fails, and parts of the only cause.
+# For each profile: the stages in which the journey fails, and a pattern for each cause.
 EXPECTED = {
-    "unserializable": (["clustered"], "error serialization", "$Note.author holds a java.util.Opt"),
-    "unsaved": (["clustered"], "error unsaved", "POST / changes kit.faults.Pad.lines"),
-    "overwriting": ([], "error race: GET / sets", "kit.faults.Overwriting.read, line"),
-    "large": ([], "warning size", '"preview" has 2.0 MB'),
-    "field": (["clustered"], "warning state", "kit.faults.InField.NOTES"),
-    "file": (["clustered"], "warning state: Requests write files to ./notes/", "InFile.keep, line"),
-    "cache": (["clustered"], "warning state", 'the cache "notes" in memory'),
-    "cookie": ([], "error cookie", "theme: it has Domain=localhost"),
-    "redirect": (["sticky", "clustered"], "error redirect", "redirects to http://localhost:8080"),
-    "websocket": ([], "error websocket", "/chat opens at localhost, but answers 403"),
+    "unserializable": (["clustered"], ["error serialization*$Note.author holds a java.util.Opt*"]),
+    "unsaved": (["clustered"], ["error unsaved*POST / changes kit.faults.Pad.lines*"]),
+    "redirect": (["sticky", "clustered"], ["error redirect*redirects to http://localhost:8080*"]),
+    "state": (
+        ["clustered"],
+        [
+            "warning state*kit.faults.LocalState.NOTES*",
+            "warning state: Requests write files to ./notes/*LocalState.keep, line*",
+            'warning state*the cache "notes" in memory*',
+        ],
+    ),
+    "hidden": (
+        [],
+        [
+            "error race: GET / sets*kit.faults.Hidden.read, line*",
+            "error cookie*theme: it has Domain=localhost*",
+            "error websocket*/chat opens at localhost, but answers 403*",
+            'warning size*"preview" has 2.0 MB*',
+        ],
+    ),
 }
 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("fault", EXPECTED)
-def test_cause_of_a_fault_is_named(fault):
-    stages, start, cause = EXPECTED[fault]
+def test_cause_of_each_fault_is_named(fault):
+    stages, patterns = EXPECTED[fault]
     in_memory = 'spring_properties={"spring.cache.type": "simple"}'
     report = check(FAULTS, NOTES, f"spring_profiles={fault}", in_memory)
-    assert failed_stages(report) == stages
-    (line,) = causes(report)
-    assert line.startswith(start) and cause in line
-    assert report["passed"] == (fault == "large")
+    assert failed_stages(report) == stages and not report["passed"]
+    found = causes(report)
+    assert len(found) == len(patterns), found
+    assert [each for each in patterns if not fnmatch.filter(found, each)] == [], found
 
 
 @pytest.mark.thorough

@@ -1,4 +1,4 @@
-"""Give a lab host the listeners of a cloud image, with the real programs.
+"""Runs the network services of a cloud image on a lab host.
 
 They talk only to a provider's server (DHCP, DHCPv6, router advertisements, DNS), which runs in a
 network namespace of the same host, behind two further interfaces. It has no route to anywhere else.

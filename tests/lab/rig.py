@@ -47,6 +47,13 @@ SPRING = ("java_command=", f"app_jar={JAR_BOOT4}", "journey=[]")
 DEFAULT_CPU_SHARES = 1024
 JAR_BOOT3 = "sample-app/target-boot3/sample-app.jar"
 
+NOISE = ("/var/log", "/var/lib/sudo", "/var/lib/systemd", "/home/admin")
+# Docker creates /.dockerenv with the container. `docker diff` would take a second of CPU time.
+LIST_FILES = (
+    f"find / -xdev -ignore_readdir_race {' '.join(f'-path {path} -prune -o' for path in NOISE)}"
+    " -print -newercm /.dockerenv -printf 'changed %p\\n'"
+)
+
 
 def wait_until(condition: Callable[[], object], seconds: int = 240) -> None:
     """Wait for a condition, also on a host that is down for a while."""
@@ -171,18 +178,11 @@ class Rig(Lab):
         }
 
     def files(self) -> dict[str, set[str]]:
-        """Return the files that have changed on each host since its creation, except logs."""
+        """Return each host's files except logs, and which have changed since its creation."""
         for name in self.members("app"):
             self.wait_for_archive(name)
-        noise = ("/var/log", "/var/lib/sudo", "/run", "/var/lib/systemd", "/home/admin")
-        return {
-            host.name: {
-                entry["Path"]
-                for entry in self.container(host.name).diff() or []
-                if not entry["Path"].startswith(noise)
-            }
-            for host in self.topology.hosts
-        }
+        names = [host.name for host in self.topology.hosts]
+        return {name: set(self.run(name, LIST_FILES).splitlines()) for name in names}
 
     def session_keys(self) -> set[str]:
         """Return the keys of the sessions in Redis."""

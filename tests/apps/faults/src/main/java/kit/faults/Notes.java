@@ -6,7 +6,7 @@ import java.io.IOException;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 
-/** Keeps a visitor's note correctly. Each subclass adds one fault. */
+/** Keeps a visitor's note correctly. Each subclass adds faults. */
 abstract class Notes {
 
     @GetMapping("/")

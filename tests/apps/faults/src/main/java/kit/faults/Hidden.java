@@ -1,5 +1,8 @@
 package kit.faults;
 
+import jakarta.servlet.http.HttpServletResponse;
+import jakarta.servlet.http.HttpSession;
+import java.io.IOException;
 import org.springframework.context.annotation.Profile;
 import org.springframework.http.server.ServerHttpRequest;
 import org.springframework.web.bind.annotation.RestController;
@@ -9,12 +12,34 @@ import org.springframework.web.socket.config.annotation.WebSocketHandlerRegistry
 import org.springframework.web.socket.handler.TextWebSocketHandler;
 import org.springframework.web.socket.server.support.DefaultHandshakeHandler;
 
-/** Has two WebSockets, one of which only accepts pages from localhost. */
+/** Has four faults with which a journey still passes. */
 @RestController
-@Profile("websocket")
+@Profile("hidden")
 @EnableWebSocket
-class LocalSocket extends Notes implements WebSocketConfigurer {
+class Hidden extends Notes implements WebSocketConfigurer {
 
+    /** Sets an attribute in a request that only shows it. */
+    @Override
+    Object read(HttpSession session) throws IOException {
+        session.setAttribute("note", super.read(session));
+        return super.read(session);
+    }
+
+    /** Stores two megabytes with each note. */
+    @Override
+    void keep(HttpSession session, String text) throws IOException {
+        super.keep(session, text);
+        session.setAttribute("preview", new byte[2_000_000]);
+    }
+
+    /** Sets a cookie for localhost. */
+    @Override
+    void respond(HttpServletResponse response) throws IOException {
+        response.addHeader("Set-Cookie", "theme=dark; Domain=localhost");
+        super.respond(response);
+    }
+
+    /** One of the two WebSockets only accepts pages from localhost. */
     @Override
     public void registerWebSocketHandlers(WebSocketHandlerRegistry registry) {
         registry.addHandler(new TextWebSocketHandler(), "/news");

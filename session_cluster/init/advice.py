@@ -1,0 +1,73 @@
+"""Tells the user what to know about a new site, and what to change before its deploy."""
+
+from collections.abc import Iterator
+from os import environ
+
+import click
+
+from roles.app.artifact import Artifact
+from roles.app.configuration import Configuration
+from roles.app.dependencies import (
+    actuator_starter,
+    keeps_own_sessions,
+    own_session_store,
+    session_starters,
+)
+from roles.engine.errors import RefusedError
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.database import ddl_warnings
+from session_cluster.cluster.jar_checks import actuator_warnings, refuse_packaged_contradictions
+from session_cluster.cluster.journey import variables
+from session_cluster.cluster.redis_use import redis_warnings
+from session_cluster.init.app import (
+    missing_libraries,
+    open_properties,
+)
+from session_cluster.init.database import LOCK_ADVICE, job_sentences, missing_database
+from session_cluster.init.files import Site
+
+
+def explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
+    if keeps_own_sessions(artifact):
+        click.echo(f"The sessions stay where {own_session_store(artifact)} stores them.")
+        return
+    for lines in missing_libraries(artifact, session_starters(artifact)):
+        click.echo(
+            "The app has no Spring Session, so its sessions are in memory (sticky), and a crash "
+            f"ends them. To use clustered later:\n{lines}"
+        )
+    clustered = cluster.settings.model_copy(update={"session_profile": "clustered"})
+    for warning in redis_warnings(artifact, clustered):
+        click.echo(f"In clustered: {warning}\n")
+
+
+def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
+    """Yield what to know about the site and its app, although it can be deployed."""
+    settings = cluster.settings
+    if settings.server_names:
+        yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": session-cluster docs tls'
+    yield from actuator_warnings(artifact, settings)
+    yield from missing_database(artifact, settings)
+    yield from ddl_warnings(artifact, settings)
+    configuration = Configuration(artifact, settings, {})
+    if jobs := list(job_sentences(artifact, configuration, len(cluster.app))):
+        yield "\n".join([*jobs, LOCK_ADVICE])
+
+
+def app_errors(site: Site, artifact: Artifact, cluster: Cluster) -> Iterator[str]:
+    """Yield what to change in the app, in its settings and in this machine's environment."""
+    actuator = () if site.readiness_path else actuator_starter(artifact)
+    sessions = session_starters(artifact) if cluster.redis else ()
+    yield from missing_libraries(artifact, [*actuator, *sessions])
+    yield from open_properties(artifact)
+    try:
+        refuse_packaged_contradictions(artifact, cluster.settings)
+    except RefusedError as error:
+        yield str(error)
+    yield from redis_warnings(artifact, cluster.settings)
+    for name in variables(cluster.settings.journey):
+        if name not in environ:
+            yield f"Put the test user's password into the variable {name}."
+    for name in cluster.settings.app_secrets:
+        if name not in environ:
+            yield f"Put the database's password into the variable {name}."
