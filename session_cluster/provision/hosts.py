@@ -31,6 +31,16 @@ from session_cluster.run.gathering import fact_variables
 from session_cluster.run.run import Run
 
 
+@once
+def _forwarding_error(server: tuple[Run, Member]) -> str | None:
+    """Ask a server's sshd only once: paramiko mixes up the errors of two channels at a time."""
+    # Imported here because the HTTP client loads slowly, and most runs restart no server.
+    from session_cluster.visits.forwarding import forwarding_refusal
+
+    run, member = server
+    return forwarding_refusal(transport_of(run.host(member)), member.address, run.settings.app_port)
+
+
 def _obstacles(run: Run, member: Member) -> list[str]:
     """Return all reasons why the run can't work on a host."""
     cluster, facts = run.cluster, run.facts(member)
@@ -40,11 +50,7 @@ def _obstacles(run: Run, member: Member) -> list[str]:
     upload = None if run.decision.release in facts.whole else run.decision.artifact
     reasons = [*preflight_errors(cluster, member, facts, upload), _java_error(run, member)]
     if run.needs_update(member):
-        # Imported here because the HTTP client loads slowly, and most runs restart no server.
-        from session_cluster.visits.forwarding import forwarding_refusal
-
-        transport, port = transport_of(run.host(member)), run.settings.app_port
-        reasons.append(forwarding_refusal(transport, member.address, port))
+        reasons.append(_forwarding_error((run, member)))
     if run.work != "rollback":
         reasons.append(moved_redis(cluster, member, facts))
         reasons.append(lockout_error(run.settings, services(cluster, member), facts))
