@@ -79,7 +79,7 @@ supply-chain-tools:
 	@setup/venv.sh $(SUPPLY_CHAIN) setup/requirements/supply-chain.txt
 
 app-tests: browser $(SAMPLE_JAR) $(APP_JARS) $(OLD_BOOT_JARS) ## Test the sample app with Spring Boot 3 and 4, and in a browser
-	@$(PYTEST) -q $(REPORT) tests/apps tests/browser
+	@$(PYTEST) -q -m "not sweep" $(REPORT) tests/apps tests/browser
 
 unit: browser ## The tests that need no hosts
 	@$(PYTEST) -q -n 4 $(REPORT) tests/unit
@@ -102,7 +102,7 @@ $(REST_LABS):
 	@LABS_OF=$(@:rest-%=%) $(PYTEST) -q -m "not sweep" --part=rest$(QUARTER:%=/%) --lab=$(@:rest-%=%) $(REPORT) tests/lab
 
 rest-local:
-	@$(PYTEST) -q -n 2 --dist worksteal --part=rest$(QUARTER:%=/%) $(REPORT) tests/apps tests/browser tests/unit
+	@$(PYTEST) -q -n 2 --dist worksteal -m "not sweep" --part=rest$(QUARTER:%=/%) $(REPORT) tests/apps tests/browser tests/unit
 
 lab-images: set-up engine ## Build the images of the lab's hosts
 	@$(PYTHON) -m lab images
@@ -111,7 +111,7 @@ lab-tests: browser engine jars ## The tests that need lab hosts
 	@$(QUEUE) tests/lab
 
 sweep: browser engine jars ## Exhaustive tests, such as a kill at every step; takes hours
-	@$(PYTEST) -q -m sweep $(REPORT) tests/lab
+	@$(PYTEST) -q -m sweep $(REPORT) tests/lab tests/apps
 
 define app-jar
 tests/apps/$(1)/target/$(1).jar: tests/apps/$(1)/pom.xml $$(shell find tests/apps/$(1)/src -type f)

@@ -10,7 +10,7 @@ from tests.durations import UNIT, has_hosts, seconds_of
 from tests.lab.sharing import lab_of, needs_bare_hosts, starting_state
 
 # A shared lab's tests are divided into batches of about that many seconds. Each costs a new lab.
-LONGEST = 800
+LONGEST = 1200
 # Tests with these markers share a lab only with each other.
 OTHER_HOSTS = ("archives", "one_server")
 # Ends the name of a batch that runs JVMs.

@@ -90,6 +90,7 @@ def test_cause_of_each_fault_is_named(fault):
 
 
 @pytest.mark.thorough
+@pytest.mark.sweep
 def test_nothing_is_unsaved_if_the_repository_saves_what_is_read():
     mode = 'spring_properties={"spring.session.redis.save-mode": "on-get-attribute"}'
     report = check(FAULTS, NOTES, "spring_profiles=unsaved", mode)
@@ -109,6 +110,7 @@ def test_app_without_spring_session_learns_what_would_break(tmp_path):
 
 
 @pytest.mark.thorough
+@pytest.mark.sweep
 def test_shop_is_warned_of_its_database_and_of_concurrent_additions(monkeypatch):
     monkeypatch.setenv("SHOP_PASSWORD", "sesame-1234")
     report = check("tests/apps/shop/target/shop.jar", *SHOP)
@@ -118,6 +120,7 @@ def test_shop_is_warned_of_its_database_and_of_concurrent_additions(monkeypatch)
 
 
 @pytest.mark.thorough
+@pytest.mark.sweep
 def test_app_with_indexed_sessions_and_one_login_per_user_passes(monkeypatch):
     monkeypatch.setenv("GUESTBOOK_PASSWORD", "sesame-1234")
     assert check("tests/apps/guestbook/target/guestbook.jar", *GUESTBOOK)["passed"]
@@ -142,9 +145,8 @@ def test_interrupted_check_leaves_nothing_behind(tmp_path):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("boot", ["2.7", "3.1"])
-def test_older_spring_boot_passes(tmp_path, boot):
-    report = check(notes(tmp_path, boot, "redis"), NOTES)
+def test_oldest_spring_boot_passes(tmp_path):
+    report = check(notes(tmp_path, "2.7", "redis"), NOTES)
     assert report["passed"] and not failed_stages(report)
 
 

@@ -66,17 +66,14 @@ def test_added_column_is_survived_and_cannot_be_tested_twice(site):
 
 def test_renamed_column_is_an_error_if_a_deploy_would_keep_the_previous_release(site):
     data = ("--data=migrations=compatible", f"--data=spring_properties={json.dumps(LIQUIBASE)}")
+    # The previous release then answers with status 200, but that is its error page.
+    data += (f"--data={ERROR_PAGE}", f"--data=journey={json.dumps(WEAK_JOURNEY)}")
     arguments = (library(site / "new.jar", "rename"), "--previous=old.jar", *data)
     ended = check(site, *arguments)
     assert ended.returncode == 1 and "No, it fails the journey." in ended.stdout
+    assert "the app's error page" in ended.stdout
     assert "error [migration] After the new release has started, old.jar fails" in ended.stdout
     assert "already has db.changelog-master.yaml::rename" in check(site, *arguments).stderr
-
-
-def test_previous_release_that_shows_its_error_page_has_not_survived(site):
-    data = (f"--data={ERROR_PAGE}", f"--data=journey={json.dumps(WEAK_JOURNEY)}")
-    ended = check(site, library(site / "new.jar", "rename"), "--previous=old.jar", *data)
-    assert "No, it fails the journey." in ended.stdout and "the app's error page" in ended.stdout
 
 
 def test_database_that_does_not_answer_is_named(tmp_path):

@@ -20,7 +20,7 @@ from tests.lab.findings import write_findings
 from tests.lab.host_logs import last_lines, rigs_among
 from tests.lab.knocking import MATRIX
 from tests.lab.regulars import PATIENCE_SECONDS
-from tests.lab.rig import WORKER, Rig, Seen
+from tests.lab.rig import VISITORS, WORKER, Rig, Seen
 from tests.lab.settled import Settled
 from tests.lab.sharing import needs_bare_hosts
 from tests.lab.warm import WarmStarts
@@ -139,7 +139,8 @@ def _restarts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -
     """Let app servers restart in place, for tests with that marker."""
     if request.node.get_closest_marker("in_place"):
         monkeypatch.setenv("RESTARTS", "in_place")
-        # Their requests are held for a whole start, which is slow next to other labs.
+    if any(map(request.node.get_closest_marker, ("in_place", "one_server"))):
+        # Requests may be held for a whole start, which is slow next to other labs.
         monkeypatch.setattr(exchange, "TIMEOUT", httpx.Timeout(PATIENCE_SECONDS, connect=10))
 
 
@@ -185,7 +186,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
 
 
 def _reported(request: pytest.FixtureRequest, seen: Seen, target: Target) -> Iterator[Traffic]:
-    traffic = Traffic(target)
+    traffic = Traffic(target, VISITORS)
     yield traffic
     if traffic.is_over:
         seen(request.node.name, traffic)

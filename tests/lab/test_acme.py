@@ -16,7 +16,7 @@ from lab.ledger.traffic import Traffic
 from session_cluster.cluster.paths import Paths
 from session_cluster.verify.target import open_target
 from tests.lab.authority import DIRECTORY, Authority
-from tests.lab.rig import APP, WORKER, Rig, Seen
+from tests.lab.rig import APP, VISITORS, WORKER, Rig, Seen
 from tests.lab.test_status import read_rows
 
 NAME, ADDED, ELSEWHERE = "studio.example", "www.studio.example", "elsewhere.example"
@@ -114,7 +114,7 @@ def test_load_balancers_get_and_renew_their_own_acme_certificates(site: Site, se
     environment = commands.lab_environment(rig.topology)
     with (
         open_target(str(LAB_INVENTORY), site.data(NAME), environment) as target,
-        Traffic(target) as traffic,
+        Traffic(target, VISITORS) as traffic,
     ):
         for lb in authority.lbs:
             rig.run(lb, RENEW)

@@ -10,7 +10,7 @@ from lab.ledger.traffic import Traffic
 from session_cluster.verify.target import Target, open_target
 from session_cluster.visits.clients import trusting
 from tests.lab.held import HALF_A_BODY, HALF_A_HEAD, Door, Held, held
-from tests.lab.rig import SELF_SIGNED, Seen
+from tests.lab.rig import SELF_SIGNED, VISITORS, Seen
 from tests.lab.settled import Settled
 
 IDLE_CONNECTIONS, SLOW_CONNECTIONS = 10_000, 3_500
@@ -53,7 +53,7 @@ def test_visitors_are_served_despite_ten_thousand_idle_connections(
     sources = site.visitor_addresses(site.cluster.lb[-1])
     with connections_to(site, IDLE_CONNECTIONS, sources, asking=True) as idle:
         assert idle.ask() == IDLE_CONNECTIONS
-        with Traffic(site) as traffic:
+        with Traffic(site, VISITORS) as traffic:
             traffic.last(SECONDS)
         assert idle.closed() == []
         assert idle.ask() == IDLE_CONNECTIONS
@@ -69,7 +69,7 @@ def test_visitors_are_served_despite_slow_connections_of_one_address(
         connections_to(site, half, [SLOW_SOURCE], sending=HALF_A_HEAD) as slow_headers,
         connections_to(site, half, [SLOW_SOURCE], sending=HALF_A_BODY) as slow_uploads,
     ):
-        with Traffic(site) as traffic:
+        with Traffic(site, VISITORS) as traffic:
             while traffic.elapsed < SECONDS:
                 slow_headers.send("x")
                 # nginx closes connections that take too long to send their headers.

@@ -10,11 +10,11 @@ import pytest
 from tenacity import retry, retry_if_exception_type, retry_if_result, stop_after_delay, wait_fixed
 
 from lab.ledger.totals import Totals
-from lab.ledger.traffic import VISITORS, Traffic
+from lab.ledger.traffic import Traffic
 from session_cluster.verify.access_log import parse_log
 from session_cluster.verify.target import Target
 from session_cluster.visits.clients import trusting
-from tests.lab.rig import ACTIVE_UNIT, APP, Rig
+from tests.lab.rig import ACTIVE_UNIT, APP, VISITORS, Rig
 
 REDIS_DOWN_SECONDS = 20
 # Three times as long as a request waits for Redis; Lettuce's default is 60 s.

@@ -10,10 +10,10 @@ import pytest
 from lab.commands import Outcome
 from lab.ledger.kinds import HUGE, SLOW
 from lab.ledger.totals import Totals
-from lab.ledger.traffic import VISITORS, Traffic
+from lab.ledger.traffic import Traffic
 from session_cluster.verify.target import Target
 from tests.lab import releases
-from tests.lab.rig import Rig, Seen
+from tests.lab.rig import VISITORS, Rig, Seen
 from tests.lab.test_unnoticed import assert_nothing_lost
 
 pytestmark = pytest.mark.light
@@ -83,10 +83,11 @@ def test_restarts_in_place_go_unnoticed_in_clustered(
 
 
 @pytest.mark.in_place
+@pytest.mark.sweep
 def test_switches_of_the_profile_interrupt_visitors_at_most_twice_if_servers_restart_in_place(
     cluster: Rig, target: Target, seen: Seen
 ) -> None:
-    with Traffic(target) as traffic:
+    with Traffic(target, VISITORS) as traffic:
         began = time.monotonic()
         to_sticky = cluster.deploy_well(STICKY)
         ended = time.monotonic() - began
@@ -96,7 +97,7 @@ def test_switches_of_the_profile_interrupt_visitors_at_most_twice_if_servers_res
     last = traffic.totals.interrupted_at or 0
     assert last <= ended + NEXT_REQUEST_SECONDS, str(traffic.totals)
     assert re.search(r"Sessions that end: \d+ in Redis", to_sticky.output)
-    with Traffic(target) as traffic:
+    with Traffic(target, VISITORS) as traffic:
         to_clustered = cluster.deploy_well()
     seen("profile changed to clustered, in place", traffic)
     assert_interrupted_at_most_twice(traffic.totals)

@@ -15,7 +15,7 @@ from tests.browser.journey import journey
 from tests.browser.people import KINDS, arrive
 from tests.browser.person import Person, SessionLostError
 from tests.lab import releases
-from tests.lab.rig import Rig
+from tests.lab.rig import VISITORS, Rig
 from tests.lab.watched import INTERRUPTIONS
 
 STICKY = "session_profile=sticky"
@@ -59,6 +59,7 @@ def sessions_lost_during_deploy(rig: Rig, jar: str, *data: str) -> Counter[Perso
     return lost
 
 
+@pytest.mark.one_server
 def test_browser_journey_and_slow_uploads_continue_after_deploy_and_rollback(
     cluster: Rig, target: Target, tmp_path: Path
 ) -> None:
@@ -67,7 +68,7 @@ def test_browser_journey_and_slow_uploads_continue_after_deploy_and_rollback(
         steps = journey(arrive(browser, cluster.url, KINDS[0]))
         for _ in range(STEPS_BEFORE_DEPLOY):
             next(steps)
-        with Traffic(target, slow_senders=[SLOW_SENDER] * 4) as traffic:
+        with Traffic(target, VISITORS, slow_senders=[SLOW_SENDER] * 4) as traffic:
             cluster.deploy_well(releases.release(tmp_path / "next.jar"))
             assert cluster.releases() != before
             cluster.deploy_well(script="rollback.py")

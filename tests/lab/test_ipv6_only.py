@@ -9,7 +9,7 @@ from lab.ledger.traffic import Traffic
 from lab.network import machine_has_ipv6
 from lab.topology import PROJECT, Topology
 from session_cluster.verify.target import open_target
-from tests.lab.rig import JAR_BOOT3, WORKER, Rig, Seen
+from tests.lab.rig import JAR_BOOT3, VISITORS, WORKER, Rig, Seen
 from tests.lab.test_status import read_rows
 
 STICKY = "session_profile=sticky"
@@ -36,7 +36,7 @@ def test_cluster_works_with_only_ipv6(ipv6_cluster: Rig, seen: Seen) -> None:
     assert "served by app1 and app2" in ipv6_cluster.verify_well().output
     environment = commands.lab_environment(ipv6_cluster.topology)
     with open_target(str(PROJECT / commands.LAB_INVENTORY), environment=environment) as target:
-        with Traffic(target) as traffic:
+        with Traffic(target, VISITORS) as traffic:
             ipv6_cluster.deploy_well(jar, STICKY)
         seen("a change to sticky with only IPv6", traffic)
         totals = traffic.totals

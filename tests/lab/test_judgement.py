@@ -11,6 +11,7 @@ from lab.ledger.traffic import Traffic
 from tests.lab import releases
 from tests.lab.interrupting import started_deploy
 from tests.lab.rig import APP, JAVA_OPTS, Rig
+from tests.lab.test_unnoticed import assert_nothing_lost
 
 pytestmark = [pytest.mark.light, pytest.mark.in_place]
 
@@ -62,8 +63,7 @@ def test_deploy_rolls_back_first_server_if_second_one_fails(
     assert outcome.exit_code == 1
     assert "The release failed on app2." in outcome.output
     assert "Rolled back: app1." in outcome.output
-    assert traffic.totals.clean, str(traffic.totals)
-    assert traffic.totals.requests > 100
+    assert_nothing_lost(traffic.totals)
     assert cluster.releases() == before
     assert cluster.deploy_well(running).changed == {}
 

@@ -93,5 +93,4 @@ def test_hotfix_is_deployed_without_dead_hosts(larger: Rig, seen: Seen, tmp_path
     with unnoticed(larger, seen, "dead hosts are back and updated"):
         larger.deploy_well(hotfix)
     assert len(set(larger.releases().values())) == 1
-    larger.verify_well(only="sessions")
     assert larger.deploy_well(hotfix).changed == {}

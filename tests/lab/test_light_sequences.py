@@ -8,6 +8,6 @@ pytestmark = pytest.mark.light
 
 
 # The sweep has all of them, in test_sequences.py.
-@pytest.mark.parametrize(("store", "events"), SEQUENCES[:2])
+@pytest.mark.parametrize(("store", "events"), SEQUENCES[1:2])
 def test_sessions_survive_and_slots_match_the_model(settled, store, events, tmp_path):
     assert_sessions_survive_and_slots_match(settled, store, events, tmp_path)

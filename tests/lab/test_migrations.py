@@ -95,34 +95,39 @@ def assert_sessions_survive_migrations(library):
 
 @pytest.mark.parametrize(
     "kind",
-    ["postgresql flyway session_profile=clustered", "mariadb liquibase session_profile=sticky"],
+    [
+        "postgresql flyway session_profile=clustered",
+        pytest.param("mariadb liquibase session_profile=sticky", marks=pytest.mark.sweep),
+    ],
 )
 def test_visitors_keep_their_sessions_through_migrations(rig, site, kind):
     assert_sessions_survive_migrations(site(rig, *kind.split()))
 
 
-def test_watch_goes_back_across_a_migration_only_to_a_release_that_works(rig, site):
+STAYS = "The release stays, because the previous one fails with the migrated database"
+
+
+@pytest.mark.parametrize(
+    ("migration", "said"),
+    [pytest.param("add", "Rolled back: app1.", marks=pytest.mark.sweep), ("rename", STAYS)],
+    ids=["add", "rename"],
+)
+def test_watch_goes_back_across_a_migration_only_to_a_release_that_works(
+    rig, site, migration, said
+):
     library = site(rig, "postgresql", "flyway")
-    stays = "The release stays, because the previous one fails with the migrated database"
-    for migrations, said in ((["add"], "Rolled back: app1."), (["add", "rename"], stays)):
-        with (
-            open_target(str(LAB_INVENTORY), library.data, lab_environment(rig.topology)) as target,
-            browsing(target, ["/"]) as noted,
-        ):
-            output = library.deploy(
-                *migrations, broken="/", data=["watch_seconds=120"], exit_code=1
-            )
-        assert_says(
-            output, "GET /: ", said, "The database keeps these changes", "passes the journey"
-        )
-        assert noted.sessions_lost == 0
+    with (
+        open_target(str(LAB_INVENTORY), library.data, lab_environment(rig.topology)) as target,
+        browsing(target, ["/"]) as noted,
+    ):
+        output = library.deploy(migration, broken="/", data=["watch_seconds=120"], exit_code=1)
+    assert_says(output, "GET /: ", said, "The database keeps these changes", "passes the journey")
+    assert noted.sessions_lost == 0
 
 
 def test_release_that_breaks_the_schema_and_fails_is_reported_and_a_hotfix_repairs_it(rig, site):
     # The broken releases answer with status 200.
-    library = site(
-        rig, "postgresql", "liquibase", ERROR_PAGE, f"journey={json.dumps(WEAK_JOURNEY)}"
-    )
+    library = site(rig, "mariadb", "liquibase", ERROR_PAGE, f"journey={json.dumps(WEAK_JOURNEY)}")
     output = library.deploy("rename", broken="/loans", exit_code=1)
     assert_says(output, "::rename::library on app1: ran.", "on app1 fails the journey now")
     assert_says(output, "Visitors get errors. Deploy a release that works with this database")
@@ -148,12 +153,10 @@ def test_next_run_completes_a_breaking_migration_whose_run_has_died(rig, site, t
         wait_until(lambda: len(visitors.waits) > looks + 20)
 
 
+# tests/apps/test_check_database.py has both cases with H2.
+@pytest.mark.sweep
 @pytest.mark.parametrize(
-    ("server", "migration", "survives"),
-    [
-        pytest.param("postgresql", "add", True, marks=pytest.mark.sweep),
-        ("mariadb", "rename", False),
-    ],
+    ("server", "migration", "survives"), [("postgresql", "add", True), ("mariadb", "rename", False)]
 )
 def test_check_says_whether_the_previous_release_survives(
     rig, tmp_path, server, migration, survives
@@ -176,6 +179,7 @@ def test_visitors_keep_their_sessions_if_servers_restart_in_turn(two_servers, si
     assert_sessions_survive_migrations(site(two_servers, "mariadb", "flyway", *data))
 
 
+@pytest.mark.sweep
 def test_migration_outlasts_a_failure_on_the_second_server_and_breaks_the_previous_release(
     two_servers, site
 ):

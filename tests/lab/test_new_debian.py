@@ -10,7 +10,7 @@ from lab.ledger.traffic import Traffic
 from lab.topology import Topology
 from session_cluster.verify.target import open_target
 from tests.lab.redis_hosts import RedisHosts
-from tests.lab.rig import WORKER, Rig, Seen
+from tests.lab.rig import VISITORS, WORKER, Rig, Seen
 
 NEW = "lb2 app3 app4 redis4 redis5 redis6"
 STOP = "systemctl disable --now redis-server && systemctl disable --now redis-sentinel"
@@ -41,7 +41,7 @@ def test_site_moves_from_debian_12_to_13(rig: Rig, tmp_path: Path, seen: Seen) -
 
     old = inventory("lb1 app1 app2 redis1 redis2 redis3")
     rig.deploy_well(inventory=old)
-    with open_target(str(old)) as target, Traffic(target, most_seconds=3600) as traffic:
+    with open_target(str(old)) as target, Traffic(target, VISITORS, most_seconds=3600) as traffic:
         assert "docs/patching.md" in refusal(NEW + " app1")
         at_once = rig.deploy_well(inventory=inventory(f"{NEW} lb1"), flags=["--dry"])
         assert "replace the hosts role by role" in at_once.output

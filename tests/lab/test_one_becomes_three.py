@@ -84,6 +84,7 @@ def test_password_rotation_goes_unnoticed_without_full_copies(rig: Rig, seen: Se
     assert rig.deploy_well().changed == {}
 
 
+@pytest.mark.sweep
 def test_deploys_go_unnoticed_without_a_dead_replica(rig: Rig, seen: Seen, tmp_path: Path) -> None:
     redis, before = RedisHosts(rig), rig.releases()
     redis.well()

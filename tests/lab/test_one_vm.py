@@ -103,13 +103,13 @@ def test_sudo_rs_gets_its_password_for_every_kind_of_command(kit, rig):
 def test_releases_on_one_vm_of_1_gb_keep_requests_and_sessions(kit, rig):
     # As much as a real VM's kernel and services use.
     rig.run("app1", "head -c 150M /dev/zero >/run/system")
-    for profile in ("clustered", "sticky"):
-        data = f"session_profile={profile}"
-        run(kit, "deploy -y", data)
-        run(kit, "drain -y", data, "allow_session_loss=true")
-        with regulars(rig):
-            output = run(kit, "deploy -y", data, "release_label=small")
-            run(kit, "rollback -y", data)
+    with regulars(rig):
+        run(kit, "deploy -y", "release_label=small")
+    run(kit, "deploy -y", STICKY)
+    run(kit, "drain -y", STICKY, "allow_session_loss=true")
+    with regulars(rig):
+        output = run(kit, "deploy -y", STICKY, "release_label=small")
+        run(kit, "rollback -y", STICKY)
     assert "MB of memory are needed" in output, output
     rig.run("app1", "rm /run/system")
 
@@ -145,6 +145,7 @@ def test_older_spring_boot_works_in_both_profiles(kit, tmp_path, boot):
     run(kit, "rotate -y", *app)
 
 
+@pytest.mark.sweep
 def test_failed_health_check_shows_its_root_cause(kit, tmp_path):
     jar = notes(tmp_path, "3.1", "redis", "factory")
     output = run(kit, "deploy -y", f"app_jar={jar}", NOTES, exit_code=1)

@@ -67,6 +67,10 @@ OUTAGES = {
     # The last one, because it counts for ten minutes.
     "an app keeps crashing": (["app2"], f"{CRASH}; {CRASH}", "true", "has crashed 2 times"),
 }
+# Each of these is found by the same probe as another outage.
+SIMILAR = ("no route to the apps", "the apps hang", "Redis waits for a replica")
+# The verification reports what the status finds, so one outage for each group is enough.
+VERIFIED = ("nginx has another port", "Redis is read-only", "an app keeps crashing")
 
 
 @pytest.fixture(scope="module")
@@ -110,7 +114,10 @@ def test_site_down_tells_sites_apart_and_lasts(rig):
     )
 
 
-@pytest.mark.parametrize("outage", OUTAGES)
+@pytest.mark.parametrize(
+    "outage",
+    [pytest.param(each, marks=[pytest.mark.sweep] * (each in SIMILAR)) for each in OUTAGES],
+)
 def test_outage_is_noticed(rig, outage):
     hosts, fault, cure, problem = OUTAGES[outage]
     visit(rig, 40)
@@ -120,12 +127,14 @@ def test_outage_is_noticed(rig, outage):
         for host in hosts:
             rig.run(host, fault)
         visit(rig, 20 * (problem == "requests have failed"))
-        said, verified = status(rig), commands.verify(rig.topology, *DATA, flags=["-k", "healthy"])
+        said = status(rig)
+        if outage in VERIFIED:
+            verified = commands.verify(rig.topology, *DATA, flags=["-k", "healthy"])
+            assert verified.exit_code == 1 and problem in verified.output, verified.output
         prometheus.write_metrics(rig, HOSTS)
         wait_until(lambda: alerts(rig), 60)
-        print(f"visitors, {outage}: {said} | verify: {verified.exit_code} | {sorted(alerts(rig))}")
+        print(f"visitors, {outage}: {said} | {sorted(alerts(rig))}")
     finally:
         for host in hosts:
             rig.run(host, cure)
     assert problem in said and not said.startswith("OK")
-    assert verified.exit_code == 1 and problem in verified.output, verified.output

@@ -71,6 +71,7 @@ def test_new_passwords_and_certificate_go_unnoticed(rig: Rig, seen: Seen) -> Non
     assert rig.deploy_well(TLS).changed == {}
 
 
+@pytest.mark.sweep
 def test_restart_of_all_redis_hosts_goes_unnoticed(rig: Rig, seen: Seen) -> None:
     redis = RedisHosts(rig)
     # This restarts each host in turn, the primary too.

@@ -9,7 +9,7 @@ from tests.lab.sequences import SEQUENCES, assert_sessions_survive_and_slots_mat
     ("store", "events"),
     [
         pytest.param("clustered", "sticky sticky rollback clustered", marks=pytest.mark.core),
-        # test_light_sequences.py has the first two with light app servers.
+        # test_light_sequences.py has the second one with light app servers.
         *(pytest.param(*each, marks=pytest.mark.sweep) for each in SEQUENCES),
     ],
 )

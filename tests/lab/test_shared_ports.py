@@ -43,6 +43,7 @@ def test_apps_on_shared_ports_respond_only_to_their_own_names(shared_cluster: Ri
     assert "or set server_names for both apps" in unnamed.output
 
 
+@pytest.mark.sweep
 def test_app_without_names_keeps_deploying_after_one_with_names_has_joined(shared_cluster):
     second = (*SECOND_APP, *with_names(SECOND))
     shared_cluster.deploy_well(*second)

@@ -12,7 +12,7 @@ from session_cluster.verify.target import Target
 from tests.lab import releases
 from tests.lab.interrupting import converge, killed_at
 from tests.lab.regulars import regulars
-from tests.lab.rig import APP, Rig, Seen, wait_until
+from tests.lab.rig import APP, VISITORS, Rig, Seen, wait_until
 from tests.lab.test_faults import rebooted
 from tests.lab.test_health_checks import IMPATIENT
 from tests.lab.test_unnoticed import assert_nothing_lost
@@ -25,9 +25,9 @@ PORTS = {"8080", "18080"}
 
 
 def ports(rig: Rig) -> set[str]:
-    """Return the ports at which the app servers' instances listen."""
+    """Return the ports of the first server's instances; another server may be a slot ahead."""
     script = "ss -Hltn | sed -n 's/.*:\\(1\\?8080\\) .*/\\1/p'"
-    return {port for name in rig.members("app") for port in rig.run(name, script).split()}
+    return set(rig.run("app1", script).split())
 
 
 def test_release_and_rollback_next_to_the_running_one_go_unnoticed(
@@ -110,7 +110,7 @@ def test_rollback_returns_at_once_to_a_release_that_still_runs(
     sticky: Rig, target: Target, tmp_path: Path, seen: Seen
 ) -> None:
     before = sticky.started()
-    with Traffic(target) as traffic:
+    with Traffic(target, VISITORS) as traffic:
         sticky.deploy_well(releases.light(tmp_path / "regretted.jar"), STICKY)
         outcome = sticky.deploy_well(STICKY, script="rollback.py")
     seen("release and rollback, sticky", traffic)

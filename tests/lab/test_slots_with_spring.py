@@ -34,7 +34,11 @@ def test_sessions_begun_with_401_survive_with_only_the_session_cookie(settled):
 
 @pytest.mark.one_server
 @pytest.mark.parametrize(
-    "fault", [pytest.param("unsaveable", marks=pytest.mark.sweep), "unserializable", "unloadable"]
+    "fault",
+    [
+        "unserializable",
+        *(pytest.param(each, marks=pytest.mark.sweep) for each in ("unsaveable", "unloadable")),
+    ],
 )
 def test_sessions_that_a_restart_would_end_are_drained_or_counted(settled, fault, tmp_path):
     app = faults_with("unsaved" if fault == "unloadable" else fault)

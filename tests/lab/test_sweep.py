@@ -13,7 +13,7 @@ from lab.ledger.traffic import Traffic
 from session_cluster.verify.target import Target
 from tests.lab import releases
 from tests.lab.interrupting import converge, killed_at
-from tests.lab.rig import Rig, Seen
+from tests.lab.rig import VISITORS, Rig, Seen
 from tests.lab.test_slots import ports
 
 pytestmark = pytest.mark.light
@@ -24,7 +24,7 @@ SECOND_TURN = "Check that the others respond: app1"
 @pytest.mark.in_place
 def test_profile_switch_continues_after_kill(cluster: Rig, target: Target, seen: Seen) -> None:
     for profile in (STICKY, CLUSTERED):
-        with Traffic(target) as traffic:
+        with Traffic(target, VISITORS) as traffic:
             assert killed_at(cluster, SECOND_TURN, profile)
             converge(cluster, profile)
         seen(f"{profile} killed at {SECOND_TURN}", traffic)
@@ -40,7 +40,7 @@ def test_deploy_killed_during_health_check_goes_unnoticed(
     before = cluster.releases()["app1"]
     # The page answers 500, so the health check of the server repeats until smoke_timeout.
     data = (releases.light_that_answers_500(tmp_path / "on-trial.jar"), "smoke_timeout=120")
-    with Traffic(target) as traffic:
+    with Traffic(target, VISITORS) as traffic:
         assert killed_at(cluster, "Run the health checks", *data)
         traffic.last(2)
         converge(cluster)
@@ -55,7 +55,7 @@ def test_rolling_deploy_continues_after_kill_at_any_step(
 ) -> None:
     for step in count(1):
         jar = releases.light(tmp_path / f"release{step}.jar")
-        with Traffic(target) as traffic:
+        with Traffic(target, VISITORS) as traffic:
             name = killed_at(cluster, step, jar)
             converge(cluster, jar)
         seen(f"rolling deploy killed at {step} {name}", traffic)
@@ -72,7 +72,7 @@ def test_profile_switches_continue_after_kill_at_any_step(
     for step in count(1):
         names = []
         for profile in (STICKY, CLUSTERED):
-            with Traffic(target) as traffic:
+            with Traffic(target, VISITORS) as traffic:
                 names.append(killed_at(cluster, step, profile))
                 converge(cluster, profile)
             totals = traffic.totals

@@ -9,7 +9,7 @@ from lab.ledger.traffic import Traffic
 from session_cluster.cluster.paths import Paths
 from session_cluster.verify.target import Target
 from tests.lab.removal import remove_app
-from tests.lab.rig import ACTIVE_UNIT, APP, JAVA_OPTS, Rig, Seen
+from tests.lab.rig import ACTIVE_UNIT, APP, JAVA_OPTS, VISITORS, Rig, Seen
 
 pytestmark = pytest.mark.light
 
@@ -48,7 +48,7 @@ def test_second_app_does_not_affect_visitors_of_the_first(
 ) -> None:
     cluster, alone = cluster_with_second_app, first_app(cluster_with_second_app)
     first = (OPTIONS,)
-    with Traffic(target, visitors=12) as traffic, ThreadPoolExecutor(2) as pool:
+    with Traffic(target, VISITORS) as traffic, ThreadPoolExecutor(2) as pool:
         # Both deploys run at the same time, and take turns on shared hosts.
         at_once = list(pool.map(lambda app: cluster.deploy(*app), (first, SECOND)))
         before = first_app(cluster)

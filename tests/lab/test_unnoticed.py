@@ -12,7 +12,7 @@ from lab.ledger.totals import Totals
 from lab.ledger.traffic import Traffic
 from session_cluster.verify.target import Target
 from tests.lab import releases
-from tests.lab.rig import Rig, Seen
+from tests.lab.rig import VISITORS, Rig, Seen
 
 STICKY = "session_profile=sticky"
 # Ends the turn of a release that never gets ready, and limits the start of the restored one.
@@ -21,9 +21,11 @@ READINESS = "readiness_timeout=45"
 
 def assert_nothing_lost(totals: Totals) -> None:
     assert totals.clean, str(totals)
-    assert totals.requests > 100
+    assert totals.requests > 3 * VISITORS
 
 
+# test_one_vm.py has this with one server.
+@pytest.mark.sweep
 @pytest.mark.in_place
 def test_restarts_in_place_go_unnoticed_in_sticky(
     sticky: Rig, sticky_traffic: Traffic, tmp_path: Path
@@ -67,7 +69,7 @@ def test_redis_stalls_of_one_second_cause_no_errors(
 ) -> None:
     stall = "timeout 1 tail -f /dev/null"
     # With enough visitors, some send a request early in a stall and wait for most of it.
-    with Traffic(target) as traffic:
+    with Traffic(target, 3 * VISITORS) as traffic:
         for _ in range(3):
             process = "$(systemctl show -p MainPID --value redis-server)"
             cluster.run("redis1", f"kill -STOP {process}; {stall}; kill -CONT {process}")

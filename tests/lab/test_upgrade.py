@@ -134,7 +134,7 @@ def test_upgrade_keeps_the_two_instances_of_format_2(site, tmp_path):
     [
         pytest.param("ed41728", LIGHT, CLUSTERED, marks=pytest.mark.sweep, id="ed41728-clustered"),
         pytest.param("7b47fce", LIGHT, CLUSTERED, marks=pytest.mark.sweep, id="7b47fce-clustered"),
-        pytest.param("fa9026a", LIGHT, STICKY, id="fa9026a-sticky"),
+        pytest.param("fa9026a", LIGHT, STICKY, marks=pytest.mark.sweep, id="fa9026a-sticky"),
         pytest.param("16bd434", ONE_OF_EACH, CLUSTERED, id="16bd434-clustered"),
     ],
 )

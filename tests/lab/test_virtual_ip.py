@@ -29,7 +29,7 @@ from tests.lab.lb_faults import (
     unfreeze,
     unfreeze_host,
 )
-from tests.lab.rig import Rig, Seen
+from tests.lab.rig import VISITORS, Rig, Seen
 from tests.lab.settled import Settled
 from tests.lab.watched import unnoticed_at
 
@@ -87,7 +87,7 @@ def visited_meanwhile(rig: Rig, seen: Seen, fault: Fault, end: Fault) -> Totals:
     owner = wait_for_owner(rig)
     environment = commands.lab_environment(rig.topology)
     with open_target(str(LAB_INVENTORY), settings(rig), environment) as target:
-        with Traffic(target) as traffic:
+        with Traffic(target, VISITORS) as traffic:
             traffic.last(2)
             fault(rig, owner)
             traffic.last(OVER)

@@ -1,7 +1,7 @@
 """A Spring release that fails after its cutover is rolled back.
 
-test_watch_with_alarm.py has further cases with light app servers. The sweep has all of them, for
-the figures in docs/benchmarks.md.
+These give the figures in docs/benchmarks.md. The watch reads only nginx's log and systemd, so
+test_watch_with_alarm.py has each fault with light app servers.
 """
 
 from itertools import product
@@ -12,13 +12,10 @@ from tests.lab import releases
 from tests.lab.watching import SAID, assert_rolled_back
 
 PAGES = ["/image", "/compose", "/image/raw", "/image"]
-FIRST, *OTHERS = product(["clustered", "sticky"], SAID)
 
 
-@pytest.mark.parametrize(
-    ("profile", "fault"),
-    [FIRST, *(pytest.param(*each, marks=pytest.mark.sweep) for each in OTHERS)],
-)
+@pytest.mark.sweep
+@pytest.mark.parametrize(("profile", "fault"), list(product(["clustered", "sticky"], SAID)))
 def test_faulty_release_is_rolled_back(settled, target, tmp_path, profile, fault):
     data = ["session_profile=sticky"] * (profile == "sticky")
     rig = settled.after_a_deploy(*data)

@@ -11,7 +11,7 @@ STICKY = "session_profile=sticky"
 PAGES = ["/note", "/compose", "/note", "/note"]
 
 
-# test_watch.py has a failing page in `clustered`, and in the sweep each fault in each profile.
+# The next test has a failing page; the sweep has each fault in each profile (test_watch.py).
 @pytest.mark.parametrize(
     ("data", "fault"),
     [((), "crash"), ((STICKY,), "share")],

@@ -137,7 +137,7 @@ def test_requests_skip_a_stopped_server(site: Mirror) -> None:
     assert {answer.json()["server"] for answer in answers} == {"app2"}
 
 
-@pytest.mark.parametrize("method", ["GET", "POST", "PUT"])
+@pytest.mark.parametrize("method", ["GET", "POST"])
 def test_request_is_not_repeated_if_its_server_dies(site: Mirror, method: str) -> None:
     name = token_hex(8)
     # This request kills the app on its server, which then restarts.

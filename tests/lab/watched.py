@@ -7,9 +7,9 @@ from typing import ClassVar
 
 from lab import commands
 from lab.commands import LAB_INVENTORY
-from lab.ledger.traffic import VISITORS, Traffic
+from lab.ledger.traffic import Traffic
 from session_cluster.verify.target import Target, open_target
-from tests.lab.rig import Rig, Seen
+from tests.lab.rig import VISITORS, Rig, Seen
 
 # The most sessions that a visitor may lose when the session profile changes.
 INTERRUPTIONS = 2

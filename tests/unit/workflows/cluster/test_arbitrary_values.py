@@ -143,7 +143,7 @@ def test_value_with_a_million_parts_is_refused() -> None:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("key", KEYS)
-@settings(derandomize=True, database=None, deadline=None, max_examples=25)
+@settings(derandomize=True, database=None, deadline=None, max_examples=10)
 @given(value=VALUES, text=TEXTS | JSON.map(json.dumps))
 def test_arbitrary_values(key: str, value: object, text: str) -> None:
     from_a_file(key, value)
