@@ -45,7 +45,7 @@ JAR_BOOT4 = "sample-app/target/sample-app.jar"
 # Deploys Spring to hosts that are configured for light app servers.
 SPRING = ("java_command=", f"app_jar={JAR_BOOT4}", "journey=[]")
 DEFAULT_CPU_SHARES = 1024
-# Each kind of visitor for each of two servers. The lab's usual forty take half a processor.
+# Enough for each common kind and one rare one. The lab's usual forty take half a processor.
 VISITORS = 12
 JAR_BOOT3 = "sample-app/target-boot3/sample-app.jar"
 
