@@ -12,12 +12,12 @@ from xdist.workermanage import WorkerController
 
 from tests.batches import JVM
 
-# With more, JVMs take so long to start on two processors that deploys time out.
+# Two labs with JVMs keep two processors busy. More work next to them only makes them time out.
 WORKERS_WITH_JVMS = 2
 
 
 class Queue(LoadScopeScheduling):
-    """A worker takes the next batch; only the first workers take those with JVMs."""
+    """A worker takes the next batch; the third one starts when those with JVMs have ended."""
 
     def __init__(self, config: pytest.Config, log: Producer, plan: Path) -> None:
         super().__init__(config, log)
@@ -30,14 +30,24 @@ class Queue(LoadScopeScheduling):
     def _split_scope(self, nodeid: str) -> str:
         return self._batch_of[nodeid]
 
+    def _jvms_are_left(self) -> bool:
+        return any(
+            batch.endswith(JVM) and not all(ended.values())
+            for work in (self.workqueue, *self.assigned_work.values())
+            for batch, ended in work.items()
+        )
+
     def _assign_work_unit(self, node: WorkerController) -> None:
-        takes_jvms = node in self.nodes[:WORKERS_WITH_JVMS]
-        for batch in self.workqueue:
-            if takes_jvms or not batch.endswith(JVM):
-                self.workqueue.move_to_end(batch, last=False)
-                super()._assign_work_unit(node)
-                return
-        node.shutdown()
+        if node in self.nodes[:WORKERS_WITH_JVMS] or not self._jvms_are_left():
+            super()._assign_work_unit(node)
+
+    def mark_test_complete(
+        self, node: WorkerController, item_index: int, duration: float = 0
+    ) -> None:
+        """Also offer work to the workers that are waiting."""
+        super().mark_test_complete(node, item_index, duration)
+        for waiting in self.nodes[WORKERS_WITH_JVMS:]:
+            self._reschedule(waiting)
 
 
 class Queueing:

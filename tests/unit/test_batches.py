@@ -40,7 +40,7 @@ FILES = {
     "lab/test_b.py": "def test_b(cluster): ...",
     "lab/test_c.py": f"{LIGHT}def test_c(cluster): assert False, 'the cause'",
     **{f"lab/test_own_{name}.py": "def test_own(): ..." for name in "abcdef"},
-    "unit/test_quick.py": "def test_quick(): ...",
+    **{f"unit/test_quick_{number}.py": "def test_quick(): ..." for number in range(20)},
 }
 
 
@@ -60,7 +60,7 @@ def run(folder, workers):
         text=True,
         check=False,
     )
-    assert "1 failed, 10 passed" in ended.stdout, ended.stdout + ended.stderr
+    assert "1 failed, 29 passed" in ended.stdout, ended.stdout + ended.stderr
     return (folder / "diary").read_text().splitlines(), (folder / "run.log").read_text()
 
 
@@ -69,14 +69,15 @@ def test_lab_lasts_for_its_batch_whose_tests_are_ordered_by_starting_state(tmp_p
     spring, light = ["up", "test_a", "test_b", "test_a_sticky", "down"], ["up", "test_c", "down"]
     assert diary == [f"gw0 {line}" for line in spring + light]
     assert "AssertionError: the cause" in log
-    assert "11/11" in log.splitlines()[-1] and "test_quick" in log.splitlines()[-1]
+    assert "30/30" in log.splitlines()[-1] and "test_quick" in log.splitlines()[-1]
     durations = (tmp_path / "run.durations").read_text().splitlines()
     assert durations[0].split()[1] == "tests/lab/test_a.py::test_a"
 
 
-def test_only_two_workers_run_jvms(tmp_path):
+def test_third_worker_starts_after_the_last_test_with_a_jvm(tmp_path):
     _, log = run(tmp_path, 3)
     results = [line.split() for line in log.splitlines() if " load " in line]
-    assert len({words[5] for words in results}) == 3
-    with_jvms = [words for words in results if not words[-1].endswith(("test_c", "test_quick"))]
-    assert len({words[5] for words in with_jvms}) == 2
+    workers = [words[5] for words in results]
+    has_jvm = [not words[-1].endswith(("test_c", "test_quick")) for words in results]
+    end = len(has_jvm) - has_jvm[::-1].index(True)
+    assert (len(set(workers[:end])), len(set(workers))) == (2, 3)
