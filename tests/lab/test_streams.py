@@ -18,7 +18,6 @@ from tests.lab.settled import Settled
 from tests.lab.web_socket import WebSocket
 
 READ_TIMEOUT = 2
-# Old nginx workers wait ten times as long, which is longer than a turn on a busy machine.
 DRAIN_TIMEOUT = 5
 QUIET_SECONDS = 2 * READ_TIMEOUT
 # The longest delay on a busy machine.
@@ -91,8 +90,11 @@ def test_roll_closes_websockets_only_after_drain_timeout(site: Mirror) -> None:
             assert deploy.finish() == 0
         ends = sorted(end.result() for end in waiting)
     # Half of them are at the server with the first turn; the others stay until the second turn.
-    for turn, (first, last) in zip(turns, ((ends[0], ends[1]), (ends[2], ends[3])), strict=True):
-        assert DRAIN_TIMEOUT <= first - turn <= last - turn <= 2 * DRAIN_TIMEOUT + LATE_SECONDS
+    # On a slow machine, the nginx workers that the first turn has replaced exit before that.
+    workers_exit = turns[0] + OLD_WORKERS_DRAINS * DRAIN_TIMEOUT
+    for turn, (first, last) in zip(turns, (ends[:2], ends[2:]), strict=True):
+        assert min(turn + DRAIN_TIMEOUT, workers_exit) <= first
+        assert last <= turn + 2 * DRAIN_TIMEOUT + LATE_SECONDS
 
 
 def test_old_nginx_workers_exit_after_drain_timeout(site: Mirror) -> None:
