@@ -45,10 +45,10 @@ KINDS = (
     *(Kind(SMALL, fresh=True), Kind(LARGE), Kind(TINY, fresh=True)),
 )
 # One visitor in ten is of these kinds. This resembles most sites, and two labs on one machine can't
-# handle more.
+# handle more. Small crowds get only the first one, because HUGE pictures take much CPU time.
 RARE = (
-    *(Kind(HUGE, fresh=True, rate=SLOW), Kind(HUGE)),
     *(Kind(LARGE, rate=SLOW // 4), Kind(HUGE, fresh=True)),
+    *(Kind(HUGE, fresh=True, rate=SLOW), Kind(HUGE)),
 )
 RARITY = 10
 

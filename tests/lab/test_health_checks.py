@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 
 from lab.commands import Outcome
-from lab.ledger.kinds import HUGE, SLOW
 from lab.ledger.totals import Totals
 from lab.ledger.traffic import Traffic
 from session_cluster.verify.target import Target
@@ -21,7 +20,7 @@ IN_PLACE = pytest.mark.in_place
 STICKY = "session_profile=sticky"
 IMPATIENT = ("smoke_timeout=2", "session_gate_timeout=2")
 # Visitors notice a lost session only with their next request, after the current download.
-NEXT_REQUEST_SECONDS = 6 + HUGE[-1] / SLOW
+NEXT_REQUEST_SECONDS = 11
 # By the health check that stops it.
 BAD = {
     "start": lambda file: "app_java_opts=-XX:NoSuchOption",
