@@ -145,8 +145,9 @@ def test_interrupted_check_leaves_nothing_behind(tmp_path):
 
 
 @pytest.mark.thorough
-def test_oldest_spring_boot_passes(tmp_path):
-    report = check(notes(tmp_path, "2.7", "redis"), NOTES)
+@pytest.mark.parametrize("boot", ["2.7", pytest.param("3.1", marks=pytest.mark.sweep)])
+def test_older_spring_boot_passes(tmp_path, boot):
+    report = check(notes(tmp_path, boot, "redis"), NOTES)
     assert report["passed"] and not failed_stages(report)
 
 

@@ -24,10 +24,14 @@ STICKY = "session_profile=sticky"
 PORTS = {"8080", "18080"}
 
 
-def ports(rig: Rig) -> set[str]:
-    """Return the ports of the first server's instances; another server may be a slot ahead."""
+def ports(rig: Rig) -> list[set[str]]:
+    """Return the ports of each server's instances; one server may be a slot ahead."""
     script = "ss -Hltn | sed -n 's/.*:\\(1\\?8080\\) .*/\\1/p'"
-    return set(rig.run("app1", script).split())
+    return [set(rig.run(name, script).split()) for name in rig.members("app")]
+
+
+def each_server_has_one_instance(rig: Rig) -> bool:
+    return all(len(of_server) == 1 for of_server in ports(rig))
 
 
 def test_release_and_rollback_next_to_the_running_one_go_unnoticed(
@@ -36,7 +40,7 @@ def test_release_and_rollback_next_to_the_running_one_go_unnoticed(
     before, units, port = cluster.releases(), cluster.started(), ports(cluster)
     with traffic:
         outcome = cluster.deploy_well(releases.light(tmp_path / "new.jar"))
-        assert ports(cluster) == PORTS - port
+        assert ports(cluster) == [PORTS - each for each in port]
         new = cluster.releases()["app1"]
         cluster.verify_well(only="ports or releases")
         cluster.deploy_well(script="rollback.py")
@@ -84,7 +88,7 @@ def test_site_with_one_server_stays_up(cluster: Rig, traffic: Traffic, tmp_path:
     assert_nothing_lost(traffic.totals)
     # With restarts in place, the servers return to their own port.
     cluster.deploy_well(IN_PLACE)
-    assert ports(cluster) == {"8080"}
+    assert ports(cluster) == [{"8080"}]
 
 
 @pytest.mark.one_server
@@ -142,7 +146,7 @@ def test_app_that_cannot_run_twice_on_a_host_restarts_in_place(
         outcome = cluster.deploy_well(second)
     assert "can't run twice on this host: Port 9999 was already in use" in outcome.output
     assert_nothing_lost(traffic.totals)
-    assert len(ports(cluster)) == 1
+    assert each_server_has_one_instance(cluster)
 
 
 @pytest.mark.parametrize("profile", ["sticky", "clustered"])
@@ -153,7 +157,7 @@ def test_host_stops_a_draining_slot_after_its_last_session(cluster, tmp_path, pr
     cluster.stop_draining(f"session_profile={profile}", *lasting)
     cluster.deploy_well(releases.light(tmp_path / "next.jar"), STICKY, *lasting)
     ended = cluster.run("lb1", f"grep -m 1 '^# Backend.* draining' /etc/nginx/conf.d/{APP}-*")
-    wait_until(lambda: len(ports(cluster)) == 1)
+    wait_until(lambda: each_server_has_one_instance(cluster))
     for cookie in ("SESSION=ended", "JSESSIONID=ended", f"JSESSIONID=a.{ended.split()[2]}") * 7:
         with cluster.client() as client:
             assert client.get("/note", headers={"Cookie": cookie}).status_code == 200
@@ -201,4 +205,4 @@ def test_site_serves_after_a_kill_and_reboots(cluster, step):
     wait_until(lambda: cluster.serves() is None)
     with regulars(cluster):
         converge(cluster, "release_label=killed")
-    assert len(ports(cluster)) == 1
+    assert each_server_has_one_instance(cluster)

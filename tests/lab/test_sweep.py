@@ -14,7 +14,7 @@ from session_cluster.verify.target import Target
 from tests.lab import releases
 from tests.lab.interrupting import converge, killed_at
 from tests.lab.rig import VISITORS, Rig, Seen
-from tests.lab.test_slots import ports
+from tests.lab.test_slots import each_server_has_one_instance
 
 pytestmark = pytest.mark.light
 CLUSTERED, STICKY = "session_profile=clustered", "session_profile=sticky"
@@ -60,7 +60,7 @@ def test_rolling_deploy_continues_after_kill_at_any_step(
             converge(cluster, jar)
         seen(f"rolling deploy killed at {step} {name}", traffic)
         assert traffic.totals.clean, f"{step} {name}: {traffic.totals}"
-        assert len(ports(cluster)) == 1, f"{step} {name}: an instance is left behind"
+        assert each_server_has_one_instance(cluster), f"{step} {name}: one is left behind"
         if name is None:
             return
 

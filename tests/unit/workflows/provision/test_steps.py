@@ -39,6 +39,8 @@ def test_app_server_without_ssh_port_forwarding_is_refused(
     error = refusal(run, run.cluster.app[0])
     assert error and error.startswith("app1: sshd forbids port forwarding")
     assert refusal(run, run.cluster.lb[0]) is None
+    # paramiko would mix up the errors of two requests to one sshd.
+    assert len(hosts.transport.destinations) == len(run.cluster.app)
 
 
 @pytest.mark.parametrize(
