@@ -32,7 +32,7 @@ demo: ## Start a cluster on this machine and verify it
 SET_UP := packages python -- engine lint
 REST_NEEDS := browser jars
 
-test: ## The most important tests of each feature: 15 minutes, including the set-up
+test: ## The most important tests of each feature: about 15 minutes, including the set-up
 	@PART=core setup/timed.sh $(SET_UP) core-jars -- core-tests
 
 test-all: ## All tests except the sweep
