@@ -64,13 +64,16 @@ def test_visitors_are_served_despite_ten_thousand_idle_connections(
 def test_visitors_are_served_despite_slow_connections_of_one_address(
     site: Target, seen: Seen
 ) -> None:
-    half = SLOW_CONNECTIONS // 2
+    half, allowed = SLOW_CONNECTIONS // 2, site.cluster.settings.uploads_per_address
     with (
         connections_to(site, half, [SLOW_SOURCE], sending=HALF_A_HEAD) as slow_headers,
         connections_to(site, half, [SLOW_SOURCE], sending=HALF_A_BODY) as slow_uploads,
     ):
+        admitted = Held(slow_uploads.door, slow_uploads.lines[:allowed])
         with Traffic(site, VISITORS) as traffic:
             while traffic.elapsed < SECONDS:
+                # nginx closes an upload that is silent for a minute.
+                admitted.send("x")
                 slow_headers.send("x")
                 # nginx closes connections that take too long to send their headers.
                 slow_headers.come_again(SLOW_SOURCE, HALF_A_HEAD)
@@ -78,7 +81,4 @@ def test_visitors_are_served_despite_slow_connections_of_one_address(
         statuses = slow_uploads.statuses()
     seen(f"next to {SLOW_CONNECTIONS} slow connections from one address", traffic)
     assert traffic.totals.clean, str(traffic.totals)
-    allowed = site.cluster.settings.uploads_per_address
-    # On a slow machine, nginx has meanwhile closed the first uploads without a response.
-    del statuses[""]
     assert statuses == {"429": half - allowed}
