@@ -32,7 +32,7 @@ demo: ## Start a cluster on this machine and verify it
 SET_UP := packages python -- engine lint
 REST_NEEDS := browser jars
 
-test: ## The most important tests of each feature: about 15 minutes, including the set-up
+test: ## Tests of the main features: about 15 minutes, including the set-up
 	@PART=core setup/timed.sh $(SET_UP) core-jars -- core-tests
 
 test-all: ## All tests except the sweep
@@ -88,7 +88,7 @@ core-unit: set-up core-jars
 	@$(PYTEST) -q -n 2 --part=core $(REPORT) tests/apps tests/unit
 
 site: set-up engine core-jars ## Test deploys, releases, rollbacks and profile switches on Debian 12 lab hosts
-	@$(PYTEST) -q --part=core --ignore=tests/lab/test_full_site.py --ignore=tests/lab/test_upgrade.py $(REPORT) tests/lab
+	@$(PYTEST) -q --part=core --ignore=tests/lab/test_upgrade.py $(REPORT) tests/lab
 
 full-site: set-up engine core-jars ## Test Debian 13 with TLS, a firewall and several hosts of each kind
 	@$(PYTEST) -q $(REPORT) tests/lab/test_full_site.py

@@ -1,4 +1,4 @@
-"""A third-party app on Debian 13 with firewall, HTTPS and Redis over TLS, run by `make test`."""
+"""A third-party app on Debian 13 with firewall, HTTPS and Redis over TLS."""
 
 from collections.abc import Iterator
 from secrets import token_hex
@@ -14,7 +14,6 @@ from tests.lab.rig import Rig, Seen
 from tests.lab.stranger import Stranger, alone
 from tests.lab.test_shop import SHOP
 
-pytestmark = pytest.mark.core
 REDIS_TLS = "redis_tls=true"
 # A JVM's start and its first TLS connections take long while other labs install their packages.
 PATIENT = ("smoke_timeout=90", "readiness_timeout=300")
