@@ -94,5 +94,6 @@ def killed_at(cluster: Rig, step: int | str, *data: str) -> str | None:
 
 def converge(cluster: Rig, *data: str) -> None:
     """Deploy, and check that another deploy changes nothing."""
-    cluster.deploy_well(*data)
-    assert cluster.deploy_well(*data).changed == {}
+    first = cluster.deploy_well(*data)
+    again = cluster.deploy_well(*data)
+    assert again.changed == {}, f"{again.changed} after:\n{first.output[-3000:]}"

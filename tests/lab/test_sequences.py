@@ -8,8 +8,9 @@ from tests.lab.sequences import SEQUENCES, assert_sessions_survive_and_slots_mat
 @pytest.mark.parametrize(
     ("store", "events"),
     [
-        pytest.param("clustered", "sticky sticky rollback clustered", marks=pytest.mark.core),
-        # test_light_sequences.py has the second one with light app servers.
+        pytest.param("clustered", "sticky clustered", marks=pytest.mark.core),
+        ("sticky", "sticky rollback"),
+        # test_light_sequences.py has the last one with light app servers.
         *(pytest.param(*each, marks=pytest.mark.sweep) for each in SEQUENCES),
     ],
 )
