@@ -14,9 +14,11 @@ from roles.redis import steps as redis
 from roles.redis.sentinel_steps import follow_redis
 from roles.system import needrestart
 from roles.virtual_ip import steps as virtual_ip
+from session_cluster.adoption import steps as adoption
 from session_cluster.cluster.peers import unit_patterns
 from session_cluster.hooks import steps as hooks
 from session_cluster.provision import firewall, hosts, network
+from session_cluster.rollout import front
 from session_cluster.rollout import steps as rollout
 from session_cluster.runs import begin
 
@@ -36,6 +38,7 @@ network.check_connections(run, member)
 if "lb" in roles:
     acme.forget(run, member)
     self_signed.make_certificate(run, member)
+    front.prepare(run, member)
 if "redis" in roles:
     redis.apply(run.redis, member)
 if "app" in roles:
@@ -47,6 +50,7 @@ hooks.run_command_before_roll(run, member)
 rollout.apply(run, member)
 
 # Finish what needs the running site, and remove what only the previous release needed.
+adoption.end_old_app(run, member)
 if "app" in roles:
     app.archive_classes(run, member, artifact)
 if "redis" in roles:

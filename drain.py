@@ -5,7 +5,9 @@ pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # stop these slot
 """
 
 from roles.engine.steps import locking
+from session_cluster.adoption import steps as adoption
 from session_cluster.provision import hosts
+from session_cluster.rollout import front
 from session_cluster.rollout import steps as rollout
 from session_cluster.runs import begin
 
@@ -14,5 +16,8 @@ run, member = begin("drain")
 locking.take(run, member)
 rollout.print_new_plan(run, member)
 hosts.check_host(run, member)
+if member in run.cluster.lb:
+    front.prepare(run, member)
 rollout.apply(run, member)
+adoption.end_old_app(run, member)
 locking.release(run, member)

@@ -6,6 +6,7 @@ pyinfra -y INVENTORY patch.py [--data patch_updates=security] [--data patch_wind
 from roles.engine.steps import locking
 from session_cluster.patch import steps as patching
 from session_cluster.provision import hosts
+from session_cluster.rollout import front
 from session_cluster.rollout import steps as rollout
 from session_cluster.runs import begin
 
@@ -13,6 +14,8 @@ run, member = begin("patch")
 
 locking.take(run, member)
 hosts.check_host(run, member)
+if member in run.cluster.lb:
+    front.prepare(run, member)
 rollout.prepare(run, member)
 patching.apply(run, member)
 locking.release(run, member)

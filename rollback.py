@@ -1,28 +1,36 @@
 """Restore the previous release and settings on every app server, with the visitors' sessions.
 
 pyinfra -y INVENTORY rollback.py [--data release=ID]
+pyinfra -y INVENTORY rollback.py --data release=original   # the site from before its adoption
 """
 
 from roles.app import copying
 from roles.app import steps as app
+from roles.app.revisions import ORIGINAL
 from roles.engine.steps import locking
 from session_cluster.hooks import steps as hooks
 from session_cluster.provision import firewall, hosts
+from session_cluster.rollout import front, way_back
 from session_cluster.rollout import steps as rollout
 from session_cluster.runs import begin
 
 run, member = begin("rollback")
 
 locking.take(run, member)
-rollout.print_new_plan(run, member)
-hosts.check(run, member)
-hosts.install_packages(run, member)
-firewall.let_in(run, member)
+if run.settings.release == ORIGINAL:
+    way_back.apply(run, member)
+else:
+    rollout.print_new_plan(run, member)
+    hosts.check(run, member)
+    hosts.install_packages(run, member)
+    firewall.let_in(run, member)
 
-if member in run.cluster.app:
-    app.prepare(run, member)
-    copying.apply(run, member, run.cluster.app, lambda: run.decision.kept_revision)
+    if member in run.cluster.lb:
+        front.prepare(run, member)
+    if member in run.cluster.app:
+        app.prepare(run, member)
+        copying.apply(run, member, run.cluster.app, lambda: run.decision.kept_revision)
 
-hooks.run_command_before_roll(run, member)
-rollout.apply(run, member)
+    hooks.run_command_before_roll(run, member)
+    rollout.apply(run, member)
 locking.release(run, member)

@@ -7,6 +7,7 @@ from roles.engine.steps import locking
 from roles.redis import password_rotation
 from session_cluster.hooks import steps as hooks
 from session_cluster.provision import hosts
+from session_cluster.rollout import front
 from session_cluster.rollout import steps as rollout
 from session_cluster.runs import begin
 
@@ -16,6 +17,8 @@ locking.take(run, member)
 rollout.print_new_plan(run, member)
 hosts.check(run, member)
 
+if member in run.cluster.lb:
+    front.prepare(run, member)
 if member in run.cluster.redis:
     password_rotation.renew_passwords(run.redis, member)
 

@@ -41,6 +41,31 @@ def edge_figures(site: Site, phases: Phases) -> list[Figure]:
         ]
 
 
+def second_hop_figures(site: Site, phases: Phases) -> list[Figure]:
+    """Measure what the operator's own server block costs in front of the kit's."""
+    with additional_sites(site) as edge:
+        cookies = {size: cookie_with_picture(edge.kit, size) for size in (SMALL_PICTURE, PICTURE)}
+        with phases.phase("Warm up the app"):
+            load(
+                f"{edge.kit}/image/raw",
+                cookies[SMALL_PICTURE],
+                MANY_CONNECTIONS,
+                4 * WARM_UP_SECONDS,
+            )
+        return [
+            _throughput_figure(
+                f"With nginx_site, {size // 1000} KB",
+                edge.own_site,
+                "without",
+                edge.kit,
+                0.9,
+                cookie,
+                phases,
+            )
+            for size, cookie in cookies.items()
+        ]
+
+
 def _latency_figures(edge: Edge, cookie: str, phases: Phases) -> tuple[Figure, Figure]:
     def milliseconds(base: str) -> tuple[float, float]:
         loaded = load(f"{base}/image/raw", cookie, ONE_CONNECTION, SECONDS)

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from shlex import quote
+from tempfile import NamedTemporaryFile
 from typing import Any
 
 from bench.floors import as_root
@@ -13,12 +14,13 @@ from bench.site import Site
 from roles.engine.member import Member
 from roles.lb.backends import Backend
 from roles.lb.nginx_features import FIRST_TO_FINISH_ANSWERS, FIRST_TO_SAY_HTTP2, HostNginx
-from roles.lb.site import SiteState, render_site
+from roles.lb.site import SiteState, render_own_site, render_site
 from roles.lb.upstream import ProxiedApp, render_upstream
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.paths import Paths
 
 TUTORIALS_PORT, OTHERWISE_PORT, TLS_PORT, UNUSED_PORT, ALONE_PORT = 8081, 8082, 8443, 8083, 8084
+OWN_SITE_PORT = 8085
 TUTORIALS = "bench-tutorials"
 
 
@@ -27,7 +29,8 @@ class Edge:
     """The URLs of the sites on a load balancer.
 
     `direct` is an app server, and `alone` the kit's site with only that server. `buffered` and
-    `unbuffered` are the kit's site as configured for the two Debian releases.
+    `unbuffered` are the kit's site as configured for the two Debian releases. `own_site` is the
+    kit's site behind a server block of the operator's.
     """
 
     kit: str
@@ -37,6 +40,7 @@ class Edge:
     tls: str
     buffered: str
     unbuffered: str
+    own_site: str
 
 
 @contextmanager
@@ -68,6 +72,7 @@ def additional_sites(site: Site) -> Iterator[Edge]:
         **_kit_files(cluster, lb, replace(nginx, buffers_answers=not buffers), plain),
         **_kit_files(cluster, lb, nginx, alone, cluster.app[:1]),
         **_kit_files(cluster, lb, nginx, tls),
+        **_own_site_files(cluster, lb, nginx),
     }
     certificate = Paths("bench-tls").certificate_file
     try:
@@ -90,6 +95,7 @@ def additional_sites(site: Site) -> Iterator[Edge]:
             tls=f"https://{host}:{TLS_PORT}",
             buffered=kit if buffers else other,
             unbuffered=other if buffers else kit,
+            own_site=f"http://{host}:{OWN_SITE_PORT}",
         )
     finally:
         _run(site, lb, f"rm -f {' '.join(files)} {certificate}", RELOAD)
@@ -109,6 +115,13 @@ def _tutorial_configuration(cluster: Cluster) -> str:
     )
 
 
+def _own_site_files(cluster: Cluster, lb: Member, nginx: HostNginx) -> dict[str, str]:
+    with NamedTemporaryFile("w") as file:
+        file.write(f"server {{ listen {OWN_SITE_PORT}; location / {{ proxy_pass http://own; }} }}")
+        file.flush()
+        return _kit_files(cluster, lb, nginx, {"app_name": "own", "nginx_site": file.name})
+
+
 def _kit_files(
     cluster: Cluster,
     lb: Member,
@@ -124,7 +137,9 @@ def _kit_files(
         Backend(f"{number:010}", f"{server.url_address}:{settings.app_port}", "clustered")
         for number, server in enumerate(servers or cluster.app)
     ]
+    own = render_own_site(settings, (), nginx, state)
     return {
+        **({paths.own_site_link: own.text} if own else {}),
         paths.upstream_file: render_upstream(
             settings, backends, ProxiedApp(settings.actuator.site)
         ),

@@ -6,7 +6,7 @@ from functools import partial
 
 from bench import floors, rounds
 from bench.against_ansible import four_hosts_figures, twelve_hosts_figures
-from bench.edge import edge_figures
+from bench.edge import edge_figures, second_hop_figures
 from bench.figures import Aim, Figure, Round
 from bench.growth import growth_figures
 from bench.many_servers import many_servers_figures
@@ -57,6 +57,13 @@ def request_figures(phases: Phases) -> list[Figure]:
         return [*edge_figures(site, phases), *profile_figures(site, phases)]
 
 
+def own_site_figures(phases: Phases) -> list[Figure]:
+    with bare_site(REQUEST_LAB) as site:
+        with phases.phase("Deploy"):
+            site.deploy()
+        return second_hop_figures(site, phases)
+
+
 def _no_op_figures(site: Site, phases: Phases) -> list[Figure]:
     deploys = repeat(phases, "Deploy again", NO_OP_DEPLOYS, partial(rounds.no_op_deploy, site))
     return _deploy_figures("No-op deploy", floors.SSH, Aim(4, "ratio"), deploys)
@@ -97,6 +104,7 @@ def _deploy_figures(
 PARTS: Mapping[str, Callable[[Phases], list[Figure]]] = {
     "site": site_figures,
     "requests": request_figures,
+    "own-site": own_site_figures,
     "release": release_figures,
     "rehearsal": rehearsal_figures,
     "slots": slot_figures,

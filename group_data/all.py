@@ -51,8 +51,8 @@ redis_tls_certificate = ""
 redis_tls_key = ""
 
 # An external Redis instead of a host in the group redis: its name or address (the port is
-# redis_port), the app's user there, and the environment variable on this machine that contains the
-# password.
+# redis_port), the app's user there, and the variable with the password, in this machine's
+# environment or in app_env_file.
 redis_address = ""
 redis_user = ""
 redis_password_from = ""
@@ -68,6 +68,17 @@ journey: list[dict[str, object]] = []
 
 # The name of the session cookie, if the site sets several that could be it; "" detects it.
 session_cookie = ""
+
+# Written by `session-cluster init --adopt`, for a site that was set up by hand: the addresses of
+# its app as nginx has them, such as ["127.0.0.1:8080"], and the nginx files that nginx_site
+# replaces. The first deploy takes their place, and keeps them for the way back (docs/moving-in.md).
+adopt_apps: list[str] = []
+adopt_nginx: list[str] = []
+
+# Folders with the files of such an app, which the new one may use too, also in a home folder:
+# {"/home/ubuntu/shop/uploads": "uploads"}. The value is the folder's name in the app's working
+# directory, "." to work in that folder, or "". They keep their owner, and get an ACL for the app.
+adopt_folders: dict[str, str] = {}
 
 # The database that `session-cluster check` gives the app instead of the site's, and may migrate and
 # fill: its JDBC URL, its user, and the environment variable on this machine that contains the

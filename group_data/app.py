@@ -34,6 +34,15 @@ spring_properties: dict[str, object] = {}
 app_environment: dict[str, str] = {}
 app_secrets: list[str] = []
 
+# A .env file on this machine with further variables, which are all treated as secrets.
+app_env_file = ""
+
+# Configuration and key files, by their name in /etc/<app_name>/files, where only the app can read
+# them: {"keystore.p12": "private/keystore.p12"}. Spring loads application.yml, its .properties and
+# its profiles from there. Like the variables, they are part of a revision, and a rollback restores
+# them. See docs/apps.md.
+app_files: dict[str, str] = {}
+
 # Further folders that the app may write to, such as ["/srv/uploads"]. Missing ones are created for
 # the app's user; existing ones keep their owner. Each server has its own. See docs/apps.md.
 app_folders: list[str] = []
@@ -46,7 +55,8 @@ release_label = ""
 keep_releases = 5
 
 # Only for `session-cluster rollback`: the release to return to, with its last settings, or a
-# revision (a release with certain settings); "" is the previous one.
+# revision (a release with certain settings); "" is the previous one. "original" is the site from
+# before its adoption.
 release = ""
 
 # What is rolled back when a server fails a health check: "fleet", all servers that were already

@@ -1,5 +1,15 @@
 """Settings of the load balancers."""
 
+# A file on this machine with your own nginx server blocks, such as "nginx/shop.conf"; "" uses the
+# kit's. Locations reach the app with `proxy_pass http://<app_name>;`. The site's ports, its name
+# and its certificate are then taken from that file. See docs/own-nginx.md.
+nginx_site = ""
+
+# A folder on this machine with files that nginx serves itself, such as "frontend/dist". nginx_site
+# uses it as `root $<app_name>_static;`, with _ for -. It belongs to the release: it changes at the
+# cutover and with a rollback, and the previous release's hashed assets stay available.
+static_folder = ""
+
 # The site's host names, such as ["shop.example", "www.shop.example"]. The verification uses the
 # first one; "*.shop.example" matches every subdomain. Requests for other names are refused. Several
 # apps can share the ports if they have different names. [] accepts every name.

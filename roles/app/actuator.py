@@ -17,6 +17,8 @@ PORT = "management.server.port"
 OWN_CONTEXT_PATH = "management.server.base-path"
 ADDRESS = "management.server.address"
 BASE_PATH = "management.endpoints.web.base-path"
+# The properties that move the health checks. The kit reads them in its settings, not in the JAR.
+PLACES = (CONTEXT_PATH, SERVLET_PATH, PORT, OWN_CONTEXT_PATH, BASE_PATH)
 LOOPBACK = "127.0.0.1"
 # Addresses that the health checks on the app's own host can reach.
 REACHABLE = (LOOPBACK, "0.0.0.0", "::")

@@ -32,17 +32,20 @@ class Configuration:
     def __init__(
         self, artifact: Artifact, settings: AppSettings, secrets: Mapping[str, str]
     ) -> None:
-        environment = {**settings.app_environment, **secrets}
+        environment = {**settings.app_environment, **settings.env_file_variables, **secrets}
         options = [*(environment.get(name, "") for name in JVM_VARIABLES), settings.app_java_opts]
         sources = {
             "spring_properties": settings.spring_properties,
             "app_environment": settings.app_environment,
             "app_secrets": secrets,
+            "app_env_file": settings.env_file_variables,
             "the JVM's options": dict(SYSTEM_PROPERTY.findall(" ".join(options))),
             "SPRING_APPLICATION_JSON": application_json(environment),
         }
         packaged = active_properties(
-            artifact.documents, settings.active_profiles, *sources.values()
+            artifact.documents + settings.file_documents,
+            settings.active_profiles,
+            *sources.values(),
         )
         entries = [Entry(each.name, str(each.value), each.document.file) for each in packaged]
         for source, properties in sources.items():
@@ -63,7 +66,7 @@ class Configuration:
         for _ in range(MOST_REPLACEMENTS):
             if not (found := PLACEHOLDER.search(text)):
                 break
-            value = self._text(found[1], found[2] or "")
+            value = self._placeholder(found[1], found[2] or "")
             if len(text) + len(value) > longest:
                 break
             text = text[: found.start()] + value + text[found.end() :]
@@ -79,6 +82,11 @@ class Configuration:
         # A list from YAML or from the settings has been turned into Python's text for it.
         return [element for part in parts if (element := part.strip("[]'\" "))]
 
-    def _text(self, name: str, default: str = "") -> str:
+    def _text(self, name: str) -> str:
         entry = self.entries.get(canonical(name))
-        return entry.text if entry else default
+        return entry.text if entry else ""
+
+    def _placeholder(self, name: str, default: str) -> str:
+        """${SERVER_PORT} is only a variable, unlike ${server.port}, which is either."""
+        entry = self.entries.get(canonical(name))
+        return entry.text if entry and (entry.name.isupper() or not name.isupper()) else default

@@ -1,37 +1,19 @@
 """Copies the revision of a rollback to servers that lack it, from one that has it."""
 
 from collections.abc import Callable, Sequence
-from hashlib import file_digest
 from pathlib import Path
-from shutil import copyfileobj
 from tempfile import TemporaryDirectory
 
-from paramiko import SSHException
 from pyinfra import host
 from pyinfra.api import FunctionCommand, operation
 from pyinfra.api.state import StateStage
 
 from roles.app.facts import Revision
 from roles.app.revisions import has_kept
-from roles.app.steps import AppRun, incoming_file, upload
+from roles.app.steps import AppRun, incoming_file
 from roles.engine.member import Member
-from roles.engine.ssh.streaming import streaming_script
 from roles.engine.steps.changes import Commands, refuse, script_step
-
-
-def _download(run: AppRun, source: Member, names: dict[str, str], file: Path) -> bool:
-    """Write a revision with its release to a file, and return whether it is complete."""
-    variables = {**run.paths.variables, **names}
-    try:
-        with (
-            streaming_script(run.host(source), "give", variables) as channel,
-            file.open("wb") as to,
-        ):
-            channel.shutdown_write()
-            copyfileobj(channel.makefile("rb"), to)
-            return channel.recv_exit_status() == 0
-    except (OSError, EOFError, SSHException):
-        return False
+from roles.engine.steps.transfers import download, file_sum, upload
 
 
 @operation()
@@ -49,21 +31,19 @@ def bring_revision(
         file = Path(folder) / "revision.tar"
         file.touch()
         is_executing = host.state.current_stage == StateStage.Execute
-        if is_executing and not _download(run, source, names, file):
+        if is_executing and not download(run, source, "give", names, file):
             reason = (
                 f"Can't copy {revision.name} from {source.name}: it is incomplete there, the "
                 "connection failed, or this machine's disk is full."
             )
             yield FunctionCommand(refuse, (reason,), {})
             return
-        with file.open("rb") as stream:
-            checksum = file_digest(stream, "sha256").hexdigest()
         incoming = incoming_file(run, "tar")
-        yield from upload(run, file, incoming)
+        yield from upload(run, file, incoming, run.settings.paths.uploads)
         variables = {
             **names,
             "incoming": incoming,
-            "sha256": checksum,
+            "sha256": file_sum(file),
             "address": member.address,
         }
         yield script_step(run, "receive", variables)

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 from zipfile import ZipFile
@@ -73,10 +73,11 @@ class Document:
         ]
 
 
-def read_documents(archive: ZipFile) -> tuple[Document, ...]:
+def read_documents(archive: ZipFile, shown_as: str = "") -> tuple[Document, ...]:
     """Read the configuration of a JAR or a WAR; later documents win. Raises LimitError.
 
-    Invalid YAML is ignored: Spring's parser may accept it, and otherwise reports it.
+    Invalid YAML is ignored: Spring's parser may accept it, and otherwise reports it. `shown_as`
+    is the setting with these files, if they are not those of app_jar.
     """
     reader, found = _Reader(archive), []
     for name in reader.names:
@@ -85,7 +86,7 @@ def read_documents(archive: ZipFile) -> tuple[Document, ...]:
             found.append((rank, name, match["profile"] or ""))
     try:
         return tuple(
-            each
+            replace(each, file=f"{shown_as}[{each.file.split('/', 2)[2]!r}]") if shown_as else each
             for _, name, profile in sorted(found)
             for document in reader.read(name, profile)
             for each in (document, *reader.imports(document))

@@ -102,6 +102,8 @@ class AppFacts(SystemFacts):
     revisions: tuple[Revision, ...] = all_of("kept", _revision)
     # The revisions that have a list of their migrations.
     with_migrations: tuple[str, ...] = all_of()
+    # The version of static_folder of each revision that has one.
+    static_of: dict[str, str] = by_name()
     history: tuple[str, ...] = all_of()
     rolled_back: tuple[str, ...] = all_of("rolled-back")
 

@@ -6,6 +6,7 @@ import yaml
 
 from roles.app.artifact import Artifact
 from roles.app.environment import Peers, app_environment, own_sources
+from roles.app.own_files import files_sum, read_app_files
 from roles.app.paths import AppPaths
 from roles.app.settings import AppSettings
 from roles.app.spring import shutdown_seconds, stop_seconds
@@ -66,13 +67,17 @@ def render_environment(
     peers: Peers,
     secrets: Mapping[str, str],
     artifact: Artifact | None = None,
+    static: str = "",
 ) -> str:
+    """Return the environment file. Its comments make app_files and `static` part of a revision."""
     environment = app_environment(settings, member, peers, artifact)
     sources = own_sources(settings, secrets, artifact) if artifact else {}
     return render(
         "app/etc/app.env.j2",
         session_profile=settings.session_profile,
         **settings.actuator.urls,
+        files=files_sum(read_app_files(settings.app_files)),
+        static=static,
         environment={**environment, **secrets, **sources},
     )
 
@@ -112,6 +117,7 @@ def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str
         stop_seconds=stop_seconds(*settings.given_properties),
         sandbox=SANDBOX,
         app_folders=settings.app_folders,
+        adopt_folders=settings.adopt_folders,
     )
 
 

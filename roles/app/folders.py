@@ -9,6 +9,7 @@ from roles.engine.setting_types import RESERVED
 PLAIN = re.compile(r"(/\w[\w.+-]*)+")
 # The sandbox hides these, or replaces them by the slot's own.
 HIDDEN = re.compile(r"/(home|root|tmp|var/tmp)(/.*)?")
+IN_A_HOME = re.compile(r"(/home/[^/]+|/root)/.+")
 SYSTEM = re.compile(
     r"/(bin|boot|dev|etc|lib(32|64|x32)?|proc|run|sbin|snap|sys|usr)(/.*)?"
     r"|/var/(backups|lock|mail|run|spool|(cache|lib|log)/session-cluster[^/]*)(/.*)?"
@@ -17,7 +18,7 @@ SYSTEM = re.compile(
 OF_A_PROGRAM = re.compile(r"/var/(?:cache|lib|log)/([^/]+)")
 
 
-def checked_folder(given: str, paths: AppPaths) -> str:
+def checked_folder(given: str, paths: AppPaths, is_adopted: bool = False) -> str:
     """Return a folder without its last slash; raises ValueError with what is accepted."""
     folder = given.removesuffix("/")
     program = OF_A_PROGRAM.match(folder)
@@ -29,7 +30,7 @@ def checked_folder(given: str, paths: AppPaths) -> str:
         or f"{folder}/".startswith((f"{paths.releases}/", f"{paths.current}/"))
     ):
         reason = "belongs to the system or the kit"
-    elif HIDDEN.fullmatch(folder):
+    elif HIDDEN.fullmatch(folder) and not (is_adopted and IN_A_HOME.fullmatch(folder)):
         reason = "is hidden from the app, like all home folders and the host's /tmp"
     elif not PLAIN.fullmatch(folder):
         reason = "is not an absolute path of letters, digits and . _ + -"

@@ -31,7 +31,9 @@ def root_cause(log: str) -> str:
 
 
 def masked(text: str, secrets: Iterable[str]) -> str:
-    for secret in filter(None, secrets):
+    # A log may have the lines of a secret one by one.
+    lines = {line.strip() for secret in secrets for line in secret.splitlines()}
+    for secret in sorted(filter(None, lines), key=len, reverse=True):
         text = text.replace(secret, "***").replace(quote(secret), "***")
     return text
 

@@ -17,6 +17,8 @@ class AppPaths(SitePaths):
     unit_file = AppPath("/etc/systemd/system/{app}.service")
     configuration = AppPath("/etc/{app}")
     properties_file = AppPath("/etc/{app}/application.yml")
+    # Where the app finds app_files. Each slot sees its own there.
+    app_files_folder = AppPath("/etc/{app}/files")
     home = AppPath("/opt/{app}")
     releases = AppPath("/opt/{app}/releases")
     # Prefix of the folders for SSH uploads.

@@ -6,6 +6,9 @@ from roles.app.facts import AppFacts, Revision
 from roles.engine.errors import RefusedError
 from roles.site import Profile
 
+# As `release`: the site from before its adoption.
+ORIGINAL = "original"
+
 
 def revision_to_go_back_to(all_facts: Mapping[str, AppFacts], named: str) -> Revision:
     """Return the revision before the newest one that runs, or the `named` release or revision.

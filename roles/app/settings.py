@@ -6,9 +6,12 @@ from typing import Annotated, Any
 from pydantic import BeforeValidator, StringConstraints, ValidationInfo, field_validator
 
 from roles.app.actuator import Actuator, ReadinessPath, find_actuator
+from roles.app.documents import Document
 from roles.app.folders import checked_folder
+from roles.app.jar_properties import active_properties
+from roles.app.own_files import configuration_in, read_app_files, read_env_file
 from roles.app.paths import AppPaths
-from roles.app.spring import application_json
+from roles.app.spring import application_json, canonical
 from roles.engine.durations import Seconds
 from roles.engine.local_paths import LocalFile
 from roles.engine.setting_types import (
@@ -26,6 +29,13 @@ from roles.site import SiteSettings
 DEFAULT_PROFILE = "prod"
 Profiles = Annotated[
     str, StringConstraints(pattern=r"^[A-Za-z0-9._,-]*$"), BeforeValidator(comma_separated)
+]
+
+FileName = Annotated[
+    str,
+    StringConstraints(
+        pattern=r"^[A-Za-z0-9_][A-Za-z0-9._+@-]*(/[A-Za-z0-9_][A-Za-z0-9._+@-]*)*$", max_length=200
+    ),
 ]
 
 
@@ -46,7 +56,12 @@ class AppSettings(SiteSettings):
     spring_properties: dict[Any, Any]
     app_environment: dict[EnvironmentName, TextLine]
     app_secrets: list[EnvironmentName]
+    app_env_file: LocalFile
+    app_files: dict[FileName, LocalFile]
     app_folders: list[str]
+    adopt_folders: dict[
+        str, Annotated[str, StringConstraints(pattern=r"^(\.|[A-Za-z0-9_][A-Za-z0-9._+-]*)?$")]
+    ]
     readiness_path: ReadinessPath
     readiness_port: UnprivilegedPort | None
     release_label: Label
@@ -58,6 +73,20 @@ class AppSettings(SiteSettings):
         # An invalid app_name is missing here, and has its own error.
         paths = AppPaths(info.data.get("app_name", ""))
         return [checked_folder(folder, paths) for folder in folders]
+
+    @field_validator("adopt_folders")
+    @classmethod
+    def _check_adopted(cls, folders: dict[str, str], info: ValidationInfo) -> dict[str, str]:
+        paths = AppPaths(info.data.get("app_name", ""))
+        return {checked_folder(each, paths, is_adopted=True): folders[each] for each in folders}
+
+    @field_validator("app_files")
+    @classmethod
+    def _check_names(cls, files: dict[str, str]) -> dict[str, str]:
+        for name in files:
+            if any(other.startswith(f"{name}/") for other in files):
+                raise ValueError(f"{name!r} as a file or as a folder, but not as both")
+        return files
 
     @field_validator("app_environment")
     @classmethod
@@ -79,9 +108,31 @@ class AppSettings(SiteSettings):
         return DEFAULT_PROFILE if self.spring_profiles is None else self.spring_profiles
 
     @property
+    def env_file_variables(self) -> dict[str, str]:
+        """The variables of app_env_file, unless a check has replaced them in app_environment."""
+        replaced = set(map(canonical, self.app_environment))
+        found = read_env_file(self.app_env_file)
+        return {name: value for name, value in found.items() if canonical(name) not in replaced}
+
+    @property
+    def file_documents(self) -> tuple[Document, ...]:
+        """Spring's configuration in app_files."""
+        return configuration_in(read_app_files(self.app_files)) if self.app_files else ()
+
+    @property
+    def file_properties(self) -> dict[str, Any]:
+        found = active_properties(self.file_documents, self.active_profiles)
+        return {each.name: each.value for each in found}
+
+    @property
     def given_properties(self) -> tuple[dict[str, Any], ...]:
         """The settings with the operator's properties for Spring; the later one wins."""
-        return self.spring_properties, self.app_environment
+        return (
+            self.file_properties,
+            self.spring_properties,
+            self.app_environment,
+            self.env_file_variables,
+        )
 
     @property
     def second_port(self) -> int:
@@ -98,7 +149,9 @@ class AppSettings(SiteSettings):
             self.app_port,
             self.readiness_port,
             self.readiness_path,
+            self.file_properties,
             self.spring_properties,
             application_json(self.app_environment),
             self.app_environment,
+            self.env_file_variables,
         )

@@ -2,10 +2,9 @@
 
 from collections.abc import Mapping, Set
 from functools import partial
-from pathlib import Path
 from shlex import quote
 
-from pyinfra.api import FileUploadCommand, operation
+from pyinfra.api import operation
 from pyinfra.operations import files, server
 
 from roles.app.artifact import Artifact
@@ -32,10 +31,10 @@ from roles.engine.steps.changes import (
     script_step,
     step,
     step_variables,
-    steps,
     under_lock,
 )
 from roles.engine.steps.run import RoleRun
+from roles.engine.steps.transfers import upload
 
 # TCP retries before the kernel closes a connection: 6 s instead of Linux's 15 minutes. Until then,
 # Lettuce keeps using a connection to a lost host, and Spring Boot has no property for Lettuce's own
@@ -76,20 +75,6 @@ def incoming_file(run: AppRun, kind: str) -> str:
     return f"{run.settings.paths.releases}/incoming-{run.lease.id}.{kind}"
 
 
-def upload(run: AppRun, file: Path, incoming: str) -> Commands:
-    """Upload a file to a path that no other user can read.
-
-    An SSH user's upload goes through a private folder on the disk of the releases, because /tmp may
-    be too small. root uploads directly.
-    """
-    folder = f"{run.settings.paths.uploads}-{run.lease.id}"
-    make = f'install -d -m 0700 -o "${{SUDO_UID:-0}}" {folder}'
-    put = FileUploadCommand(str(file), incoming, remote_temp_filename=f"{folder}/file")
-    # Includes the folders of interrupted runs.
-    remove = f"rm -rf {run.settings.paths.uploads}-*"
-    yield from steps(run, [f"{remove} && {make}", put, remove])
-
-
 @operation()
 def install_release(run: AppRun, member: Member, artifact: Artifact) -> Commands:
     facts, incoming = run.facts(member), incoming_file(run, "jar")
@@ -99,7 +84,7 @@ def install_release(run: AppRun, member: Member, artifact: Artifact) -> Commands
     # Its files match their checksums, or else it isn't among the whole releases.
     kept = facts.libraries if facts.release in facts.whole else ()
     parts = delta(artifact.path, frozenset(kept))
-    yield from upload(run, parts.path, incoming)
+    yield from upload(run, parts.path, incoming, run.settings.paths.uploads)
     variables = {
         **_release_variables(run, release, java_path(run.settings, facts, artifact)),
         "jar": artifact.name,
@@ -203,11 +188,20 @@ def create_app_folders(run: AppRun, member: Member) -> Commands:
         yield script_step(run, "app_folders", {**folders, "creates": "yes"}, FOLDER_SECONDS)
 
 
+@step("Let the app use the folders of the old one")
+def share_old_folders(run: AppRun, member: Member) -> Commands:
+    folders = {"folders": " ".join(run.settings.adopt_folders)}
+    if not run.ask(member, "share_folders", {**folders, "shares": ""}, FOLDER_SECONDS).succeeded:
+        yield script_step(run, "share_folders", {**folders, "shares": "yes"})
+
+
 def apply(run: AppRun, member: Member, artifact: Artifact, uses_redis: bool) -> None:
     """Prepare an app server for a deploy, without changing what it runs."""
     prepare(run, member)
     if run.settings.app_folders:
         create_app_folders(run, member)
+    if run.settings.adopt_folders:
+        share_old_folders(run, member)
     if uses_redis:
         shorten_tcp_timeout(run, member)
     name = f"Install release {artifact.release(run.settings.release_label)}"

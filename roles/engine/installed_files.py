@@ -10,7 +10,10 @@ import yaml
 
 MASK = "********"
 CHANGED = " (changed)"
-ASSIGNMENT = re.compile(r"^([A-Z_][A-Z0-9_]*)=.*$")
+ASSIGNMENT = re.compile(r"^([A-Za-z_][A-Za-z0-9_]*)=.*$")
+# A value in quotes that the line doesn't close, and the part of such a value up to its quote.
+OPEN_VALUE = re.compile(r'\w+="([^"\\]|\\.)*\\?')
+CLOSING = re.compile(r'([^"\\]|\\.)*"')
 
 
 @dataclass(frozen=True)
@@ -49,7 +52,11 @@ def environment(is_plain: Callable[[str], bool]) -> Mask:
     """
 
     def mask(text: str) -> list[Line]:
-        return [Line(line, shown(line)) for line in text.splitlines()]
+        lines, is_inside = [], False
+        for line in text.splitlines():
+            lines.append(Line(line, MASK if is_inside else shown(line)))
+            is_inside = not CLOSING.match(line) if is_inside else bool(OPEN_VALUE.fullmatch(line))
+        return lines
 
     def shown(line: str) -> str:
         name = ASSIGNMENT.match(line)

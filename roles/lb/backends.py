@@ -7,6 +7,8 @@ from typing import Literal
 Balancing = Literal["ip_hash", "cookie", "round_robin"]
 # A slot's ID reveals no address. JVMs that an earlier kit has started have a shorter one.
 ID_LENGTH = 10
+# The state of an app that was started by hand. It gets only visitors who have a session there.
+ADOPTED = "adopted"
 
 
 @dataclass(frozen=True)

@@ -12,10 +12,14 @@ from roles.lb.upstream import is_upstream
 
 def nginx_clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
     """Yield the conflicts with existing nginx files, and what to do without changing those."""
-    for port, tls in settings.listen_ports.items():
-        for site in _others(settings, facts, port):
-            yield from _clashes_at(settings, site, port, tls)
-    own = own_files(settings.paths, facts.entries)
+    if settings.own_site:
+        for ours in settings.own_site.sites:
+            yield from _clashes_of_own(settings, facts, ours)
+    else:
+        for port, tls in settings.listen_ports.items():
+            for site in _others(settings, facts, port):
+                yield from _clashes_at(settings, site, port, tls)
+    own = {*own_files(settings.paths, facts.entries), *replaced_files(settings, facts)}
     for upstream in facts.nginx_upstreams:
         if upstream.file not in own and is_upstream(settings.app_name, upstream.name):
             yield (
@@ -24,12 +28,25 @@ def nginx_clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
             )
 
 
+def replaced_files(settings: LbSettings, facts: LbFacts) -> list[str]:
+    """Return the files of the old site that an adoption disables. It does so only once."""
+    return [] if facts.adoption == "done" else settings.adopt_nginx
+
+
 def added_tls_error(settings: LbSettings, facts: LbFacts) -> str | None:
     """Report HTTPS that was added to the kit's own file, as by `certbot --nginx`; None if none."""
     own = own_files(settings.paths, facts.entries)
+    if settings.paths.own_site_file not in facts.edited_by_hand:
+        own.remove(settings.paths.own_site_link)
     ports = [port for site in facts.nginx_sites if site.file in own for port in site.tls_at]
     if not ports or settings.uses_tls or facts.redirects_to_tls:
         return None
+    if settings.nginx_site:
+        return (
+            f"HTTPS at port {ports[0]} was added to {settings.paths.own_site_file} on the host, "
+            "and "
+            f"the kit would switch it off: add the same lines to {settings.nginx_site}."
+        )
     return (
         f"HTTPS at port {ports[0]} was added to {settings.paths.site_file} by hand, and the kit "
         'would switch it off: set tls = "files" with the certificate on the host (docs/tls.md).'
@@ -38,7 +55,7 @@ def added_tls_error(settings: LbSettings, facts: LbFacts) -> str | None:
 
 def displaced_defaults(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
     """Yield warnings about sites that are the default of a port only because they come first."""
-    for port in settings.listen_ports:
+    for port in [] if settings.nginx_site else settings.listen_ports:
         others = _others(settings, facts, port)
         if others and not any(port in site.default_at for site in facts.nginx_sites):
             yield (
@@ -57,18 +74,37 @@ def ports_without_default(settings: LbSettings, facts: LbFacts) -> list[int]:
 
 
 def unused_defaults(settings: LbSettings, facts: LbFacts) -> list[str]:
-    """Return the kit's default server for HTTPS if neither this site nor another one needs it."""
-    port = settings.https_port
-    is_used = port in settings.listen_ports or _others(settings, facts, port)
-    return [] if is_used else [nginx_default_file(port)]
+    """Return the kit's default servers that neither this site nor another one needs."""
+    ports = {settings.http_port, settings.https_port}
+    ports -= set() if settings.nginx_site else settings.listen_ports.keys()
+    return [nginx_default_file(p) for p in sorted(ports) if not _others(settings, facts, p)]
 
 
 def _others(settings: LbSettings, facts: LbFacts, port: int) -> list[NginxSite]:
     """Return the sites on a port that are neither the app's nor the kit's default server."""
     own = {*own_files(settings.paths, facts.entries), nginx_default_file(port)}
+    own.update(replaced_files(settings, facts))
     if facts.debians_site:
         own.add(LbPaths.default_site_link)
     return [site for site in facts.nginx_sites if site.file not in own and port in site.ports]
+
+
+def _clashes_of_own(settings: LbSettings, facts: LbFacts, ours: NginxSite) -> Iterator[str]:
+    """nginx would accept these, and give one site's visitors to the other."""
+    for port in sorted(ours.ports):
+        for site in _others(settings, facts, port):
+            for name in sorted({*(site.names or ["_"])} & {*(ours.names or ["_"])}):
+                is_default = name == "_" and port in site.default_at | ours.default_at
+                if not is_default:
+                    yield (
+                        f"nginx's site {site.file} has the name {name} at port {port}, and so has "
+                        f"{ours.file}: change the name in nginx_site."
+                    )
+            if (port in site.tls_at) != (port in ours.tls_at):
+                yield (
+                    f"only one of nginx's site {site.file} and {ours.file} uses TLS at port "
+                    f"{port}: all sites of a port must agree, so choose another port."
+                )
 
 
 def _clashes_at(settings: LbSettings, site: NginxSite, port: int, tls: bool) -> Iterator[str]:

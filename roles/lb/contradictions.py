@@ -1,11 +1,13 @@
 """Finds load balancer settings that are valid alone, but not together."""
 
+import re
 from collections.abc import Iterator
 from os import R_OK, access
 from os.path import isfile
 
 from roles.certificates.settings import ON_THE_HOST
 from roles.lb.settings import LbSettings
+from roles.lb.upstream import variable_name
 
 
 def edge_contradiction(settings: LbSettings) -> str | None:
@@ -22,6 +24,12 @@ def _contradictions(settings: LbSettings) -> Iterator[str]:
     if settings.tls == "acme":
         yield from _not_for_acme(settings)
     yield from _files(settings)
+    yield from _static_files(settings)
+    if settings.adopt_nginx and not settings.nginx_site:
+        yield (
+            "adopt_nginx is set, but nginx_site is not, so the old site's rules would be gone: set "
+            "it, or remove adopt_nginx and adopt_apps once the adoption is over."
+        )
     if settings.hsts_seconds and not settings.uses_tls:
         yield (
             'hsts_seconds is set and tls is "off": browsers accept HSTS over HTTPS only. Set tls, '
@@ -47,6 +55,21 @@ def challenges_error(settings: LbSettings, load_balancers: int) -> str | None:
         'tls is "acme" and proxy_protocol is true: nginx can\'t forward challenges to other load '
         'balancers with that protocol. Use tls = "files", or one load balancer.'
     )
+
+
+def _static_files(settings: LbSettings) -> Iterator[str]:
+    own, name = settings.own_site, f"{variable_name(settings)}_static"
+    words = (
+        (word for each in own.tree.below("root", "alias") for word in each.values) if own else ()
+    )
+    is_served = any(re.search(rf"\$\{{?{name}\b", word) for word in words)
+    if settings.static_folder and not is_served:
+        yield (
+            f"static_folder is set, but nothing serves it: add `root ${name};` to a location in "
+            "nginx_site (docs/own-nginx.md)."
+        )
+    if is_served and not settings.static_folder:
+        yield f"{settings.nginx_site} serves ${name}, but static_folder is not set: set it."
 
 
 def _not_for_acme(settings: LbSettings) -> Iterator[str]:

@@ -2,16 +2,14 @@
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
-FILE = re.compile(r"^# configuration file (\S+):$", re.MULTILINE)
-# Blanks, comments, quoted texts, punctuation, words.
-TOKEN = re.compile(
-    r"""\s+|#[^\n]*|"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|([{};])|((?:\$\{[^}]*\}|\\.|[^\s{};])+)""",
-    re.DOTALL,
-)
-# A `listen` value for all of the host's addresses, with its port.
-EVERYWHERE = re.compile(r"(?:(?:\*|0\.0\.0\.0|\[::\]):)?(\d+)|\*|0\.0\.0\.0|\[::\]")
+from roles.lb.syntax import Directive, files_in, parse
+
+# A `listen` value: an address, a port, or both.
+PLACE = re.compile(r"(?P<port>\d{1,5})|(?P<address>\[.*\]|[^:]+)(?::(?P<at>\d{1,5}))?")
+EVERYWHERE = ("", "*", "0.0.0.0", "[::]")
+LOOPBACK = re.compile(r"127\.[\d.]+|localhost|\[::1\]")
 # nginx's default.
 PORT = 80
 
@@ -45,64 +43,58 @@ class NginxUpstream:
     name: str
 
 
-@dataclass
-class _Block:
-    words: list[str]
-    listens: list[list[str]] = field(default_factory=list)
-    names: list[str] = field(default_factory=list)
+@dataclass(frozen=True)
+class Listen:
+    """A port of a server block; `address` is "" if the directive has none."""
+
+    address: str
+    port: int
+    options: frozenset[str]
+
+    @property
+    def is_local(self) -> bool:
+        return bool(LOOPBACK.fullmatch(self.address))
 
 
 def read_nginx(text: str) -> Iterator[NginxSite | NginxUpstream]:
-    _, *parts = FILE.split(text)
-    for file, content in zip(parts[::2], parts[1::2], strict=True):
-        yield from _read_file(file, content)
+    for file, content in files_in(text).items():
+        for block in http_blocks(parse(content), "server", "upstream"):
+            if block.name == "server":
+                yield site_of(file, block)
+            elif len(block.words) == 2:
+                yield NginxUpstream(file, block.value)
 
 
-def _read_file(file: str, content: str) -> Iterator[NginxSite | NginxUpstream]:
-    blocks, words = [_Block([])], list[str]()
-    for token in TOKEN.finditer(content):
-        sign = token[3]
-        if sign is None:
-            words += [text for text in (token[1], token[2], token[4]) if text is not None]
-            continue
-        if sign == "{":
-            blocks.append(_Block(words))
-        elif sign == ";":
-            _take(blocks[-1], words)
-        elif len(blocks) > 1:
-            around = [block.words[:1] for block in blocks[:-1]]
-            # `stream` and `mail` have server blocks too.
-            if ["stream"] not in around and ["mail"] not in around:
-                yield from _site_or_upstream(file, blocks[-1])
-            blocks.pop()
-        words = []
+def http_blocks(file: Directive, *names: str) -> list[Directive]:
+    """Return complete blocks, except those of `stream` and `mail`, which have the same names."""
+    found = (block for block in file.below(*names) if block.inside and block.end)
+    return [block for block in found if not (block.around("stream") or block.around("mail"))]
 
 
-def _take(block: _Block, words: list[str]) -> None:
-    if block.words == ["server"] and words[:1] == ["listen"]:
-        block.listens.append(words[1:])
-    if block.words == ["server"] and words[:1] == ["server_name"]:
-        block.names += words[1:]
+def listens_of(server: Directive) -> list[Listen]:
+    found = []
+    for place, *options in filter(None, [d.values for d in server.named("listen")] or [["*"]]):
+        if parts := PLACE.fullmatch(place):
+            port = int(parts["port"] or parts["at"] or PORT)
+            found.append(Listen(parts["address"] or "", port, frozenset(options)))
+    return found
 
 
-def _site_or_upstream(file: str, block: _Block) -> Iterator[NginxSite | NginxUpstream]:
-    if block.words[:1] == ["upstream"] and len(block.words) == 2:
-        yield NginxUpstream(file, block.words[1])
-    if block.words != ["server"]:
-        return
-    ports = dict[int, set[str]]()
-    for address, *options in filter(None, block.listens) if block.listens else [[str(PORT)]]:
-        if found := EVERYWHERE.fullmatch(address):
-            ports.setdefault(int(found[1] or PORT), set()).update(options)
+def names_of(server: Directive) -> tuple[str, ...]:
+    return tuple(name for each in server.named("server_name") for name in each.values)
+
+
+def site_of(file: str, server: Directive) -> NginxSite:
+    listens = [each for each in listens_of(server) if each.address in EVERYWHERE]
 
     def with_any(*words: str) -> frozenset[int]:
-        return frozenset(port for port, options in ports.items() if options.intersection(words))
+        return frozenset(each.port for each in listens if each.options.intersection(words))
 
-    yield NginxSite(
+    return NginxSite(
         file,
-        frozenset(ports),
+        frozenset(each.port for each in listens),
         with_any("default_server", "default"),
-        tuple(block.names),
+        names_of(server),
         with_any("ssl"),
         with_any("proxy_protocol"),
     )

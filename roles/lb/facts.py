@@ -49,10 +49,20 @@ class LbFacts(SystemFacts, CertificateFacts):
     # The checksums of the current files, and of those that nginx last loaded.
     lb_installed: str | None = text()
     lb_loaded: str | None = text()
+    # The site's files that have changed since nginx loaded them.
+    edited_by_hand: tuple[str, ...] = all_of()
+    own_site_sum: str | None = text()
+    # The version of static_folder that nginx serves, and those that are on the host.
+    static: str = text("")
+    static_versions: tuple[str, ...] = all_of()
     balancing: str | None = text()
     upstream: tuple[FoundServer, ...] = all_of(read=_server)
     # Files before format 3 list none.
     backends: tuple[Backend, ...] = all_of("backend", Backend.parse)
+    # Visitors from before an adoption are sent to their old app. Its backends aren't listed above.
+    has_adopted_backends: bool = flag()
+    # "trial" with the run's ID while the host may go back to the old site, and then "done".
+    adoption: str | None = text()
     # The service that holds requests has stopped.
     lacks_hold: bool = flag()
     site_enabled: bool = flag()

@@ -9,16 +9,29 @@ from roles.engine.templates import TEMPLATES, render
 from roles.lb.nginx_features import HostNginx
 from roles.lb.paths import LbPaths, nginx_default_file
 from roles.lb.settings import LbSettings
-from roles.lb.site import ERROR_PAGES, SiteState, error_page, render_default, render_site
+from roles.lb.site import (
+    ERROR_PAGES,
+    SiteState,
+    error_page,
+    render_default,
+    render_own_site,
+    render_site,
+)
 
 
 def lb_paths(settings: LbSettings) -> list[str]:
     """Return the paths of a load balancer's files, in the order of their checksum."""
     paths = settings.paths
     pages = [f"{paths.error_pages}/{status}.html" for status in ERROR_PAGES]
-    defaults = [nginx_default_file(port) for port in settings.listen_ports]
+    defaults = [nginx_default_file(port) for port in _managed_ports(settings)]
     services = [LbPaths.nginx_unit_options, paths.hold_unit_file, paths.hold_script]
-    return [paths.upstream_file, paths.site_file, *pages, *defaults, *services]
+    own = [paths.own_site_file, paths.socket_unit_options]
+    return [paths.upstream_file, paths.site_file, *pages, *defaults, *services, *own]
+
+
+def _managed_ports(settings: LbSettings) -> list[int]:
+    """With nginx_site, the operator's server blocks decide who gets requests for other names."""
+    return [] if settings.nginx_site else list(settings.listen_ports)
 
 
 def lb_files(
@@ -36,8 +49,10 @@ def lb_files(
     pages = [error_page(status, settings.error_pages) for status in ERROR_PAGES]
     defaults = [
         render_default(settings, nginx, port) if port in default_ports else None
-        for port in settings.listen_ports
+        for port in _managed_ports(settings)
     ]
+    own = render_own_site(settings, peers, nginx, site)
+    socket_options = "nginx/systemd/system/nginx.service.d/socket.conf.j2"
     texts = [
         upstream,
         render_site(settings, peers, nginx, site),
@@ -51,6 +66,8 @@ def lb_files(
             start_seconds=settings.readiness_timeout,
         ),
         (TEMPLATES / "nginx/hold.pl").read_text(encoding="utf-8"),
+        own.text if own else None,
+        render(socket_options, **settings.paths.variables) if own else None,
     ]
     return dict(zip(lb_paths(settings), texts, strict=True))
 

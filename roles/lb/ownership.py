@@ -43,4 +43,4 @@ def own_files(paths: LbPaths, entries: Entries) -> set[str]:
     foreign = set(foreign_to_lb(paths, entries))
     if paths.site_file in foreign:
         foreign.add(paths.site_link)
-    return {paths.site_file, paths.site_link, paths.upstream_file} - foreign
+    return {paths.site_file, paths.site_link, paths.own_site_link, paths.upstream_file} - foreign

@@ -9,6 +9,17 @@ class LbPaths(CertificatePaths):
 
     site_file = AppPath("/etc/nginx/sites-available/{app}")
     site_link = AppPath("/etc/nginx/sites-enabled/{app}")
+    # The operator's own server blocks, and the socket through which they reach the kit's.
+    own_site_file = AppPath("/etc/nginx/sites-available/{app}.session-cluster.conf")
+    own_site_link = AppPath("/etc/nginx/sites-enabled/{app}.session-cluster.conf")
+    inner_socket = AppPath("/run/session-cluster-{app}.socket")
+    socket_unit_options = AppPath("/etc/systemd/system/nginx.service.d/session-cluster-{app}.conf")
+    # A folder for each version of static_folder.
+    static_releases = AppPath("/var/lib/session-cluster/{app}/static")
+    # Copies of nginx's files as they were edited by hand, before a run replaced them.
+    edited_files = AppPath("/var/lib/session-cluster/{app}/edited")
+    # What an adoption has replaced; adoption/scripts/parts/old_apps.sh describes the files.
+    adopted = AppPath("/var/lib/session-cluster/{app}/adopted")
     upstream_file = AppPath("/etc/nginx/conf.d/{app}-upstream.conf")
     error_pages = AppPath("/usr/share/{app}/errors")
     # The service that holds requests while their slot restarts.

@@ -9,6 +9,8 @@ from roles.certificates.settings import CertificateSettings
 from roles.engine.durations import Seconds, duration_in
 from roles.engine.local_paths import LocalFile
 from roles.engine.setting_types import Network, Port, keys_as_text
+from roles.lb.own_routes import visitors_path
+from roles.lb.own_site import OwnSite, read_own_site
 from roles.lb.paths import LbPaths
 from roles.virtual_ip.settings import VirtualIpSettings
 
@@ -30,6 +32,9 @@ AssetPath = Annotated[
 ]
 # nginx refuses the same location twice.
 AssetPaths = Annotated[list[AssetPath], AfterValidator(lambda paths: list(dict.fromkeys(paths)))]
+HostPath = Annotated[
+    str, StringConstraints(pattern=r"^/etc/nginx(/[A-Za-z0-9_@+-][A-Za-z0-9._@+-]*){2,}$")
+]
 # The statuses for which the kit has error pages.
 PageStatus = Literal["413", "429", "502", "503"]
 ErrorPages = Annotated[dict[PageStatus, LocalFile], BeforeValidator(keys_as_text)]
@@ -38,6 +43,9 @@ ErrorPages = Annotated[dict[PageStatus, LocalFile], BeforeValidator(keys_as_text
 class LbSettings(CertificateSettings, VirtualIpSettings):
     """Ports, proxies and limits of the site."""
 
+    nginx_site: LocalFile
+    static_folder: LocalFile
+    adopt_nginx: list[HostPath]
     http_port: Port
     https_port: Port
     # Two years; browsers' preload lists require at least one.
@@ -56,6 +64,15 @@ class LbSettings(CertificateSettings, VirtualIpSettings):
     @property
     def paths(self) -> LbPaths:
         return LbPaths(self.app_name)
+
+    @property
+    def own_site(self) -> OwnSite | None:
+        """The operator's server blocks; raises RefusedError if their file can't be read."""
+        return read_own_site(self.nginx_site, self.app_name) if self.nginx_site else None
+
+    def public_path(self, path: str) -> str:
+        """Return where visitors request a path of the app."""
+        return (self.own_site and visitors_path(self.own_site, path)) or path
 
     @property
     def scheme(self) -> Scheme:

@@ -11,9 +11,10 @@ from roles.certificates.supplied import TLS_CIPHERS
 from roles.engine.member import Member
 from roles.engine.templates import TEMPLATES, render
 from roles.engine.text_files import decoded
+from roles.lb.completing import Completed, complete
 from roles.lb.nginx_features import HostNginx
 from roles.lb.settings import LbSettings, PageStatus
-from roles.lb.upstream import variable_name
+from roles.lb.upstream import INNER, variable_name
 from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS
 
 # The Retry-After header of error pages.
@@ -22,6 +23,8 @@ ERROR_PAGES = (413, 429, 502, 503)
 # How long nginx's old workers may finish open requests, as a multiple of drain_timeout. Requests to
 # a server that is being drained end earlier; others may be long uploads to other servers.
 OLD_WORKERS_DRAINS = 10
+# How long a WebSocket may be idle.
+STREAM_SECONDS = 3600
 # A name, an IPv4 address, or an IPv6 address in brackets.
 ANY_HOST = r"[\w.-]+|\[[0-9A-Fa-f:.]+\]"
 
@@ -79,6 +82,7 @@ class SiteState:
 
     `actuators` are Actuator's paths, which visitors can't access. The checksums are those of the
     certificate and the session ticket key, so that new content in the same file changes the site.
+    `static` names the folder of static files that visitors get.
     """
 
     maintenance: bool
@@ -86,13 +90,40 @@ class SiteState:
     certificate_sum: str = ""
     ticket_sum: str = ""
     holds_long: bool = False
+    static: str = ""
 
 
 def render_site(
     settings: LbSettings, peers: Sequence[Member], nginx: HostNginx, state: SiteState
 ) -> str:
     """Return the nginx site of a load balancer; `peers` are the others."""
-    paths = settings.paths
+    return render("nginx/sites-available/site.conf.j2", **_values(settings, peers, nginx, state))
+
+
+def render_own_site(
+    settings: LbSettings, peers: Sequence[Member], nginx: HostNginx, state: SiteState
+) -> Completed | None:
+    """Return the operator's server blocks, as a load balancer gets them; None if there are none."""
+    own = settings.own_site
+    return complete(own, _values(settings, peers, nginx, state)) if own else None
+
+
+def _asked(settings: LbSettings) -> dict[str, str]:
+    """Return the variables by which the kit's server block knows what a visitor has asked for."""
+    variable = f"${variable_name(settings)}"
+    if settings.nginx_site:
+        names = ("peer", "scheme", "host", "prefix")
+        given = {name: f"$http_sessioncluster{name}" for name in names}
+        return {**given, "port": f"{variable}_given_port"}
+    own = {name: f"{variable}_{name}" for name in ("scheme", "host", "port")}
+    return {**own, "peer": "$realip_remote_addr", "prefix": '""'}
+
+
+def _values(
+    settings: LbSettings, peers: Sequence[Member], nginx: HostNginx, state: SiteState
+) -> dict[str, object]:
+    paths, own = settings.paths, settings.own_site
+    own_timeout = own.longest_timeout if own else 0
     certificate, key = settings.certificate_files(paths.certificate_file)
     others = [peer.url_address for peer in peers]
     old_workers_seconds = OLD_WORKERS_DRAINS * settings.drain_timeout
@@ -100,9 +131,13 @@ def render_site(
     def site_listens(port: int, tls: bool) -> list[str]:
         return listens(settings, nginx, port, is_default=not settings.server_names, tls=tls)
 
-    return render(
-        "nginx/sites-available/site.conf.j2",
+    return dict(
         **paths.variables,
+        is_inner=bool(own),
+        inner=INNER,
+        asked=_asked(settings),
+        read_timeout=max(settings.read_timeout, own_timeout),
+        stream_timeout=f"{own_timeout}s" if own_timeout > STREAM_SECONDS else "1h",
         settings=settings,
         nginx=nginx,
         site=state,

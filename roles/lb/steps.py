@@ -2,25 +2,27 @@
 
 from base64 import b64encode
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from hashlib import sha256
+from posixpath import dirname
 
 from roles.certificates.paths import CertificatePaths
 from roles.certificates.plan import shows_another
 from roles.certificates.supplied import supplied_certificate
 from roles.certificates.tickets import new_ticket_key, ticket_sum
-from roles.engine.installed_files import InstalledFile, plain
+from roles.engine.installed_files import InstalledFile, checksum, plain
 from roles.engine.member import Member
 from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
 from roles.engine.steps.changes import change
 from roles.engine.steps.run import RoleRun
 from roles.lb.backends import Backend
-from roles.lb.conflicts import ports_without_default, unused_defaults
+from roles.lb.conflicts import ports_without_default, replaced_files, unused_defaults
 from roles.lb.facts import LbFacts
 from roles.lb.files import lb_files, lb_fingerprint
 from roles.lb.nginx_features import host_nginx
+from roles.lb.paths import LbPaths
 from roles.lb.settings import LbSettings
-from roles.lb.site import SiteState
+from roles.lb.site import SiteState, render_own_site
 from roles.lb.upstream import ProxiedApp, render_upstream
 
 # How long nginx may take to replace its workers, in seconds.
@@ -36,6 +38,7 @@ class Routing:
 
     With `drains`, a reload waits until open requests have ended. `is_final` means that all servers
     have their desired revision. With `holds_long`, requests wait for several starts in a row.
+    `static` is the version of static_folder to serve; "" keeps the current one.
     """
 
     lbs: Sequence[Member]
@@ -44,6 +47,7 @@ class Routing:
     drains: bool = False
     is_final: bool = False
     holds_long: bool = False
+    static: str = ""
 
 
 def _in_maintenance(run: LbRun, routing: Routing) -> bool:
@@ -78,17 +82,25 @@ def _certificate(run: LbRun) -> bytes | None:
     return supplied_certificate(settings)
 
 
-def _texts(run: LbRun, member: Member, routing: Routing) -> dict[str, str | None]:
-    site = SiteState(
+def _site_state(run: LbRun, member: Member, routing: Routing) -> SiteState:
+    return SiteState(
         _in_maintenance(run, routing),
         routing.app.actuators,
         certificate_sum(run, member),
         ticket_sum(run, routing.lbs),
         routing.holds_long,
+        routing.static or run.facts(member).static,
     )
+
+
+def _peers(member: Member, routing: Routing) -> list[Member]:
+    return [lb for lb in routing.lbs if lb != member]
+
+
+def _texts(run: LbRun, member: Member, routing: Routing) -> dict[str, str | None]:
+    site, peers = _site_state(run, member, routing), _peers(member, routing)
     upstream = render_upstream(run.settings, routing.backends, routing.app)
     defaults = ports_without_default(run.settings, run.facts(member))
-    peers = [lb for lb in routing.lbs if lb != member]
     return lb_files(run.settings, peers, host_nginx(run.facts(member)), upstream, site, defaults)
 
 
@@ -121,24 +133,58 @@ def _file_line(mode: str, path: str, content: bytes) -> str:
     return f"{mode} {path} {b64encode(content).decode()}\n"
 
 
+def _file_lines(run: LbRun, member: Member, routing: Routing) -> list[str]:
+    texts = _texts(run, member, routing)
+    texts |= dict.fromkeys(unused_defaults(run.settings, run.facts(member)))
+    files = {path: (text or "").encode() for path, text in texts.items()}
+    secrets = lb_secrets(run, routing.lbs)
+    # The operator's file may have a password for another backend.
+    private = {*secrets, run.settings.paths.own_site_file}
+    return [
+        _file_line("0600" if path in private else "0644", path, content)
+        for path, content in (secrets | files).items()
+    ]
+
+
+def _located(run: LbRun, member: Member, routing: Routing, result: ScriptResult) -> ScriptResult:
+    """Return a result in which nginx's messages name the operator's own file and line."""
+    settings, nginx = run.settings, host_nginx(run.facts(member))
+    state = _site_state(run, member, routing)
+    own = render_own_site(settings, _peers(member, routing), nginx, state)
+    if own is None:
+        return result
+    link = settings.paths.own_site_link
+    return replace(
+        result, lines=[own.located(line, link, settings.nginx_site) for line in result.lines]
+    )
+
+
+def has_new_own_site(run: LbRun, member: Member, routing: Routing) -> bool:
+    text = _texts(run, member, routing)[run.settings.paths.own_site_file]
+    return text is not None and checksum(text) != run.facts(member).own_site_sum
+
+
+def try_files(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
+    """Have nginx test the new files in a copy of its configuration."""
+    inside = f" {dirname(LbPaths.nginx_conf)}/"
+    lines = "".join(line for line in _file_lines(run, member, routing) if inside in line)
+    replaced = " ".join(replaced_files(run.settings, run.facts(member)))
+    variables = {"file_lines": lines, "replaced_files": replaced}
+    result = run.ask(member, "try_nginx", variables, LOAD_TIMEOUT)
+    return _located(run, member, routing, result)
+
+
 def load(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
     """Install nginx's files and load them; if that fails, the host restores the previous files."""
-    texts = _texts(run, member, routing)
-    wanted = lb_fingerprint(texts.values(), host_nginx(run.facts(member)))
-    texts |= dict.fromkeys(unused_defaults(run.settings, run.facts(member)))
     drain_timeout = run.settings.drain_timeout if routing.drains else 0
-    secrets = lb_secrets(run, routing.lbs)
-    file_lines = [
-        *(_file_line("0600", path, secret) for path, secret in secrets.items()),
-        *(_file_line("0644", path, (text or "").encode()) for path, text in texts.items()),
-    ]
     variables = {
-        "file_lines": "".join(file_lines),
+        "file_lines": "".join(_file_lines(run, member, routing)),
+        "replaced_files": " ".join(run.settings.adopt_nginx),
         **worker_sizes(run, member),
-        "fingerprint": wanted,
+        "fingerprint": fingerprint(run, member, routing),
         "reload_timeout": str(RELOAD_TIMEOUT),
         "drain_timeout": str(drain_timeout),
     }
     # It may wait for a step of its own app, and for one of another app.
     timeout = 2 * BUSY_TIMEOUT + LOAD_TIMEOUT + drain_timeout
-    return change(run, run.host(member), "lb", variables, timeout)
+    return _located(run, member, routing, change(run, run.host(member), "lb", variables, timeout))

@@ -5,7 +5,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
 from roles.engine.templates import render
-from roles.lb.backends import ID_LENGTH, Backend, balancing_of
+from roles.lb.backends import ADOPTED, ID_LENGTH, Backend, balancing_of
 from roles.lb.settings import LbSettings
 
 # The default name in the Servlet specification (7.1.1).
@@ -14,6 +14,8 @@ SESSION_COOKIE = "JSESSIONID"
 SPRING_COOKIE = "SESSION"
 # The suffix of upstreams without keepalive connections.
 ONCE = "-once"
+# With nginx_site, the upstream that leads to the kit's server block.
+INNER = "-inner"
 
 
 @dataclass(frozen=True)
@@ -31,7 +33,7 @@ class ProxiedApp:
 
 
 def is_upstream(app_name: str, name: str) -> bool:
-    own = rf"{re.escape(app_name)}(-(at|without)-[0-9a-f]+|-by-address)?({ONCE})?"
+    own = rf"{re.escape(app_name)}(-(at|without)-[0-9a-f]+|-by-address|-servers|{INNER})?({ONCE})?"
     return bool(re.fullmatch(rf"{own}|{re.escape(app_name)}-acme", name))
 
 
@@ -48,12 +50,15 @@ def _oldest(backends: Sequence[Backend], server: Backend) -> Backend:
 
 def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: ProxiedApp) -> str:
     servers = [each for each in backends if each.state in ("active", "out")]
+    adopted = [each for each in backends if each.state == ADOPTED]
     cookie = settings.session_cookie or app.cookie
     # If all are held, new visitors wait too.
     first = min(servers, key=lambda each: (not each.in_rotation, not each.held_by))
     return render(
         "nginx/conf.d/upstream.conf.j2",
         app_name=settings.app_name,
+        # In nginx_site, the app's name must not lead past the kit's server block.
+        pool=settings.app_name + "-servers" * bool(settings.nginx_site),
         variable=variable_name(settings),
         once=ONCE,
         escape=re.escape,
@@ -63,7 +68,8 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         default=first.id if first.held_by else "any",
         in_memory=[each for each in backends if each.store == "sticky"],
         in_redis=[each for each in backends if each.store == "clustered" and each.state != "out"],
-        oldest=[_oldest(backends, server) for server in servers],
+        has_adopted=bool(adopted),
+        oldest=adopted or [_oldest(backends, server) for server in servers],
         memory_cookie=cookie or SESSION_COOKIE,
         redis_cookie=cookie or SPRING_COOKIE,
         has_two_cookies=app.has_swapped and not cookie,

@@ -131,6 +131,7 @@ class RedisFacts(SystemFacts):
     redis_tls: FoundRedisTls | None = facts(_tls)
     found_redis: FoundRedis | None = facts(_found_redis)
     # The configuration files of Redis and Sentinel that are neither the kit's nor the package's.
+    found_folder: str | None = text()
     found_settings: tuple[str, ...] = all_of()
     sessions_in_redis: int | None = number()
     # The primary's address according to the host's Sentinel; "-" if it names none.

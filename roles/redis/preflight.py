@@ -44,6 +44,18 @@ def existing_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -
             f"Only if no running app needs it: write its password into {password_file} there, "
             "readable only by root, and set adopt_redis=true."
         )
+    folder = group.settings.paths.redis_data_folder
+    if (
+        group.settings.adopt_redis
+        and found
+        and found.keys
+        and facts.found_folder not in (None, folder)
+    ):
+        return (
+            f"its Redis has its data in {facts.found_folder}, and would come back empty with the "
+            f"kit's settings: move it to {folder} first, or leave that Redis as it is, and use it "
+            "as redis_address."
+        )
     is_used = found and not found.is_unused
     if group.settings.adopt_redis or not (is_used or files):
         return None

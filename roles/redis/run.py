@@ -1,6 +1,5 @@
 """The Redis hosts during a run: their primary, their order and the app's password."""
 
-import os
 from collections.abc import Callable, Collection
 
 from gevent import Greenlet, spawn
@@ -81,7 +80,7 @@ class RedisRun:
         """
         settings = self.run.settings
         if settings.redis_address:
-            return supplied_password(settings.redis_password_from, os.environ)
+            return supplied_password(settings.redis_password_from, settings.local_secrets)
         if not self.group.members:
             return None
         stage = self.run.stage

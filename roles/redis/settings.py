@@ -1,5 +1,6 @@
 """Redis's settings."""
 
+import os
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from ipaddress import IPv6Address
@@ -93,6 +94,11 @@ class RedisSettings(SiteSettings):
     @property
     def paths(self) -> RedisPaths:
         return RedisPaths(self.app_name)
+
+    @property
+    def local_secrets(self) -> Mapping[str, str]:
+        """The variables among which redis_password_from is looked up."""
+        return os.environ
 
     @property
     def uses_redis(self) -> bool:

@@ -58,7 +58,7 @@ def refuse_site_database(
     has_driver = has_library(artifact, *DRIVERS, MONGO_DRIVER)
     if has_driver and not (used or replaced or has_library(artifact, *EMBEDDED_DRIVERS)):
         # A missing secret may be the database's URL.
-        app_secrets(checked.app_secrets)
+        app_secrets(checked)
         raise RefusedError(
             f"{artifact.path.name} has a database driver, but its configuration names no database, "
             f"so its code may connect to the site's own. {RISK} Set scratch_database_url "

@@ -14,6 +14,7 @@ from roles.app.dependencies import has_library
 from roles.app.environment import app_environment
 from roles.app.files import render_properties
 from roles.app.log import root_cause
+from roles.app.own_files import read_app_files
 from session_cluster.check.databases import configuration_of
 from session_cluster.check.processes import LOOPBACK, program, running, unused_port, wait_until
 from session_cluster.cluster.cluster import Cluster
@@ -70,7 +71,7 @@ class Instance:
 
     def start(self, cluster: Cluster, arguments: Sequence[str], redis_password: str) -> None:
         self._settings = cluster.settings
-        own = shlex.split(cluster.settings.app_java_opts)
+        own = list(map(self._with_own_files, shlex.split(cluster.settings.app_java_opts)))
         command = [
             *(program("java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"),
             *(option for option in own if not option.startswith(FOR_SERVERS)),
@@ -83,24 +84,39 @@ class Instance:
         process = running(command, self.disk / "state", self._log, environment)
         self._process = self._stack.enter_context(process)
 
+    def _with_own_files(self, text: str) -> str:
+        """Replace the servers' folder of app_files by this instance's."""
+        return text.replace(self._settings.paths.app_files_folder, f"{self.folder}/files")
+
+    def _write_configuration(self) -> str:
+        """Write app_files and spring_properties; return their locations for Spring."""
+        files, properties = self.folder / "files", self.folder / "application.yml"
+        on_servers = self._settings.paths.app_files_folder.encode()
+        for name, content in read_app_files(self._settings.app_files).items():
+            (files / name).parent.mkdir(parents=True, exist_ok=True)
+            (files / name).write_bytes(content.replace(on_servers, bytes(files)))
+        text = self._with_own_files(render_properties(self._settings))
+        properties.write_text(text, encoding="utf-8")
+        return f"file:{files}/," * files.exists() + f"file:{properties}"
+
     def _environment(self, cluster: Cluster, redis_password: str) -> dict[str, str]:
-        settings, properties = cluster.settings, self.folder / "application.yml"
-        properties.write_text(render_properties(settings), encoding="utf-8")
+        settings = cluster.settings
         peers = app_peers(cluster, redis_password)
         actuator = {
             "MANAGEMENT_SERVER_PORT": str(unused_port()),
             "MANAGEMENT_SERVER_ADDRESS": LOOPBACK,
         }
-        return {
+        variables = {
             "PATH": os.environ.get("PATH", os.defpath),
             "LANG": "C.UTF-8",
             **{f"{n.upper()}_DIRECTORY": str(self.disk / n) for n in ("state", "cache", "logs")},
             **app_environment(settings, cluster.app[0], peers, read_artifact(settings.jar)),
-            **app_secrets(settings.app_secrets),
+            **app_secrets(settings),
             **(actuator if settings.actuator.has_own_port else {}),
             "SERVER_PORT": str(self.port),
-            "SPRING_CONFIG_ADDITIONALLOCATION": f"file:{properties}",
+            "SPRING_CONFIG_ADDITIONALLOCATION": self._write_configuration(),
         }
+        return {name: self._with_own_files(value) for name, value in variables.items()}
 
     def wait_until_ready(self, seconds: int) -> None:
         """Wait for the probe, which connects when the app is ready; raises AppError."""

@@ -115,7 +115,8 @@ def _with_parts(
                 is_whole = PLACEHOLDER.fullmatch(entries[key].text)
                 found[part] = found[name] if is_whole else NOWHERE
                 queue.append(part)
-    own, secrets = set(map(canonical, queue)), set(map(canonical, settings.app_secrets))
+    own = set(map(canonical, queue))
+    secrets = set(map(canonical, [*settings.app_secrets, *settings.env_file_variables]))
     shared = [canonical(part) for name in parts.keys() - own for part in parts[name]]
     for name in shared:
         if name not in map(canonical, values):

@@ -92,7 +92,7 @@ def local_cluster(settings: Settings, profile: Profile, redis_port: int) -> Clus
         "tls": "self_signed" if uses_tls else "off",
         "server_names": [settings.site_host or SITE_NAME],
         "redis_port": redis_port,
-        **dict.fromkeys(("redis_address", "virtual_ip"), ""),
+        **dict.fromkeys(("redis_address", "virtual_ip", "nginx_site"), ""),
         **dict.fromkeys(("redis_tls", "proxy_protocol"), False),
     }
     lb, first, second, redis = (Member(name, LOOPBACK) for name in ("lb", "app1", "app2", "redis"))

@@ -2,7 +2,9 @@
 
 from collections.abc import Mapping, Sequence
 from difflib import get_close_matches
+from itertools import combinations
 
+from roles.app.own_files import read_env_file
 from roles.app.spring import application_json, owned_property, properties_error, shutdown_error
 from roles.lb.contradictions import edge_contradiction
 from roles.redis.settings import external_redis_error, overlap
@@ -29,6 +31,7 @@ def _owned_property(settings: Settings) -> str | None:
         "spring_properties": settings.spring_properties,
         "app_environment": settings.app_environment,
         "app_secrets": dict.fromkeys(settings.app_secrets),
+        "app_env_file": settings.env_file_variables,
         "SPRING_APPLICATION_JSON of app_environment": application_json(settings.app_environment),
     }
     errors = (owned_property(properties, setting) for setting, properties in supplied.items())
@@ -36,10 +39,15 @@ def _owned_property(settings: Settings) -> str | None:
 
 
 def _duplicate_variable(settings: Settings) -> str | None:
-    both = sorted(set(settings.app_environment).intersection(settings.app_secrets))
-    if not both:
-        return None
-    return f"app_environment and app_secrets both have {both[0]}: remove it from one of them."
+    variables = {
+        "app_environment": list(settings.app_environment),
+        "app_secrets": settings.app_secrets,
+        "app_env_file": list(read_env_file(settings.app_env_file)),
+    }
+    for one, other in combinations(variables, 2):
+        if both := sorted({*variables[one]} & {*variables[other]}):
+            return f"{one} and {other} both have {both[0]}: remove it from one of them."
+    return None
 
 
 def _overlapping_keys(settings: Settings) -> str | None:

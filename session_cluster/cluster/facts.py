@@ -5,12 +5,13 @@ from dataclasses import dataclass
 
 from roles.app.facts import AppFacts
 from roles.baseline.facts import BaselineFacts
-from roles.engine.facts import all_of, facts_in, flag, number, read_facts, text
+from roles.engine.facts import all_of, by_name, facts, facts_in, flag, number, read_facts, text
 from roles.firewall.facts import FirewallFacts
 from roles.lb.facts import LbFacts
 from roles.monitoring.facts import MonitoringFacts
 from roles.redis.facts import RedisFacts
 from roles.virtual_ip.facts import VirtualIpFacts
+from session_cluster.cluster.old_apps import FoundApp, found_apps
 from session_cluster.cluster.symptoms import Symptom
 
 
@@ -27,6 +28,11 @@ class HostFacts(
     log_end: str = text("0 0")
     # When it last loaded its configuration, by its own clock.
     last_cutover: int = number(0)
+    # The apps from before an adoption, by port: those that run, drain, or have been stopped and
+    # had that many MB.
+    old_apps: dict[int, FoundApp] = facts(found_apps)
+    old_draining: tuple[int, ...] = all_of(read=int)
+    old_stopped: dict[str, int] = by_name(read=int)
     # The Unix time of the last backup, and the error if the last attempt failed.
     backup_time: int = number(0)
     backup_error: str | None = text()

@@ -1,7 +1,9 @@
 """Checks a JAR against the settings."""
 
 from roles.app.artifact import Artifact
+from roles.app.classes import CLASSES
 from roles.app.dependencies import actuator_starter, boot_is_before, boot_version
+from roles.app.documents import Document
 from roles.app.environment import COOKIE, configured_cookie_value, cookie_defaults
 from roles.app.jar_properties import (
     Property,
@@ -26,23 +28,27 @@ def refuse_packaged_contradictions(artifact: Artifact, settings: Settings) -> No
 
     The environment overrides them, except for those that Spring Boot prefers to a host and port.
     """
-    documents, given = artifact.documents, settings.given_properties
-    _refuse_malformed_file(artifact, active_profiles(documents, settings.active_profiles, *given))
+    documents, given = artifact.documents + settings.file_documents, settings.given_properties
+    _refuse_malformed_file(documents, active_profiles(documents, settings.active_profiles, *given))
     properties = active_properties(documents, settings.active_profiles, *given)
     _refuse_another_cookie(properties, settings)
     if settings.uses_redis:
         _refuse_another_store(properties, settings, is_boot2=boot_is_before(artifact, 3))
 
 
-def _refuse_malformed_file(artifact: Artifact, profiles: frozenset[str]) -> None:
-    for document in artifact.documents:
+def _refuse_malformed_file(documents: tuple[Document, ...], profiles: frozenset[str]) -> None:
+    for document in documents:
         if document.malformed_line and document.applies(profiles):
             # The line itself may have a password.
             raise RefusedError(
-                f"app_jar has \\u without four hexadecimal digits in line "
+                f"{_owner(document)} has \\u without four hexadecimal digits in line "
                 f"{document.malformed_line} of {shortened(document.file)}, so Spring would not "
                 "start. Write each backslash twice, or use / in paths."
             )
+
+
+def _owner(document: Document) -> str:
+    return "app_jar" if document.file.startswith(CLASSES) else "The app"
 
 
 def _assignment(found: Property) -> str:
@@ -57,7 +63,7 @@ def _refuse_another_cookie(properties: list[Property], settings: Settings) -> No
             continue
         if str(found.value).lower() != default:
             raise RefusedError(
-                f"app_jar has {_assignment(found)}, but the kit "
+                f"{_owner(found.document)} has {_assignment(found)}, but the kit "
                 f"would override it with {default}. Choose a value in spring_properties, such as "
                 f'{{"{name}": "{default}"}}.'
             )
@@ -73,20 +79,21 @@ def _refuse_another_store(properties: list[Property], settings: Settings, is_boo
         name = found.name.replace("spring.redis", "spring.data.redis") if is_boot2 else found.name
         if overrides_redis_host(name):
             raise RefusedError(
-                f"app_jar has {shortened(found.name)} in {shortened(found.document.file)}, which "
+                f"{_owner(found.document)} has {shortened(found.name)} in "
+                f"{shortened(found.document.file)}, which "
                 f"overrides the Redis host and port that the kit sets. {advice}"
             )
     for store in effective(properties, "spring.session.store-type") if is_boot2 else []:
         if settings.session_profile == "clustered" and "redis" not in str(store.value).lower():
             raise RefusedError(
-                f"app_jar has {_assignment(store)}, so its sessions "
+                f"{_owner(store.document)} has {_assignment(store)}, so its sessions "
                 f"would not be stored in Redis. {advice}"
             )
     exclusions = effective(properties, EXCLUDE)
     excluded = set(list_elements(exclusions)).intersection(REDIS_AUTO_CONFIGURATIONS)
     if excluded and settings.session_profile == "clustered":
         raise RefusedError(
-            f"app_jar excludes {min(excluded)} ({EXCLUDE} in "
+            f"{_owner(exclusions[0].document)} excludes {min(excluded)} ({EXCLUDE} in "
             f"{shortened(exclusions[0].document.file)}), so its sessions would not be stored in "
             f"Redis. {advice}"
         )

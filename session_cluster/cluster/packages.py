@@ -18,6 +18,8 @@ VIRTUAL_IP_PACKAGES = ("keepalived", "nftables")
 ACME_PACKAGES = ("certbot",)
 # systemd-run --wait needs D-Bus.
 APP_PACKAGES = ("curl", "dbus")
+# Shares the folders of an adopted app.
+ACL_PACKAGES = ("acl",)
 # App servers query an external Redis, or Sentinel for the primary.
 REDIS_CLIENT_PACKAGES = (RedisPaths.redis_tools,)
 BASE_PACKAGES = ("iproute2", "procps")
@@ -47,6 +49,7 @@ def packages(
     if member in cluster.app:
         needed += [] if cluster.settings.java_command else [java or cluster.settings.java_package]
         needed += APP_PACKAGES
+        needed += ACL_PACKAGES if cluster.settings.adopt_folders else ()
     if cluster.redis_group.deploys(member):
         needed.append(paths.redis_server)
         needed += [paths.sentinel_service] if cluster.redis_group.replicates else []
@@ -66,7 +69,7 @@ def known_packages(cluster: Cluster) -> list[str]:
     return [
         *(BASE_PACKAGES + FIREWALL_PACKAGES + TIME_PACKAGES),
         *(LB_PACKAGES + CERTIFICATE_PACKAGES + ACME_PACKAGES + VIRTUAL_IP_PACKAGES),
-        *(APP_PACKAGES + REDIS_CLIENT_PACKAGES),
+        *(APP_PACKAGES + ACL_PACKAGES + REDIS_CLIENT_PACKAGES),
         *(settings.paths.redis_server, settings.paths.sentinel_service, settings.java_package),
         *(OPENJDK.format(version) for version in sorted({*chain(*VERSIONS.values())})),
     ]

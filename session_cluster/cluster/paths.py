@@ -3,6 +3,7 @@
 from roles.app import ownership as app
 from roles.app.paths import AppPaths
 from roles.baseline.paths import BaselinePaths
+from roles.engine.paths import AppPath
 from roles.firewall.paths import FirewallPaths
 from roles.lb import ownership as lb
 from roles.lb.paths import LbPaths
@@ -23,6 +24,10 @@ class Paths(
     MonitoringPaths,
 ):
     """The paths of one app."""
+
+    # The service that brings back an adopted site if the run dies.
+    guard_unit = AppPath("session-cluster-{app}-adoption.service")
+    guard_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-adoption.service")
 
     @property
     def named_files(self) -> str:

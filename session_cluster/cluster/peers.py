@@ -6,6 +6,7 @@ from roles.firewall.plan import Service
 from roles.firewall.settings import PROTOCOLS
 from roles.redis.app_environment import redis_defaults, redis_environment
 from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.old_apps import old_ports
 
 
 def app_peers(cluster: Cluster, redis_password: str | None = None, redis_ca: str = "") -> Peers:
@@ -37,7 +38,15 @@ def services(cluster: Cluster, member: Member) -> list[Service]:
     found = [
         Service(name, f"{port}/tcp", sources[name]) for name, port in cluster.ports(member).items()
     ]
+    # Whoever has reached the old app still does.
+    found += [Service("adopt_apps", f"{port}/tcp", []) for port in old_ports(cluster, member)]
     if member in cluster.lb:
+        own, known = cluster.settings.own_site, {each.port for each in found}
+        found += [
+            Service("nginx_site", p, [])
+            for p in (own.public_ports if own else ())
+            if p not in known
+        ]
         vrrp, runs = f"ip/{PROTOCOLS['vrrp']}", bool(cluster.settings.virtual_ip)
         found.append(Service("VRRP", vrrp, lbs if len(lbs) > 1 else None, runs))
     return found

@@ -1,12 +1,19 @@
 """Secrets from the control machine's environment."""
 
 import os
+import re
 from collections.abc import Iterable, Sequence
 
+from roles.app.own_files import missing_file_error
+from roles.app.settings import AppSettings
 from roles.app.spring import application_json, owned_property
 from roles.engine.errors import RefusedError
 from roles.engine.text_files import is_one_line
 from session_cluster.cluster.journey import Step, variables
+
+SECRET_NAME = re.compile(r"(?i)pass|pwd|secret|token|credential|key$")
+# Masking shorter values, such as "prod" or "1", would make a log unreadable.
+LONG = 8
 
 
 def read_secrets(names: Iterable[str], setting: str) -> dict[str, str]:
@@ -25,15 +32,31 @@ def journey_secrets(journey: Sequence[Step]) -> dict[str, str]:
     return read_secrets(variables(journey), "journey")
 
 
-def app_secrets(names: Iterable[str]) -> dict[str, str]:
-    """Return an app's secrets; raises RefusedError if one is missing or can't be deployed."""
-    found = read_secrets(names, "app_secrets")
-    for name, value in found.items():
-        if not is_one_line(value):
+def app_secrets(settings: AppSettings) -> dict[str, str]:
+    """Return an app's secret variables; raises RefusedError if a secret is missing or unusable."""
+    if error := missing_file_error(settings.app_files, settings.app_env_file):
+        raise RefusedError(error)
+    exported, in_file = (
+        read_secrets(settings.app_secrets, "app_secrets"),
+        settings.env_file_variables,
+    )
+    for name, value in (exported | in_file).items():
+        if not is_one_line(re.sub(r"[\n\t]", "", value)):
             raise RefusedError(
-                f"app_secrets has {name}, whose value contains a line break or another control "
-                "character: systemd's environment files allow only one line per variable."
+                f"{'app_secrets' if name in exported else 'app_env_file'} has {name}, whose value "
+                "contains a control character, such as a carriage return: remove it, or put the "
+                "secret into one of app_files."
             )
         if error := owned_property(application_json({name: value}), f"the value of {name}"):
             raise RefusedError(error)
-    return found
+    return exported | in_file
+
+
+def secrets_in_files(settings: AppSettings) -> list[str]:
+    """Return the values in app_env_file and app_files that must not be shown in a log."""
+    named = settings.file_properties | settings.env_file_variables
+    return [
+        str(value)
+        for name, value in named.items()
+        if SECRET_NAME.search(name) or (name in settings.env_file_variables and len(value) >= LONG)
+    ]

@@ -3,6 +3,7 @@
 Defaults and explanations are in group_data/.
 """
 
+from collections.abc import Mapping
 from typing import Annotated
 
 from pydantic import BeforeValidator, StringConstraints
@@ -17,8 +18,10 @@ from roles.lb.settings import LbSettings
 from roles.monitoring.settings import MonitoringSettings
 from roles.redis.settings import RedisSettings
 from roles.system.settings import SystemSettings
+from session_cluster.cluster.journey import Step
 from session_cluster.cluster.paths import Paths
 from session_cluster.cluster.workflow_settings import (
+    AdoptionSettings,
     BackupSettings,
     CheckSettings,
     PatchSettings,
@@ -36,6 +39,7 @@ class Settings(
     SystemSettings,
     BaselineSettings,
     MonitoringSettings,
+    AdoptionSettings,
     RehearsalSettings,
     CheckSettings,
     BackupSettings,
@@ -55,6 +59,17 @@ class Settings(
     @property
     def paths(self) -> Paths:
         return Paths(self.app_name)
+
+    @property
+    def local_secrets(self) -> Mapping[str, str]:
+        return {**self.env_file_variables, **super().local_secrets}
+
+    @property
+    def public_journey(self) -> list[Step]:
+        """The journey with the paths that visitors use, which nginx_site may change for the app."""
+        return [
+            step.model_copy(update={"path": self.public_path(step.path)}) for step in self.journey
+        ]
 
     @property
     def left_behind(self) -> list[str]:

@@ -10,6 +10,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_data import CONNECTION_KEYS, STEERING_KEYS, shell_error, steering_sentence
 from roles.engine.short_messages import may_be_secret, short_refusals, shown
 from roles.engine.version import refuse_newer_inventory
+from roles.lb.own_settings import implied_settings
 from session_cluster.cluster.contradictions import contradiction
 from session_cluster.cluster.host_data import data_error
 from session_cluster.cluster.journey import Journey, StartPage, read_journey
@@ -57,6 +58,7 @@ def build_settings(data: dict[str, Any]) -> Settings:
         settings = Settings.model_validate(with_journey(data))
     except ValidationError as error:
         raise RefusedError(setting_sentence(error.errors()[0])) from None
+    settings = settings.model_copy(update=implied_settings(settings))
     if reason := contradiction(settings):
         raise RefusedError(reason)
     # Raises RefusedError if the settings for Actuator don't fit together.

@@ -1,9 +1,11 @@
-"""Settings of the rollout, the rehearsal, `check`, backups and `patch`."""
+"""Settings of the rollout, an adoption, the rehearsal, `check`, backups and `patch`."""
 
+from contextlib import suppress
 from datetime import UTC, datetime
+from ipaddress import ip_address
 from typing import Annotated, Literal
 
-from pydantic import Field, StringConstraints
+from pydantic import AfterValidator, Field, StringConstraints
 
 from roles.app.actuator import ReadinessPath
 from roles.engine.durations import (
@@ -14,6 +16,7 @@ from roles.engine.durations import (
     seconds_of,
 )
 from roles.engine.local_paths import LocalFile, LocalFolder
+from roles.engine.member import url_address
 from roles.engine.setting_types import RoleSettings, ShellCommand, TextLine
 from roles.engine.shares import number_or_share, part_of
 from roles.site import SiteSettings
@@ -49,6 +52,21 @@ class RolloutSettings(SiteSettings):
     def linger_seconds(self) -> int:
         """Return for how long a previous release keeps the visitors who have a session there."""
         return int(seconds_of(self.linger or self.session_timeout))
+
+
+def _endpoint(text: str) -> str:
+    host, _, port = text.rpartition(":")
+    with suppress(ValueError):
+        address = ip_address(host.strip("[]"))
+        if port.isascii() and 0 < int(port) < 2**16 and "%" not in host:
+            return f"{url_address(str(address))}:{int(port)}"
+    raise ValueError('IP addresses with ports, such as ["127.0.0.1:8080"]')
+
+
+class AdoptionSettings(RoleSettings):
+    """The apps that were started by hand."""
+
+    adopt_apps: list[Annotated[str, AfterValidator(_endpoint)]]
 
 
 class RehearsalSettings(RoleSettings):

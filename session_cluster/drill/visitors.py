@@ -47,7 +47,7 @@ def _new_visitors(run: Run) -> list[Visitor]:
         lb_client(settings, url_address(address), None, RESPONSE_SECONDS, trusted)
         for address in islice(cycle(addresses), VISITORS)
     )
-    return [Visitor(client, settings.journey, secrets) for client in clients]
+    return [Visitor(client, settings.public_journey, secrets) for client in clients]
 
 
 @contextmanager

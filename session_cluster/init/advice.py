@@ -44,7 +44,7 @@ def explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
 def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     """Yield what to know about the site and its app, although it can be deployed."""
     settings = cluster.settings
-    if settings.server_names:
+    if settings.server_names and not settings.uses_tls and not settings.nginx_site:
         yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": session-cluster docs tls'
     yield from actuator_warnings(artifact, settings)
     yield from missing_database(artifact, settings)

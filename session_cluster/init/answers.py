@@ -1,7 +1,8 @@
 """The questions about a new site, for which no option was given."""
 
 import os
-from collections.abc import Callable, Iterable, Mapping
+import re
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from getpass import getuser
 from os.path import expanduser, isfile
 from pathlib import Path
@@ -19,10 +20,11 @@ from roles.engine.setting_types import AppName, EnvironmentName
 from roles.engine.steps.failures import can_ask
 from session_cluster.cluster.journey import Path as PagePath
 from session_cluster.cluster.setting_errors import ACCEPTED
-from session_cluster.init.app import suggested_name
 
 # Where Maven and Gradle put the app, and the current folder.
 BUILT = ("target/*.[jw]ar", "build/libs/*.[jw]ar", "*.[jw]ar")
+# Names for which no public CA issues a certificate.
+NOT_PUBLIC = re.compile(r"^\*|^[^.]*$|\.(\d+|localhost|local|internal|test|example|invalid)$")
 
 
 class Answers:
@@ -32,7 +34,7 @@ class Answers:
         self._typed = typed
 
     def is_given(self, name: str) -> bool:
-        return self._typed[name] is not None
+        return self._typed.get(name) is not None
 
     def ask(
         self,
@@ -45,7 +47,7 @@ class Answers:
 
         Raises RefusedError for an invalid option, or if there is no terminal to ask.
         """
-        typed = self._typed[name]
+        typed = self._typed.get(name)
         if typed is None and not can_ask():
             if default is None:
                 raise RefusedError(
@@ -81,9 +83,12 @@ def _newest_jar(folder: Path) -> str | None:
     return str(max(jars, key=lambda file: file.stat().st_mtime)) if jars else None
 
 
-def ask_name(answers: Answers, artifact: Artifact) -> str:
-    question = "A short name for its service, user and folders"
-    return answers.ask("name", question, suggested_name(artifact), _valid_name)
+def ask_name(answers: Answers, default: str, check: Callable[[str], None] = lambda _: None) -> str:
+    def valid(name: str) -> None:
+        _valid_name(name)
+        check(name)
+
+    return answers.ask("name", "A short name for its service, user and folders", default, valid)
 
 
 def _valid_name(name: str) -> None:
@@ -99,6 +104,21 @@ def ask_domains(answers: Answers) -> list[str]:
     """Return the site's host names; none if it accepts every name."""
     text = answers.ask("domain", "The site's host name (empty: any)", "", _valid_domains)
     return text.replace(",", " ").split()
+
+
+def ask_tls(answers: Answers, domains: Sequence[str]) -> str:
+    """Offer HTTPS to a site with a name. Without a terminal, no CA is asked by default."""
+    if not domains and not answers.is_given("tls"):
+        return "off"
+    is_public = not any(NOT_PUBLIC.search(domain) for domain in domains)
+    default = "acme" if is_public and can_ask() else "off"
+    question = "HTTPS: acme (Let's Encrypt; DNS must point at the site), self_signed or off"
+    return answers.ask("tls", question, default, _valid_tls)
+
+
+def _valid_tls(text: str) -> None:
+    if text not in ("acme", "self_signed", "off"):
+        raise RefusedError(f"HTTPS can't be {text!r}: expected acme, self_signed or off.")
 
 
 def _valid_domains(text: str) -> None:

@@ -1,18 +1,16 @@
 """Reads from an app's JAR what its site needs."""
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
-from roles.app.actuator import BASE_PATH, CONTEXT_PATH, OWN_CONTEXT_PATH, PORT, SERVLET_PATH
+from roles.app.actuator import PLACES
 from roles.app.artifact import Artifact
-from roles.app.dependencies import boot_version, build_lines
+from roles.app.dependencies import actuator_starter, boot_version, build_lines
 from roles.app.jar_properties import active_properties, effective, list_elements
 from roles.engine.short_messages import shortened
 from session_cluster.cluster.jar_checks import ACTIVE
 
-# Properties in the JAR that move the health checks. The kit only reads them in its settings.
-PLACES = (CONTEXT_PATH, SERVLET_PATH, PORT, OWN_CONTEXT_PATH, BASE_PATH)
 # The version in the name of a JAR, such as shop-1.2.3-SNAPSHOT.jar.
 NUMBERED = re.compile(r"-\d.*$")
 
@@ -69,3 +67,9 @@ def description(artifact: Artifact) -> str:
     kind = f"Spring Boot {version}" if version else "a Java program without Spring Boot's libraries"
     java = f", for Java {artifact.java} or newer" if artifact.java else ""
     return f"{artifact.path.name} is {kind}{java}."
+
+
+def readiness_path(artifact: Artifact, journey: Sequence[Mapping[str, object]]) -> str:
+    """Return the login page if the health checks can't rely on Actuator; else nothing."""
+    lacks_actuator = actuator_starter(artifact) or artifact.may_guard_actuator
+    return str(journey[0]["get"]) if journey and lacks_actuator else ""

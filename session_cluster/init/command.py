@@ -19,6 +19,10 @@ list_option = partial(
 @click.option("--jar", help="The app's executable JAR or WAR.")
 @click.option("--name", help="A short name for the app's service, user and folders.")
 @list_option("--domain", help='The site\'s host names; "" accepts every name.')
+@click.option("--tls", help="HTTPS for these names: acme (Let's Encrypt), self_signed or off.")
+@click.option(
+    "--adopt", is_flag=True, help="Take the settings from the site that runs on the hosts."
+)
 @list_option(
     "--host",
     help="Hosts as for ssh: ubuntu@203.0.113.10, host:2222, or an alias. All run the app, the "
@@ -41,7 +45,7 @@ list_option = partial(
 @click.option("--scratch-database-password-from", help="The variable with its password.")
 @click.option("--add-host-keys", is_flag=True, help="Trust the SSH keys that the hosts show now.")
 @click.option("--inventory", default="production.py", show_default=True, help="The file to write.")
-def init(inventory: str, add_host_keys: bool, **typed: str | None) -> None:
+def init(inventory: str, add_host_keys: bool, adopt: bool, **typed: str | None) -> None:
     """Write the inventory and the settings of a new site, and check the app and the hosts.
 
     Asks for everything that has no option. Exits with 0 if the site can be deployed.
@@ -49,5 +53,5 @@ def init(inventory: str, add_host_keys: bool, **typed: str | None) -> None:
     with showing_refusals():
         from session_cluster.init.writing import write_site
 
-        is_ready = write_site(Path(expanduser(inventory)), typed, add_host_keys)
+        is_ready = write_site(Path(expanduser(inventory)), typed, add_host_keys, adopt)
     sys.exit(not is_ready)

@@ -3,9 +3,9 @@
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
 from pathlib import Path
 
+from roles.engine.errors import RefusedError
 from roles.engine.templates import jinja_for
 from roles.engine.version import VERSION
 from session_cluster.init.database import Database
@@ -28,6 +28,11 @@ class Site:
     spring_properties: Mapping[str, str] = field(default_factory=dict)
     journey: Sequence[Mapping[str, object]] = ()
     database: Database = field(default_factory=Database)
+    tls: str = "off"
+    # Further settings, which an adoption has found.
+    more: Mapping[str, object] = field(default_factory=dict)
+    # The addresses that an adopted site uses already, by host.
+    known_addresses: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def needs_sudo(self) -> bool:
@@ -55,8 +60,31 @@ def render_site(site: Site) -> dict[str, str]:
     """Return the text of the inventory and of its settings, by template."""
     jinja = jinja_for(Path(__file__).parent)
     # For strings, lists and dictionaries of strings, Python code looks like JSON.
-    jinja.filters["python"] = partial(json.dumps, ensure_ascii=False)
+    jinja.filters["python"] = lambda value: (
+        repr(value) if value is True else json.dumps(value, ensure_ascii=False)
+    )
     values = {"site": site, "version": VERSION.rpartition(".")[0]}
     return {
         name: jinja.get_template(f"{name}.py.j2").render(values) for name in ("hosts", "settings")
     }
+
+
+def write_files(site: Site, inventory: Path) -> None:
+    """Write the inventory and its settings; raises RefusedError."""
+    texts, settings = render_site(site), inventory.parent / "group_data" / inventory.name
+    try:
+        settings.parent.mkdir(parents=True, exist_ok=True)
+        for file, text in ((inventory, texts["hosts"]), (settings, texts["settings"])):
+            # Bytes of a path that aren't UTF-8 become escapes in Python's strings.
+            file.write_text(text, encoding="utf-8", errors="backslashreplace")
+    except OSError as error:
+        raise RefusedError(
+            f"{inventory.name} can't be written ({error.strerror}): choose another --inventory."
+        ) from None
+
+
+def write_draft(site: Site, inventory: Path) -> Path:
+    """Do the same before the hosts' own addresses are known. Nothing connects to these."""
+    placeholders = {name: f"2001:db8::{number}" for number, name in enumerate(site.hosts, 1)}
+    write_files(site.with_addresses(placeholders), inventory)
+    return inventory

@@ -1,6 +1,7 @@
 """Asks about a new site, writes its files, and checks the app and the hosts."""
 
 from collections.abc import Mapping
+from dataclasses import replace
 from os.path import lexists
 from pathlib import Path
 from shlex import quote
@@ -8,15 +9,16 @@ from tempfile import TemporaryDirectory
 
 import click
 
-from roles.app.artifact import Artifact
+from roles.app.artifact import Artifact, read_artifact
 from roles.app.dependencies import (
-    actuator_starter,
     session_starters,
 )
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
+from roles.engine.steps.failures import can_ask
 from session_cluster.cluster.cluster import GROUPS, Cluster, build_cluster
 from session_cluster.init.addresses import find_addresses
+from session_cluster.init.adopting import read_site
 from session_cluster.init.advice import app_errors, explain_sticky, site_warnings
 from session_cluster.init.answers import (
     Answers,
@@ -26,21 +28,27 @@ from session_cluster.init.answers import (
     ask_name,
     ask_ssh_key,
     ask_ssh_user,
+    ask_tls,
 )
 from session_cluster.init.app import (
     description,
     is_fixed,
     own_places,
     own_profiles,
+    readiness_path,
+    suggested_name,
 )
 from session_cluster.init.database import ask_database
-from session_cluster.init.files import Site, render_site
+from session_cluster.init.files import Site, write_draft, write_files
 from session_cluster.init.hosts import Hosts
 from session_cluster.init.readiness import deploy_error, host_errors
+from session_cluster.old_site.finding import running_site
 from session_cluster.verify.host_keys import compare
 
 
-def write_site(inventory: Path, supplied: Mapping[str, str | None], adds_keys: bool) -> bool:
+def write_site(
+    inventory: Path, supplied: Mapping[str, str | None], adds_keys: bool, adopts: bool = False
+) -> bool:
     """Write the files of a new site, and return whether it can be deployed.
 
     Raises RefusedError before it has written anything.
@@ -58,76 +66,122 @@ def write_site(inventory: Path, supplied: Mapping[str, str | None], adds_keys: b
                 "another site with --inventory staging.py."
             )
     answers = Answers(supplied)
+    if adopts:
+        return _adopt(answers, _ask_login(answers, _hosts_to_read(answers)), inventory, adds_keys)
     artifact = ask_artifact(answers)
     click.echo(description(artifact))
     site = _ask_site(answers, artifact)
-    cluster = _read_like_a_deploy(site, inventory.name)
+    with TemporaryDirectory(prefix="site-") as folder:
+        cluster = _read_like_a_deploy(site, Path(folder, inventory.name))
     to_do = list(app_errors(site, artifact, cluster))
     _write(site, inventory)
-    (inventory.parent / "known_hosts").touch()
-    click.echo(f"Wrote {inventory} and {settings}.")
     if not site.groups["redis"] and not answers.is_given("redis"):
         explain_sticky(artifact, cluster)
-    for line in [*site_warnings(artifact, cluster), *to_do]:
-        click.echo(f"\n{line}")
-    # The hosts come last, because they may need an answer or take a while.
-    for error in check_hosts(site, artifact, inventory, adds_keys, is_app_ready=not to_do):
-        click.echo(f"\n{error}")
-        to_do.append(error)
-    then = "Then deploy" if to_do else "Everything is ready. Deploy"
-    click.echo(f"\n{then}: session-cluster deploy {quote(str(inventory))}")
-    return not to_do
+    to_do = _check(site, artifact, inventory, adds_keys, [*site_warnings(artifact, cluster)], to_do)
+    if found := running_site(inventory) if to_do else None:
+        click.echo(
+            f"\n{found} `init --adopt` moves it in, with its settings, its nginx file and its "
+            "sessions."
+        )
+        if can_ask() and click.confirm("Do that instead?"):
+            inventory.unlink()
+            settings.unlink()
+            return _adopt(Answers({**supplied, "name": None}), site, inventory, adds_keys)
+        click.echo(f"To do that, delete {inventory} and {settings}, and add --adopt.")
+    return _conclude(inventory, to_do)
+
+
+def _adopt(answers: Answers, login: Site, inventory: Path, adds_keys: bool) -> bool:
+    for name in ("tls", "database", "redis"):
+        if answers.is_given(name):
+            click.echo(f"--{name} is ignored: an adopted site keeps what it has.")
+    names = list(login.hosts)
+    groups = {"lb": names, "app": names, "redis": list[str]()}
+    draft = Site(
+        "site", "site.jar", login.hosts, groups, login.ssh_user, login.ssh_key, login.domains
+    )
+    found = read_site(answers, draft, inventory, adds_keys)
+    with TemporaryDirectory(prefix="site-") as folder:
+        found.files.write(Path(folder))
+        cluster = _read_like_a_deploy(found.site, Path(folder, inventory.name))
+        artifact = read_artifact(cluster.settings.jar)
+        to_do = [*found.to_do, *app_errors(found.site, artifact, cluster)]
+        notes = [*found.notes, *site_warnings(artifact, cluster)]
+        found.files.write(inventory.parent)
+        _write(found.site, inventory)
+        click.echo(found.files.written)
+        to_do = _check(found.site, artifact, inventory, adds_keys, notes, to_do)
+    return _conclude(inventory, to_do)
+
+
+def _hosts_to_read(answers: Answers) -> Site:
+    hosts = Hosts()
+    hosts.ask(answers, uses_redis=False)
+    domains = ask_domains(answers) if answers.is_given("domain") else []
+    return Site("", "", hosts.by_name, hosts.groups, "", domains=domains)
+
+
+def _ask_login(answers: Answers, site: Site) -> Site:
+    hosts = site.hosts.values()
+    if answers.is_given("ssh_user") or not all(host.has_user for host in hosts):
+        user = ask_ssh_user(answers)
+    else:
+        users = {host.user for host in hosts}
+        user = users.pop() if len(users) == 1 else ""
+    return replace(site, ssh_user=user, ssh_key=ask_ssh_key(answers))
 
 
 def _ask_site(answers: Answers, artifact: Artifact) -> Site:
-    name, domains, hosts = ask_name(answers, artifact), ask_domains(answers), Hosts()
+    name, domains = ask_name(answers, suggested_name(artifact)), ask_domains(answers)
+    tls, hosts = ask_tls(answers, domains), Hosts()
     hosts.ask(answers, uses_redis=not session_starters(artifact))
-    if answers.is_given("ssh_user") or not all(host.has_user for host in hosts.by_name.values()):
-        user = ask_ssh_user(answers)
-    else:
-        users = {host.user for host in hosts.by_name.values()}
-        user = users.pop() if len(users) == 1 else ""
-    key, profiles = ask_ssh_key(answers), own_profiles(artifact)
+    site = Site(name, str(artifact.path), hosts.by_name, hosts.groups, "", domains=domains, tls=tls)
+    site, profiles = _ask_login(answers, site), own_profiles(artifact)
     places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
     journey = ask_journey(answers, places)
-    database = ask_database(answers, artifact, profiles)
-    lacks_actuator = actuator_starter(artifact) or artifact.may_guard_actuator
-    return Site(
-        name=name,
-        jar=str(artifact.path),
-        hosts=hosts.by_name,
-        groups=hosts.groups,
-        ssh_user=user,
-        ssh_key=key,
-        domains=domains,
-        readiness_path=str(journey[0]["get"]) if journey and lacks_actuator else "",
+    return replace(
+        site,
+        readiness_path=readiness_path(artifact, journey),
         spring_profiles=profiles if is_fixed(profiles) else "",
         spring_properties=places,
         journey=journey,
-        database=database,
+        database=ask_database(answers, artifact, profiles),
     )
 
 
+def _read_like_a_deploy(site: Site, inventory: Path) -> Cluster:
+    """Validate a draft of the files before they are written; raises RefusedError."""
+    return build_cluster(read_inventory(str(write_draft(site, inventory))))
+
+
 def _write(site: Site, inventory: Path) -> None:
-    texts, settings = render_site(site), inventory.parent / "group_data" / inventory.name
-    try:
-        settings.parent.mkdir(parents=True, exist_ok=True)
-        for file, text in ((inventory, texts["hosts"]), (settings, texts["settings"])):
-            # Bytes of a path that aren't UTF-8 become escapes in Python's strings.
-            file.write_text(text, encoding="utf-8", errors="backslashreplace")
-    except OSError as error:
-        raise RefusedError(
-            f"{inventory.name} can't be written ({error.strerror}): choose another --inventory."
-        ) from None
+    write_files(site, inventory)
+    (inventory.parent / "known_hosts").touch()
+    click.echo(f"Wrote {inventory} and {inventory.parent / 'group_data' / inventory.name}.")
 
 
-def _read_like_a_deploy(site: Site, inventory: str) -> Cluster:
-    """Validate the files before they are written to their places; raises RefusedError."""
-    # The hosts' own addresses are not known yet, and nothing connects to these.
-    placeholders = {name: f"2001:db8::{number}" for number, name in enumerate(site.hosts, 1)}
-    with TemporaryDirectory(prefix="site-") as folder:
-        _write(site.with_addresses(placeholders), Path(folder, inventory))
-        return build_cluster(read_inventory(f"{folder}/{inventory}"))
+def _check(
+    site: Site,
+    artifact: Artifact,
+    inventory: Path,
+    adds_keys: bool,
+    notes: list[str],
+    to_do: list[str],
+) -> list[str]:
+    """Print what to know and to do, and return the latter with the hosts' errors."""
+    for line in [*notes, *to_do]:
+        click.echo(f"\n{line}")
+    # The hosts come last, because they may need an answer or take a while.
+    errors = check_hosts(site, artifact, inventory, adds_keys, is_app_ready=not to_do)
+    for error in errors:
+        click.echo(f"\n{error}")
+    return [*to_do, *errors]
+
+
+def _conclude(inventory: Path, to_do: list[str]) -> bool:
+    then = "Then deploy" if to_do else "Everything is ready. Deploy"
+    click.echo(f"\n{then}: session-cluster deploy {quote(str(inventory))}")
+    return not to_do
 
 
 def check_hosts(
@@ -140,8 +194,8 @@ def check_hosts(
                 "Not all SSH keys are known yet. Compare them, and add them with: session-cluster "
                 f"host-keys {quote(str(inventory))} --add"
             ]
-        addresses = find_addresses(inventory)
-        _write(site.with_addresses(addresses), inventory)
+        addresses = {**find_addresses(inventory), **site.known_addresses}
+        write_files(site.with_addresses(addresses), inventory)
         for name, address in addresses.items():
             roles = ", ".join(group for group, names in site.groups.items() if name in names)
             click.echo(f"{name} ({roles}) has the address {address}.")

@@ -20,6 +20,7 @@ from roles.system.addresses import address_error
 from roles.system.entries import has_run
 from roles.system.preflight import untested
 from roles.virtual_ip.plan import address_in_use
+from session_cluster.adoption.state import adoption_errors
 from session_cluster.backups.stored import backed_up
 from session_cluster.cluster.cluster import GROUPS
 from session_cluster.cluster.packages import packages
@@ -46,9 +47,10 @@ def _obstacles(run: Run, member: Member) -> list[str]:
     cluster, facts = run.cluster, run.facts(member)
     if run.work in ("drain", "patch", "drill"):
         # They install nothing new, but write the files of the slots and of nginx again.
-        return list(ownership_errors(cluster, member, facts))
+        return [*ownership_errors(cluster, member, facts), *adoption_errors(run, member)]
     upload = None if run.decision.release in facts.whole else run.decision.artifact
     reasons = [*preflight_errors(cluster, member, facts, upload), _java_error(run, member)]
+    reasons += adoption_errors(run, member)
     if run.needs_update(member):
         reasons.append(_forwarding_error((run, member)))
     if run.work != "rollback":

@@ -55,6 +55,18 @@ def preflight_errors(
 
 def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[str | None]:
     yield from nginx_clashes(cluster.settings, facts)
+    own = cluster.settings.own_site
+    for listener in facts.listeners if own else ():
+        # nginx's own test accepts a port that is in use.
+        if (
+            own
+            and listener.unit != "nginx.service"
+            and listener.port in {e.port for e in own.listens}
+        ):
+            yield (
+                f"port {listener.port} is in use by {listener.command} ({listener.unit}): choose "
+                f"another one in {own.path}."
+            )
     yield certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
     yield virtual_address_error(cluster.settings.virtual_ip, member, facts)
 

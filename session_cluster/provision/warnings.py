@@ -13,6 +13,7 @@ from roles.certificates.pem import missing_issuer
 from roles.certificates.supplied import supplied_certificate
 from roles.engine.errors import RefusedError
 from roles.lb.conflicts import displaced_defaults
+from roles.lb.own_routes import visitors_path
 from session_cluster.cluster.jar_checks import actuator_warnings, other_profiles
 from session_cluster.cluster.journey import StartPage, may_have_session
 from session_cluster.cluster.redis_use import redis_warnings
@@ -46,6 +47,7 @@ def announced_doubts(run: Run) -> list[str]:
         *_chain(settings),
         *_limits(run),
         *_other_sites(run),
+        *_unrouted_steps(settings),
     ]
 
 
@@ -140,6 +142,29 @@ def _other_sites(run: Run) -> list[str]:
         f"On {lb.name}, {warning}"
         for lb in run.cluster.lb
         for warning in displaced_defaults(run.settings, run.facts(lb))
+    ]
+
+
+def _unrouted_steps(settings: Settings) -> list[str]:
+    own = settings.own_site
+    paths = [step.path for step in settings.journey if own and not visitors_path(own, step.path)]
+    if not paths:
+        return []
+    return [
+        f"{settings.nginx_site} doesn't seem to pass the journey's {paths[0]} to the app, so "
+        "`verify` may fail: use pages that visitors reach, with the paths that the app sees."
+    ]
+
+
+def announced_edits(run: Run) -> list[str]:
+    """Warn of changes by hand in nginx's files, which the run replaces."""
+    return [
+        f"On {lb.name}, {path} was edited by hand. The run replaces it, and keeps a copy in "
+        f"{run.paths.edited_files}. Put your own directives into nginx_site: docs/own-nginx.md."
+        for lb in run.cluster.lb
+        for facts in [run.facts(lb)]
+        for path in facts.edited_by_hand
+        if facts.lb_installed != facts.lb_loaded
     ]
 
 

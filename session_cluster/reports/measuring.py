@@ -82,7 +82,9 @@ def _sum(counts: Sequence[int | None]) -> str:
 def _sessions(run: Run, hosts: Mapping[Member, HostFacts]) -> str:
     servers = [hosts[each] for each in run.cluster.app]
     uses_redis = any(slot.store == "clustered" for each in servers for slot in each.slots)
-    return _sum([*map(in_memory, servers), in_redis(hosts.values()) if uses_redis else 0])
+    # The kit can't count those of an app that was started by hand.
+    old = [None for each in servers if each.old_apps]
+    return _sum([*old, *map(in_memory, servers), in_redis(hosts.values()) if uses_redis else 0])
 
 
 def sentence(run: Run, measured: Measured) -> str:

@@ -41,6 +41,8 @@ class Record:
     # Whether a release has been started, and what became of each migration, by host and name.
     started: bool = False
     migrations: dict[tuple[str, str], str] = field(default_factory=dict)
+    # Whether visitors may have reached the slots that an adoption stops.
+    has_visitors: bool = False
 
     def note_check(self, host: str, check: str, began: float, passed: bool) -> None:
         """Record a health check that has just ended; `began` is from the monotonic clock."""

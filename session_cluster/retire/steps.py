@@ -26,7 +26,7 @@ from session_cluster.run.hosts import inventory_hosts
 # deployed there, another app, the user that runs the script, and what it has left.
 SERVES, DELETE, KNOWS, OTHER, USER, LEFT = "serves ", "delete ", "knows", "other ", "user ", "left "
 # Clients before their servers: a load balancer before the app, the app before Redis.
-ROLES = ("metrics", "lb", "app", "redis", "baseline", "firewall", "needrestart")
+ROLES = ("metrics", "adoption", "lb", "app", "redis", "baseline", "firewall", "needrestart")
 LOOK_TIMEOUT = 30
 # Time for an app to finish its requests, in seconds, in addition to the wait for other runs.
 STOP_TIMEOUT = 180

@@ -6,6 +6,9 @@ from time import monotonic
 
 from gevent.pool import Group
 
+from roles.engine.member import Member
+from roles.lb.backends import ADOPTED
+from session_cluster.cluster.old_apps import OldApp
 from session_cluster.rehearsal.pages import Instance
 from session_cluster.rehearsal.plan import Verdict
 from session_cluster.rehearsal.steps import rehearse
@@ -15,8 +18,13 @@ from session_cluster.rollout.slot_actions import Problem, act
 from session_cluster.run.run import Run
 from session_cluster.visits.health_checks import SESSIONS, Visits
 from session_cluster.visits.in_redis import clear_caches
+from session_cluster.visits.visitor import Visitor
 from session_cluster.watch.watching import Watch
 from session_cluster.watch.witness import Watched
+
+
+def _watched(app: OldApp) -> Watched:
+    return Watched(Member(app.member.name, app.address), ADOPTED, app.port)
 
 
 class Checks:
@@ -97,7 +105,22 @@ class Checks:
             return {new: f"rehearsal: {self._verdict.error} {self._verdict.advice}".rstrip()}
         return {} if self._verdict.tolerates else failures
 
-    def watch(self, slots: Sequence[Slot], replaced: Sequence[Slot], how: str) -> list[Problem]:
+    def session_of_old_app(self, app: OldApp) -> Visitor | None:
+        """Return a visitor with a session of an app that was started by hand, if it gives one."""
+        visitor, tried = _watched(app).visits(self.run).new_session(app.port)
+        if tried.failed:
+            self.run.host(app.member).log(f"no test session from the old app: {tried.failed}")
+        return visitor
+
+    def unreadable(self, slot: Slot, visitor: Visitor) -> str | None:
+        visits = self._visits(slot)
+        error = visits.unreadable(visitor)
+        visits.forget()
+        return error
+
+    def watch(
+        self, slots: Sequence[Slot], replaced: Sequence[Slot], how: str, old: Sequence[OldApp] = ()
+    ) -> list[Problem]:
         """Watch slots that have visitors; return what speaks against their release."""
         run, began = self.run, monotonic()
         new = {Watched(run.cluster.member(s.server), s.name, s.port): s for s in slots}
@@ -106,7 +129,7 @@ class Checks:
             for slot in replaced
             if slot.runs and str(slot) not in map(str, slots)
         ]
-        watch = Watch(run, list(new), previous)
+        watch = Watch(run, list(new), [*previous, *map(_watched, old)])
         verdict = watch.verdict(run.settings.watch_seconds)
         suspect = new[watch.suspect]
         record_of(run).note_check(suspect.server, "watch", began, not verdict)

@@ -206,7 +206,8 @@ class Planner(SlotStates):
         backends = [each for server in self.site.servers for each in self.backends(server, held)]
         routed = (*backends, *self._removed(is_final))
         if self.having("active") and (is_final or self.loaded != {routed}):
-            self.plan.steps.append(Step("route", (), routed, drains, is_final))
+            revisions = tuple(slot.revision for slot in self.having("active"))
+            self.plan.steps.append(Step("route", (), routed, drains, is_final, revisions))
             self.loaded = {routed}
 
     def _removed(self, is_final: bool) -> Iterator[Backend]:

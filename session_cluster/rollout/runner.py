@@ -1,6 +1,6 @@
 """Carries out the planner's steps. After a failure it reads the hosts again, and plans anew."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from functools import cached_property
 from math import ceil
@@ -14,8 +14,11 @@ from roles.engine.member import Member
 from roles.engine.steps.run import FAILED, PHASE
 from roles.lb import steps as lb
 from roles.lb.backends import Backend
+from session_cluster.adoption.state import is_done, keeps_visitors, old_backends
+from session_cluster.adoption.steps import announced_old_apps
 from session_cluster.reports.record import record_of
 from session_cluster.rollout.announcement import phase_title, rehearsed_slots, step_title
+from session_cluster.rollout.front import static_for
 from session_cluster.rollout.linger import linger_after
 from session_cluster.rollout.observing import observe, proxied_app
 from session_cluster.rollout.planner import plan_rollout
@@ -58,7 +61,14 @@ class Runner:
         facts = self.run.facts
         self.loaded = {each: lb.loaded_fingerprint(facts(each)) for each in self.run.cluster.lb}
         self.restarted = set[str]()
-        return plan_rollout(self.site, self.goal)
+        plan = plan_rollout(self.site, self.goal)
+        if self.goal.migrates == "breaking" and is_done(self.run) and keeps_visitors(self.run):
+            plan.refusal = (
+                "The app from before the adoption still has visitors, and may fail after this "
+                "release's migration. Wait until it has stopped, or stop it with their sessions: "
+                "`session-cluster drain --data allow_session_loss=true`."
+            )
+        return plan
 
     def _plan_again(self) -> None:
         read_again(self.run)
@@ -94,6 +104,14 @@ class Runner:
             for problem in _each(lambda slot: act(self.run, "revert", slot, self.how), slots):
                 logger.warning(f"    {problem.host} is not back: {problem.reason}")
             self._plan_again()
+
+    def old_site_sentences(self) -> Iterator[str]:
+        """Yield what the plan says about a site that was set up by hand."""
+        return announced_old_apps(self.run)
+
+    def roll_out(self) -> None:
+        """Do all that the plan has announced; raises StepError."""
+        self.carry_out()
 
     def carry_out(self) -> None:
         """Reach the goal; raises StepError."""
@@ -170,10 +188,12 @@ class Runner:
 
     def routing(self, step: Step) -> lb.Routing:
         backends = [self._timed(each) for each in step.backends]
+        backends += old_backends(self.run) if keeps_visitors(self.run) else []
         is_final = step.is_final and not self.is_recovery
         app = proxied_app(self.run, is_final)
         holds_long = self.goal.migrates == "breaking" and any(each.held_by for each in backends)
-        return lb.Routing(self.run.cluster.lb, backends, app, step.drains, is_final, holds_long)
+        lbs, static = self.run.cluster.lb, static_for(self.run, step.revisions)
+        return lb.Routing(lbs, backends, app, step.drains, is_final, holds_long, static)
 
     def _outdated(self, step: Step) -> list[Member]:
         routing = self.routing(step)

@@ -101,6 +101,8 @@ class Step:
     # The reload waits for open requests.
     drains: bool = False
     is_final: bool = False
+    # For a reload: the revision of each active slot.
+    revisions: tuple[str, ...] = ()
 
 
 @dataclass

@@ -1,6 +1,7 @@
 """Carries out an action on one slot, with roles/app/scripts/slot.sh."""
 
 import os
+from base64 import b64encode
 from dataclasses import dataclass
 from time import time
 
@@ -10,12 +11,14 @@ from roles.app.environment import render_lines
 from roles.app.facts import SlotFacts
 from roles.app.files import MOST_REVISIONS, slot_variables
 from roles.app.log import log_summary, masked
+from roles.app.own_files import read_app_files
 from roles.app.spring import stop_seconds
 from roles.engine.facts import Found, facts_in
 from roles.engine.scripts import BUSY_TIMEOUT
 from roles.engine.steps.changes import change
 from roles.redis.app_environment import redis_place, redis_tls_variables
 from session_cluster.cluster.journey import variables as variables_of_journey
+from session_cluster.cluster.secrets import secrets_in_files
 from session_cluster.migrations.comparison import desired_migrations
 from session_cluster.migrations.log import LINES, outcomes
 from session_cluster.migrations.stored import render_list
@@ -41,7 +44,8 @@ def _secrets(run: Run) -> list[str]:
     """Return the secrets on this machine that an app might log."""
     settings = run.settings
     names = [*settings.app_secrets, *variables_of_journey(settings.journey)]
-    return [run.decision.redis_password() or "", *(os.environ.get(name, "") for name in names)]
+    exported = (os.environ.get(name, "") for name in names)
+    return [run.decision.redis_password() or "", *exported, *secrets_in_files(settings)]
 
 
 def _redis_variables(run: Run) -> dict[str, str]:
@@ -63,10 +67,16 @@ def act(
     """
     settings, member = run.settings, run.cluster.member(slot.server)
     found = next(each for each in run.facts(member).slots if each.name == slot.name)
-    texts = dict.fromkeys(("environment", "properties", "unit_text", "migrations"), "")
+    texts = dict.fromkeys(
+        ("environment", "properties", "unit_text", "migrations", "file_lines"), ""
+    )
     if (action, how) == ("start", "deploy"):
         texts = run.decision.app_files(member)
         texts["migrations"] = render_list(desired_migrations(run))
+        files = read_app_files(settings.app_files).items()
+        texts["file_lines"] = "".join(
+            f"{name} {b64encode(data).decode()}\n" for name, data in files
+        )
     variables = {
         **slot_variables(settings, member.url_address),
         **texts,
@@ -86,7 +96,7 @@ def act(
         "seconds": str(seconds),
         "migration_lines": LINES,
     }
-    stop = stop_seconds(settings.spring_properties, settings.app_environment)
+    stop = stop_seconds(*settings.given_properties)
     timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
     result = change(run, run.host(member), "slot", variables, timeout)
     output = facts_in(result.lines)

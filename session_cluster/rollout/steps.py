@@ -18,11 +18,13 @@ from roles.engine.steps.run import PLAN, Failure
 from roles.redis.password_rotation import announced_renewal
 from roles.redis.steps import announced_restart, announced_versions
 from roles.system.steps import mark_format
+from session_cluster.adoption.state import is_pending
 from session_cluster.hooks.steps import announced_command
 from session_cluster.provision.differences import show_differences
 from session_cluster.provision.firewall import announced_firewall
 from session_cluster.provision.redis_moves import replaced_at_once
-from session_cluster.provision.warnings import announced_doubts
+from session_cluster.provision.warnings import announced_doubts, announced_edits
+from session_cluster.rollout.adopting import AdoptingRunner
 from session_cluster.rollout.announcement import sentences
 from session_cluster.rollout.observing import goal_of
 from session_cluster.rollout.recovery import recover
@@ -36,10 +38,11 @@ ROLLOUT_STEP = "Update the slots and nginx"
 def _other_plans(run: Run) -> list[str]:
     """Return the sentences of the plan that aren't about the rollout."""
     if run.work == "drain":
-        return []
+        return announced_edits(run)
     is_deploy = run.work == "deploy"
     return [
         *announced_doubts(run),
+        *announced_edits(run),
         *(announced_restart(run.redis) if is_deploy else []),
         *announced_versions(run.redis),
         *replaced_at_once(run.cluster, {each: run.facts(each) for each in run.members}),
@@ -54,7 +57,8 @@ def _planned(run: Run, stage: StateStage) -> Once[tuple[Runner, list[Member]]]:
     """Return the runner of a stage, and the hosts that it will change."""
 
     def plan() -> tuple[Runner, list[Member]]:
-        runner = Runner(run, goal_of(run))
+        is_adoption = run.work == "deploy" and is_pending(run)
+        runner = (AdoptingRunner if is_adoption else Runner)(run, goal_of(run))
         return runner, list(filter(runner.changes, run.members))
 
     return Once(plan)
@@ -71,7 +75,11 @@ def announce(run: Run) -> None:
 
 
 def _print_plan(run: Run, runner: Runner, others: Sequence[str] = ()) -> None:
-    for sentence in [*sentences(run, runner.site, runner.plan), *others]:
+    for sentence in [
+        *sentences(run, runner.site, runner.plan),
+        *runner.old_site_sentences(),
+        *others,
+    ]:
         logger.info(f"    {sentence}", extra={PLAN: True})
 
 
@@ -97,7 +105,7 @@ def _roll_out(run: Run, runner: Runner) -> None:
         _print_plan(run, runner)
     try:
         with fresh_caches(run) if run.work == "rollback" else nullcontext():
-            runner.carry_out()
+            runner.roll_out()
     except StepError as error:
         first, is_lb = error.problems[0], error.step.action == "route"
         names = " and ".join(dict.fromkeys(each.host for each in error.problems))
@@ -106,7 +114,9 @@ def _roll_out(run: Run, runner: Runner) -> None:
         is_check = error.step.action in ("start", "check", "probe") and not run.lease.lost_on
         details = [f"{'health check failed: ' * is_check}{first.reason}", *first.lines]
         unit = "nginx" if is_lb else run.paths.unit
-        state = "\n".join(recover(run, error))
+        state = "\n".join(
+            runner.recover(error) if isinstance(runner, AdoptingRunner) else recover(run, error)
+        )
         advice = f"{state} Read the log: `journalctl -u {unit}` on {first.host}."
         raise RefusedError(
             "\n".join([what, *(f"    {line}" for line in details), advice])

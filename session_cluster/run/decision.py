@@ -15,8 +15,9 @@ from roles.app.files import (
     revision_name,
 )
 from roles.app.java import java_path
-from roles.app.revisions import revision_to_go_back_to, revision_to_stay_with
+from roles.app.revisions import ORIGINAL, revision_to_go_back_to, revision_to_stay_with
 from roles.engine.member import Member
+from roles.lb.static_files import StaticFolder, read_static_folder
 from roles.redis.run import RedisRun
 from roles.redis.tls_plan import trusted_ca
 from roles.site import Profile
@@ -48,7 +49,9 @@ class Decision:
 
     @property
     def kept_revision(self) -> Revision:
-        stage = self.hosts.stage
+        stage, settings = self.hosts.stage, self.hosts.settings
+        if settings.release == ORIGINAL and not self.stays:
+            return Revision(ORIGINAL, ORIGINAL, "", settings.session_profile)
         if stage not in self._targets:
             cluster = self.hosts.cluster
             all_facts = {server.name: self.hosts.facts(server) for server in cluster.app}
@@ -86,6 +89,20 @@ class Decision:
         environment, properties, unit = self.app_files(ANY_SERVER).values()
         return revision_name(self.release, environment, properties, unit)
 
+    @property
+    def static_folder(self) -> StaticFolder | None:
+        """The static files on this machine; only a deploy reads them."""
+        folder = self.hosts.settings.static_folder
+        return read_static_folder(folder) if folder and self.artifact else None
+
+    @property
+    def static(self) -> str:
+        """The version of the revision's static files; "" if it has none."""
+        if self.artifact is not None:
+            return self.static_folder.version if self.static_folder else ""
+        kept = [self.hosts.facts(server).static_of for server in self.hosts.cluster.app]
+        return max((versions.get(self.revision, "") for versions in kept if versions), default="")
+
     def revision_of(self, member: Member) -> str:
         return (self.hosts.facts(member).revision or "") if self.stays else self.revision
 
@@ -115,7 +132,9 @@ class Decision:
         password = None if member == ANY_SERVER else self.redis_password()
         peers = app_peers(self.hosts.cluster, password, self.redis_ca())
         return {
-            "environment": render_environment(settings, member, peers, self.secrets, artifact),
+            "environment": render_environment(
+                settings, member, peers, self.secrets, artifact, self.static
+            ),
             "properties": render_properties(settings),
             "unit_text": render_unit(settings, self.java(member), self.release, artifact.name),
         }

@@ -10,6 +10,7 @@ from roles.lb.files import lb_paths
 from roles.virtual_ip.paths import VirtualIpPaths, keepalived_file
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.facts import HostFacts, parse_facts
+from session_cluster.cluster.old_apps import old_ports
 from session_cluster.cluster.packages import known_packages
 from session_cluster.cluster.paths import Paths
 
@@ -56,9 +57,10 @@ def fact_variables(
     return {
         "health_of": " ".join(cluster.roles(member)) if checks_health else "",
         "site_url": f"{settings.scheme}://{host}",
-        "health_page": next(pages, f"{settings.actuator.site}/"),
+        "health_page": settings.public_path(next(pages, f"{settings.actuator.site}/")),
         "visitor_port": str(settings.visitor_port),
         "by_proxy": "--haproxy-protocol" if settings.proxy_protocol else "",
+        "old_ports": " ".join(map(str, old_ports(cluster, member))),
         "replicas": str(max(0, len(cluster.every_redis) - 1)),
         **_system_variables(cluster),
         **_app_variables(cluster, member, desired_release),
@@ -75,6 +77,7 @@ def _system_variables(cluster: Cluster) -> dict[str, str]:
         settings.redis_port,
         settings.redis_tls_port,
         settings.sentinel_port,
+        *(each.port for each in (settings.own_site.listens if settings.own_site else ())),
     }
     return {
         "opens_ipv6_socket": OPENS_IPV6_SOCKET,

@@ -1,6 +1,5 @@
 """One run of the kit: its hosts, their facts and the decisions."""
 
-import os
 from collections.abc import Mapping
 from typing import Literal
 
@@ -15,6 +14,7 @@ from roles.engine.member import Member
 from roles.engine.steps.lock import FoundLock
 from roles.engine.steps.run import RoleRun
 from roles.engine.version import HOST_FORMAT
+from roles.lb.static_files import read_static_folder
 from roles.redis.app_environment import CONFIGURE_ACTIONS
 from roles.redis.preflight import renewal_error
 from roles.redis.run import RedisRun
@@ -63,9 +63,11 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
             if error := version_error(artifact, self.cluster):
                 raise RefusedError(error)
             self.desired_release = artifact.release(settings.release_label)
-            secrets = app_secrets(settings.app_secrets)
+            secrets = app_secrets(settings)
+            if settings.static_folder:
+                read_static_folder(settings.static_folder)
         if work != "status" and settings.uses_redis:
-            supplied_password(settings.redis_password_from, os.environ)
+            supplied_password(settings.redis_password_from, settings.local_secrets)
         self.redis = RedisRun(self, self.cluster.redis_group, self.used_redis, self._sets_up_redis)
         stays = work in ("rotation", "drain", "patch", "drill")
         self.decision = Decision(self, self.redis, artifact, secrets, stays)

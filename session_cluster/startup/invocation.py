@@ -43,6 +43,7 @@ UNCONFIRMED = (
 # What a deploy with the current command line would be refused for. While deploy files run, click's
 # options are not available.
 _errors_of_a_deploy: list[str] = []
+_inventory = ["INVENTORY"]
 
 # Flags that request pyinfra's own output.
 DETAILS = (*("verbosity", "debug", "debug_all", "debug_facts", "debug_operations"), "json_output")
@@ -106,6 +107,11 @@ def kit_command() -> str:
     return shlex.join(["session-cluster", script, parameters["inventory"]])
 
 
+def command_for(script: str, *options: str) -> str:
+    """Return another command for the inventory of this run."""
+    return shlex.join(["session-cluster", script, *_inventory, *options])
+
+
 def must_ask() -> bool:
     """Return whether the run asks for confirmation before it changes something."""
     parameters = click.get_current_context().params
@@ -125,6 +131,7 @@ def refuse_unsafe_invocation() -> None:
     unconfirmed = [UNCONFIRMED] if must_ask() and not can_ask() else []
     _refuse(deploy_errors if _scripts() & DEPLOYS else [])
     _refuse(unconfirmed if _scripts() & CHANGES else [])
+    _inventory[:] = [parameters["inventory"]]
     _errors_of_a_deploy[:] = [*deploy_errors, *unconfirmed]
 
 

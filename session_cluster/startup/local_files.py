@@ -3,7 +3,7 @@
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import partial
-from os.path import isfile, relpath
+from os.path import exists, relpath
 from pathlib import Path
 from typing import Any
 
@@ -58,7 +58,7 @@ def with_files_of(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _found(folder: Path, path_of: Callable[[Path], Any], value: Any) -> Any:
-    is_there = isinstance(value, str) and value and isfile(folder / value)
+    is_there = isinstance(value, str) and value and exists(folder / value)
     return path_of(folder / value) if is_there else value
 
 
@@ -68,7 +68,7 @@ def typed_files(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
     elsewhere = {
         name: value
         for name, value in data.items()
-        if not isinstance(value, str) or not isfile(value)
+        if not isinstance(value, str) or not exists(value)
     }
     return {**data, **with_files_of(folder, elsewhere)}
 

@@ -6,9 +6,11 @@ from datetime import UTC, datetime
 from functools import partial
 
 from roles.app.facts import SlotFacts
+from roles.app.revisions import ORIGINAL
 from roles.certificates.plan import certificate_drift, shown_or_found
 from roles.engine.errors import RefusedError, UnreachableError
 from roles.engine.member import Member
+from roles.lb.backends import ADOPTED
 from roles.lb.facts import FoundServer
 from roles.redis.paths import RedisPaths
 from roles.redis.tls_plan import found_redis_certificate, redis_certificate_drift
@@ -165,6 +167,8 @@ def _app_row(member: Member, facts: HostFacts, lbs: Sequence[HostFacts]) -> Stat
         drift.append("its process is older than its files")
     if facts.release is not None and facts.release not in facts.whole:
         drift.append(f"release {facts.release} is not whole")
+    if facts.old_apps and facts.adoption == "done" and not facts.old_draining:
+        drift.append("the app from before the adoption still runs: deploy again")
     health = "ready" if facts.ready else "not ready"
     if facts.answered and not facts.ready:
         health = f"not ready ({facts.answered})"
@@ -185,7 +189,13 @@ def _app_row(member: Member, facts: HostFacts, lbs: Sequence[HostFacts]) -> Stat
         drift,
         previous_until=datetime.fromtimestamp(until, UTC).isoformat() if until else None,
         previous_sessions=draining.sessions,
-        slots=[_slot_row(each) for each in facts.slots],
+        slots=[
+            *map(_slot_row, facts.slots),
+            *(
+                SlotRow(ADOPTED, "draining", ORIGINAL, "sticky", port, None, None)
+                for port in facts.old_draining
+            ),
+        ],
     )
 
 

@@ -6,6 +6,7 @@ which must be in Redis if the profile stores sessions there.
 
 import re
 from collections.abc import Sequence
+from dataclasses import replace
 from time import monotonic
 
 import httpx
@@ -39,11 +40,18 @@ def is_warm(seconds: Sequence[float]) -> bool:
 
 
 class Visits:
-    """The test visitors of one slot; `said` has their lines for the user."""
+    """The test visitors of one slot; `said` has their lines for the user.
 
-    def __init__(self, run: Run, member: Member, port: int) -> None:
+    With `is_plain`, they ask for the site over HTTP: an app that the kit has not started may ignore
+    the forwarded headers, and redirect there.
+    """
+
+    def __init__(self, run: Run, member: Member, port: int, is_plain: bool = False) -> None:
         self.run, self.member, self.settings = run, member, run.settings
-        self.port = port
+        self.port, self._cluster = port, run.cluster
+        if is_plain:
+            plain = run.settings.model_copy(update={"tls": "off", "http_port": 80})
+            self._cluster = replace(run.cluster, settings=plain)
         self.said: list[str] = []
         # The server gave errors or no answer for all of smoke_timeout.
         self.has_timed_out = False
@@ -123,7 +131,7 @@ class Visits:
 
     def _visitor(self, port: int, seconds: int) -> Visitor:
         transport = transport_of(self.run.host(self.member))
-        client = server_client(self.run.cluster, self.member, port, transport, seconds)
+        client = server_client(self._cluster, self.member, port, transport, seconds)
         visitor = Visitor(client, self.settings.journey, self._secrets)
         self._visitors.append(visitor)
         return visitor

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from roles.engine.facts import facts_in, number, read_facts
 from roles.engine.member import Member
+from roles.lb.backends import ADOPTED
 from session_cluster.run.run import Run
 from session_cluster.visits.health_checks import Visits
 
@@ -14,7 +15,7 @@ UNAVAILABLE = 503
 
 @dataclass(frozen=True)
 class Watched:
-    """A slot of a server."""
+    """A slot of a server, or an app that was started by hand there."""
 
     member: Member
     name: str
@@ -23,6 +24,9 @@ class Watched:
     @property
     def address(self) -> str:
         return f"{self.member.url_address}:{self.port}"
+
+    def visits(self, run: Run) -> Visits:
+        return Visits(run, self.member, self.port, is_plain=self.name == ADOPTED)
 
     def __str__(self) -> str:
         return f"{self.member.name} ({self.name})"
@@ -59,7 +63,7 @@ class Slots:
         self.at_first = look_at(run, self.old or new[0], is_thorough=True)
 
     def visits(self, instance: Watched) -> Visits:
-        return Visits(self.run, instance.member, instance.port)
+        return instance.visits(self.run)
 
     def outage(self) -> str | None:
         if self.old and (error := self.visits(self.old).failed_attempt()):

@@ -38,6 +38,7 @@ class InstalledKit:
             check=False,
         )
         output = ended.stdout + ended.stderr
+        print(output)
         assert ended.returncode == exit_code, output
         assert "Traceback" not in output
         return output

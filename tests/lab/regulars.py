@@ -5,6 +5,8 @@ from threading import Event, Thread
 from time import monotonic
 
 from lab import commands
+from lab.engine import engine
+from lab.network import visitor_addresses
 from session_cluster.cluster.secrets import journey_secrets
 from session_cluster.verify.target import open_target
 from session_cluster.visits.clients import lb_client
@@ -15,8 +17,8 @@ PAUSE_SECONDS, PATIENCE_SECONDS = 0.7, 300
 
 
 class Regulars:
-    def __init__(self, target):
-        self.target, self.threads, self.is_over = target, [], Event()
+    def __init__(self, target, sources):
+        self.target, self.sources, self.threads, self.is_over = target, sources, [], Event()
         self.waits, self.failed, self.lost = [], [], []
 
     def __str__(self):
@@ -29,12 +31,13 @@ class Regulars:
     def join(self, with_api_clients=True):
         """Add two browsers, and two clients that keep only the session cookie."""
         settings, lb = self.target.cluster.settings, self.target.cluster.lb[0]
-        sources = self.target.visitor_addresses(lb)[:4] or [None] * 4
+        sources = self.sources[:4] or [None] * 4
         for number, source in enumerate(sources if with_api_clients else sources[:2]):
-            client = lb_client(settings, self.target.visitors_address(lb), source, PATIENCE_SECONDS)
+            address, trusted = self.target.visitors_address(lb), self.target.certificate(lb)
+            client = lb_client(settings, address, source, PATIENCE_SECONDS, trusted)
             # nginx closes idle connections at a reload, and unlike a browser, httpx doesn't retry.
             client.headers["Connection"] = "close"
-            visitor = Visitor(client, settings.journey, journey_secrets(settings.journey))
+            visitor = Visitor(client, settings.public_journey, journey_secrets(settings.journey))
             visitor.arrive()
             self.threads.append(Thread(target=self._stay, args=(visitor, number < 2)))
             self.threads[-1].start()
@@ -59,11 +62,11 @@ class Regulars:
 
 
 @contextmanager
-def regulars(rig, *data, lost=0):
+def regulars(rig, *data, lost=0, inventory=commands.LAB_INVENTORY):
     """Provide the first visitors; at the end, check that no request has failed."""
-    environment = commands.lab_environment(rig.topology)
-    with open_target(str(commands.LAB_INVENTORY), data, environment) as target:
-        visitors = Regulars(target)
+    network = engine().networks.get(rig.topology.name)
+    with open_target(str(inventory), data, commands.lab_environment(rig.topology)) as target:
+        visitors = Regulars(target, visitor_addresses(network, rig.topology.family))
         try:
             visitors.join()
             yield visitors

@@ -19,6 +19,8 @@ from tests.verify.evidence import Evidence
 TARGET = pytest.StashKey[Target]()
 FOLDER = pytest.StashKey["TemporaryDirectory[str]"]()
 EVIDENCE = pytest.StashKey[Evidence]()
+# With nginx_site, the operator decides what these would check.
+OF_THE_KITS_BLOCK = ("test_names", "test_tls_options", "test_tls_sessions")
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -69,6 +71,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
         (kind == "test_sessions" and profile != settings.session_profile)
         or (stem.startswith("test_tls") and not settings.uses_tls)
         or (stem == "test_names" and not settings.server_names)
+        or (stem in OF_THE_KITS_BLOCK and settings.nginx_site)
         or (stem == "test_redis_hosts" and not cluster.redis_group.replicates)
         or (stem == "test_baseline" and not settings.baseline)
         or (stem == "test_redis_tls" and not (settings.own_redis_tls and settings.uses_redis))

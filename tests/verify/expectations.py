@@ -41,7 +41,7 @@ def bindings(cluster: Cluster, member: Member, ipv6: bool) -> dict[int, set[str]
     """
     settings = cluster.settings
     found = dict[int, set[str]]()
-    if member in cluster.lb:
+    if member in cluster.lb and not settings.nginx_site:
         all_addresses = {"0.0.0.0", "::"} if ipv6 else {"0.0.0.0"}
         found |= {port: all_addresses for port in settings.listen_ports}
     if member in cluster.app:

@@ -96,4 +96,4 @@ def smoke_visitor(target: Target, lb: Member, source: str | None = None) -> Iter
     secrets = journey_secrets(settings.journey)
     address, certificate = target.visible_address(lb), target.certificate(lb)
     with lb_client(settings, address, source, SECONDS, certificate) as client:
-        yield SmokeVisitor(target, lb, Visitor(client, settings.journey, secrets))
+        yield SmokeVisitor(target, lb, Visitor(client, settings.public_journey, secrets))

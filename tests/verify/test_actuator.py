@@ -3,6 +3,7 @@
 import pytest
 
 from roles.engine.member import Member
+from roles.lb.own_routes import visitors_path
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.verify.target import Target
 from session_cluster.visits.clients import lb_client
@@ -17,7 +18,10 @@ def test_visitors_do_not_reach_actuator(
     if actuator.has_own_port:
         pytest.skip("load balancers send no requests to Actuator's own port")
     # Tomcat ignores the part after the semicolon, which could bypass a rule in nginx.
-    paths = [actuator.base, f"{actuator.base};/health"]
+    paths, own = [actuator.base, f"{actuator.base};/health"], cluster.settings.own_site
+    if own:
+        # Other locations may answer any path, as those of a single-page app do.
+        paths = [public for path in paths if (public := visitors_path(own, path))]
     address, certificate = target.visible_address(lb), target.certificate(lb)
     with lb_client(cluster.settings, address, None, SECONDS, certificate) as client:
         for path in paths:

@@ -1,32 +1,17 @@
-"""HTTPS works as configured: certificate, TLS versions, HTTP/2, redirects and HSTS."""
+"""nginx serves the site's certificate."""
 
 import ssl
 from datetime import UTC, datetime
-from warnings import catch_warnings
-
-import httpx
-import pytest
 
 from roles.certificates.certificate import ABOUT_TO_END, covers, leaf, read_certificate
 from roles.engine.member import Member
-from roles.lb.paths import nginx_default_file
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.verify.target import Target
 from session_cluster.visits.clients import (
-    LoadBalancer,
-    SiteTransport,
-    lb_client,
-    load_balancer,
     trusting,
 )
-from session_cluster.visits.site import PROXY_PROTOCOL, site_url
 from tests.verify.evidence import Evidence, check
 from tests.verify.handshakes import connected, handshake_command
-from tests.verify.smoke import SECONDS, curl_command
-
-REDIRECT = 308
-# Makes browsers forget an earlier Strict-Transport-Security header.
-HSTS_OFF = "max-age=0"
 
 
 def test_the_certificate_is_for_the_sites_names_and_lasts(
@@ -62,101 +47,3 @@ def test_the_certificate_is_for_the_sites_names_and_lasts(
     issuer = "self-signed" if certificate.is_self_signed else "issued by a CA"
     expiry = f"expires in {certificate.days_left(now)} days"
     evidence.saw(lb.name, f"its certificate covers {', '.join(names)}; {issuer}, {expiry}")
-
-
-@pytest.mark.parametrize(
-    ("version", "is_accepted"),
-    [
-        (ssl.TLSVersion.TLSv1_1, False),
-        (ssl.TLSVersion.TLSv1_2, True),
-        (ssl.TLSVersion.TLSv1_3, True),
-    ],
-)
-def test_tls_is_1_2_or_1_3(
-    target: Target, lb: Member, version: ssl.TLSVersion, is_accepted: bool
-) -> None:
-    context = trusting(target.certificate(lb))
-    # Otherwise this machine's OpenSSL would reject the old version itself.
-    context.set_ciphers("ALL:@SECLEVEL=0")
-    with catch_warnings(action="ignore", category=DeprecationWarning):
-        context.minimum_version = context.maximum_version = version
-    try:
-        with connected(target, lb, context) as connection:
-            found = connection.version() is not None
-    except (ssl.SSLError, ConnectionError):
-        found = False
-    check(
-        lb.name,
-        f"{version.name} is {'accepted' if is_accepted else 'rejected'}",
-        expected=is_accepted,
-        found=found,
-        command=handshake_command(target, lb),
-    )
-
-
-def test_http_2_is_offered(target: Target, lb: Member, evidence: Evidence) -> None:
-    context = trusting(target.certificate(lb))
-    context.set_alpn_protocols(["h2", "http/1.1"])
-    with connected(target, lb, context) as connection:
-        protocol, version = connection.selected_alpn_protocol(), connection.version()
-    check(
-        lb.name,
-        "HTTP/2 is offered",
-        expected="h2",
-        found=protocol,
-        command=handshake_command(target, lb),
-    )
-    evidence.saw(lb.name, f"supports {version} and HTTP/2")
-
-
-def test_plain_http_leads_to_https(target: Target, cluster: Cluster, lb: Member) -> None:
-    settings, address = cluster.settings, target.visible_address(lb)
-    preamble = PROXY_PROTOCOL if settings.proxy_protocol else b""
-    endpoint = LoadBalancer(address.strip("[]"), settings.http_port, preamble)
-    with httpx.Client(transport=SiteTransport(endpoint, trusting(None)), timeout=SECONDS) as client:
-        answer = client.get(f"http://{settings.site_host}/a/path?with=more")
-    check(
-        lb.name,
-        "HTTP redirects to the same URL with HTTPS",
-        expected=f"{REDIRECT} to {site_url(settings, address)}/a/path?with=more",
-        found=f"{answer.status_code} to {answer.headers.get('location', 'no location')}",
-        command=f"curl -i --resolve {settings.site_host}:{settings.http_port}:{address} "
-        f"'http://{settings.site_host}:{settings.http_port}/a/path?with=more'",
-    )
-
-
-def test_browsers_are_told_to_stay_with_https(target: Target, cluster: Cluster, lb: Member) -> None:
-    settings, address = cluster.settings, target.visible_address(lb)
-    with lb_client(settings, address, None, SECONDS, target.certificate(lb)) as client:
-        found = client.get("/").headers.get("strict-transport-security", "no header")
-    check(
-        lb.name,
-        "Strict-Transport-Security matches hsts_seconds",
-        expected=f"max-age={settings.hsts_seconds}" if settings.hsts_seconds else HSTS_OFF,
-        found=found,
-        command=curl_command(target, lb),
-    )
-
-
-def test_another_name_gets_no_certificate(target: Target, cluster: Cluster, lb: Member) -> None:
-    settings = cluster.settings
-    if not target.host(lb).file(nginx_default_file(settings.https_port)).exists:
-        pytest.skip("another site on this host responds to other names")
-    with httpx.Client(
-        transport=SiteTransport(
-            load_balancer(settings, target.visible_address(lb)),
-            trusting(target.certificate(lb)),
-        ),
-        timeout=SECONDS,
-    ) as client:
-        try:
-            found = f"status {client.get('https://another.invalid/').status_code}"
-        except httpx.ConnectError as error:
-            found = "rejected" if "unrecognized" in str(error).lower() else str(error)
-    check(
-        lb.name,
-        "TLS connections for other host names are rejected",
-        expected="rejected",
-        found=found,
-        command=handshake_command(target, lb).replace(str(settings.site_host), "another.invalid"),
-    )

@@ -43,6 +43,9 @@ do_start() {
         place "$work/candidate/properties" 0600 "$properties"
         place "$work/candidate/unit" 0600 "$unit_text"
         [ -z "$migrations" ] || place "$work/candidate/migrations" 0600 "$migrations"
+        printf '%s' "$file_lines" | while read -r file text; do
+            place_decoded "$work/candidate/files/$file" 0600 "$text"
+        done
         echo "$release" | place_input "$work/candidate/release" 0600
     else
         failure="start: revision $revision is missing or incomplete on this server"

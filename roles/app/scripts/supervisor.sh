@@ -5,9 +5,8 @@
 . app/scripts/parts/slot_changes.sh
 . app/scripts/parts/actuator.sh
 . app/scripts/parts/readiness.sh
+. engine/scripts/parts/live_run.sh
 trap 'exit 0' TERM
-
-has_live_run() { [ "$(($(now) - $(stat -c %Y "$lock_file" 2>/dev/null || echo 0)))" -lt "$silence_seconds" ]; }
 
 is_abandoned() {
     owner=$(cat "$slot_folder/suspended" 2>/dev/null) && ! { holds "$owner" && has_live_run; }

@@ -35,6 +35,26 @@ give_up() { # give_up ERROR DETAILS
     exit 1
 }
 
+# The old site's files give way in the same reload. The copies are for the way back.
+disable_old_site() {
+    ! is_debians_site "$default_site_link" || replaced_files="$replaced_files $default_site_link"
+    for path in $replaced_files; do
+        [ -e "$path" ] || continue
+        [ "$path" = "$default_site_link" ] || keep "$path"
+        mkdir -p "$adopted/nginx${path%/*}"
+        cp -pP --remove-destination "$path" "$adopted/nginx$path"
+        sync -f "$adopted"
+        rm "$path"
+    done
+}
+
+# The host brings it back by itself if a run is silent for too long.
+refuse_next_to_old_site() {
+    for path in $replaced_files; do
+        [ ! -e "$path" ] || { say "the old site's $path is still, or again, in use" && exit 1; }
+    done
+}
+
 wait_for_workers() {
     limit=$(($(now) + reload_timeout))
     while workers | grep -qxF "$before"; do
@@ -58,23 +78,20 @@ wait_for_other_runs "$state" "$busy_timeout"
 lock_nginx "$busy_timeout"
 printf '%s' "$file_lines" >"$work/file_lines"
 while read -r _ path _; do keep "$path"; done <"$work/file_lines"
-keep "$(readlink -f "$nginx_conf")" "$site_link" "$default_site_link" "$nginx_shutdown_file" "$nginx_names_file"
+keep "$(readlink -f "$nginx_conf")" "$site_link" "$own_site_link" "$default_site_link" "$nginx_shutdown_file" "$nginx_names_file"
 trap 'go_back; rm -rf "$work"' EXIT
 hold_before=$(cat "$hold_unit_file" "$hold_script" 2>/dev/null || true)
 size_workers "$nginx_conf" "$connections" "$open_files"
-while read -r mode path text; do
-    if [ -n "$text" ]; then
-        place_decoded "$path" "$mode" "$text"
-    else
-        rm -f "$path"
-    fi
-done <"$work/file_lines"
-chmod 0755 "$error_pages" "$(dirname "$error_pages")"
-ln -sfn "$site_file" "$site_link"
+for path in $(edited_by_hand); do place_input "$edited_files/${path##*/}" 0600 <"$path"; done
+case "$(cat "$adopted/state" 2>/dev/null || true)" in
+trial*) disable_old_site ;;
+"") refuse_next_to_old_site ;;
+esac
 # A modified default site stays.
 ! is_debians_site "$default_site_link" || rm -f "$default_site_link"
+install_site
+chmod 0755 "$error_pages" "$(dirname "$error_pages")"
 limit_shutdown "$nginx_shutdown_file" "$nginx_conf" "$(dirname "$site_link")"
-fit_names "$nginx_names_file" "$nginx_conf" "$(dirname "$site_link")"
 
 # Tests the configuration, and prints all files that nginx reads.
 if ! report=$(nginx -T 2>&1); then

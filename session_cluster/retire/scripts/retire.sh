@@ -18,6 +18,13 @@
 . firewall/scripts/parts/firewall.sh
 . monitoring/scripts/parts/metrics.sh
 
+has_adoption() { [ -e "$guard_unit_file" ]; }
+print_adoption() { say "delete $guard_unit; the old site's files stay, and an old app that still runs"; }
+remove_adoption() {
+    systemctl disable --quiet --now "$guard_unit"
+    rm "$guard_unit_file"
+}
+
 has_needrestart() { [ -e "$needrestart_file" ]; }
 print_needrestart() { say "delete the exceptions for needrestart"; }
 remove_needrestart() { rm "$needrestart_file"; }
@@ -50,6 +57,6 @@ for role in $roles; do
         "remove_$role"
     fi
 done
-for path in $data_folders "$configuration" "$home" "$unit_file.d"; do
+for path in $data_folders "$configuration" "$home" "$unit_file.d" "$adopted" "$edited_files"; do
     [ ! -e "$path" ] || say "left $path"
 done

@@ -24,6 +24,7 @@
 . lb/scripts/parts/health.sh
 . app/scripts/parts/health.sh
 . redis/scripts/parts/health.sh
+. adoption/scripts/parts/old_apps.sh
 
 print_room() {
     disks=
@@ -84,6 +85,7 @@ print_app_facts
 print_redis_facts
 print_sentinel_facts
 print_nginx
+print_adoption
 print_keepalived
 print_certificate
 print_shown

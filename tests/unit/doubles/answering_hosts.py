@@ -11,10 +11,10 @@ from tempfile import TemporaryDirectory
 import pytest
 from pyinfra.api.host import Host
 
-from roles.app import copying
 from roles.app import files as slots
 from roles.app import steps as app
 from roles.engine.scripts import script_text
+from roles.engine.steps import transfers
 from session_cluster.backups import restoring
 from session_cluster.provision import hosts as base
 from session_cluster.provision import hosts as monitoring
@@ -60,7 +60,7 @@ class AnsweringHosts(ScriptedHosts):
         self.transport = LoopbackTransport()
         patch.setattr(base, "transport_of", lambda host: self.transport)
         patch.setattr(network, "connection_error", lambda address, port: None)
-        patch.setattr(copying, "streaming_script", self.streaming_script)
+        patch.setattr(transfers, "streaming_script", self.streaming_script)
         for module in (restoring, retiring):
             patch.setattr(module, "run_script", self.run_script)
         for module in (app, slots, copies, monitoring):

@@ -81,7 +81,9 @@ class FakeAppServer:
         readiness = f"127.0.0.1{readiness}" if readiness else f":{port}{READINESS}"
         variables = {
             **self.variables,
-            **dict.fromkeys(("redis_password", "redis_place", "can_drain", "migrations"), ""),
+            **dict.fromkeys(
+                ("redis_password", "redis_place", "can_drain", "migrations", "file_lines"), ""
+            ),
             "name": "blue",
             "desired_state": "active",
             "store": "clustered",

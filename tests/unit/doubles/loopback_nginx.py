@@ -2,6 +2,7 @@
 
 import os
 import random
+import re
 import signal
 import socket
 import subprocess
@@ -48,7 +49,7 @@ def unused_port() -> int:
 @contextmanager
 def running_nginx(folder: Path, upstream: str, site: str):
     """Run nginx with these files, but only on loopback and in the folder."""
-    site = site.replace("/var/log/nginx/", "").replace("listen ", "listen 127.0.0.1:")
+    site = re.sub(r"listen (?=\d)", "listen 127.0.0.1:", site.replace("/var/log/nginx/", ""))
     (folder / "upstream.conf").write_text(upstream)
     (folder / "site.conf").write_text(site)
     # Only its owner can read the folder, and root's nginx would switch to another user.

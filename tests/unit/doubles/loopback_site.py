@@ -16,7 +16,14 @@ from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 from roles.lb.backends import Balancing
 from roles.lb.nginx_features import HostNginx
 from roles.lb.settings import LbSettings
-from roles.lb.site import ERROR_PAGES, error_page, render_default
+from roles.lb.site import (
+    ERROR_PAGES,
+    SiteState,
+    error_page,
+    render_default,
+    render_own_site,
+    render_site,
+)
 from tests.unit.doubles.edge_app import EdgeApp
 from tests.unit.doubles.lb import SERVERS, lb_settings, nginx, site_text, upstream_text
 from tests.unit.doubles.loopback_nginx import reload_nginx, running_nginx, unused_port
@@ -91,11 +98,18 @@ def edge(
     on: HostNginx = HERE,
     down: tuple[str, ...] = (),
     maintenance: bool = False,
+    own: str = "",
     **changes: Any,
 ) -> Iterator[Edge]:
-    """Start nginx and the app servers of a site with these settings."""
+    """Start nginx and the app servers of a site with these settings.
+
+    `own` is the text of nginx_site, with PORT for its port. It serves the folder static/1/files.
+    """
     port = unused_port()
     folder.mkdir(exist_ok=True)
+    if own:
+        changes["nginx_site"] = str(folder / "own.conf")
+        (folder / "own.conf").write_text(own.replace("PORT", str(port)))
     settings = lb_settings(http_port=port, **changes)
     with ExitStack() as stack:
         apps = tuple(map(EdgeApp, SERVERS))
@@ -107,7 +121,15 @@ def edge(
         servers = {app.name: f"127.0.0.1:{app.server_port}" for app in apps}
         upstream = upstream_text(settings, balancing, down, servers)
         site = site_text(settings, on, maintenance, ["/actuator"])
-        if settings.server_names:
+        if own:
+            state = SiteState(maintenance, ["/actuator"], static="1")
+            site = (
+                render_site(settings, (), on, state) + render_own_site(settings, (), on, state).text
+            )
+            site = site.replace(settings.paths.inner_socket, f"{folder}/inner")
+            site = site.replace(settings.paths.static_releases, f"{folder}/static")
+            site = site.replace(settings.paths.acme_challenges, f"{folder}/acme")
+        elif settings.server_names:
             site += "".join(render_default(settings, on, at) for at in settings.listen_ports)
         site = site.replace(settings.paths.nginx_secrets, str(folder))
         site = site.replace(settings.paths.hold_socket, f"{folder}/hold")

@@ -1,25 +1,31 @@
 """Run steps of load balancers and app servers on fake hosts."""
 
+from pathlib import Path
+
 import pytest
 from pyinfra.api.state import StateStage
 from pyinfra.context import ctx_host
 
 from roles.app import copying
-from roles.app.steps import install_slots
+from roles.app.steps import install_slots, share_old_folders
 from roles.certificates import acme
 from roles.certificates import self_signed as certificates
 from roles.engine.errors import RefusedError
 from roles.engine.steps import changes as trial
+from roles.engine.steps import transfers
+from roles.lb import static_files
 from roles.monitoring import steps as monitoring
 from roles.system.steps import mark_format
 from roles.virtual_ip import steps as virtual_ip
 from roles.virtual_ip.moving import move_address
+from session_cluster.adoption import actions as adoption
 from session_cluster.patch import host_patch
 from session_cluster.patch.facts import Updates
 from session_cluster.patch.host_patch import find_updates
 from session_cluster.provision.hosts import metrics_script
 from session_cluster.rehearsal import copies
 from session_cluster.rehearsal.pages import Instance, Pages
+from session_cluster.rollout import front
 from session_cluster.rollout.site import Slot
 from session_cluster.rollout.slot_actions import act
 from session_cluster.visits import virtual_ip as virtual_ip_visit
@@ -103,3 +109,26 @@ def share_an_address(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> 
             run, lb, [lb], lambda: virtual_ip_visit.unanswered(run), newcomers=True
         )
         share.execute(run.host(lb).state, run.host(lb), {})
+
+
+def move_in(hosts: AnsweringHosts, folder: Path) -> None:
+    """Run the scripts of an adoption, of nginx_site and of static_folder."""
+    (folder / "site.conf").write_text(
+        "server { root $shop_static; location / { proxy_pass http://shop; } }"
+    )
+    own = {"nginx_site": folder / "site.conf", "static_folder": folder, "app_name": "shop"}
+    run = hosts.run(app_jar=folder / "site.jar", adopt_folders={"/srv/uploads": ""}, **own)
+    run.inventory.state.current_stage = StateStage.Execute
+    lb, server = run.cluster.lb[0], run.cluster.app[0]
+    hosts.script_text("survey", {})
+    adoption.act(run, "begin", [lb])
+    transfers.download(run, lb, "give_static", {"version": "1"}, folder / "static")
+    *_, install = static_files.install._inner(run, lb, [lb], "1", run.decision.static_folder, ())
+    hosts.failing = {"share_folders"}
+    for step in (
+        install,
+        *front.try_own_site._inner(run, lb),
+        *share_old_folders._inner(run, server),
+    ):
+        step.function(run.inventory.state, run.host(lb), *step.args)
+    hosts.failing = set()

@@ -50,6 +50,7 @@ print_slot() {
         process=$(slot_process)
         ! cat "$slot_environment" "$slot_properties" "$slot_unit_file" | sha256sum |
             cmp -s - "$slot_runtime@$slot.sum" || is_fresh=yes
+        has_its_files || is_fresh=no
     fi
     # A unit of format 2 needs no restart if its command is the same.
     lines=''
@@ -110,6 +111,7 @@ print_kept() {
                 named = ""
                 while ((getline line < environment) > 0 && line ~ /^#/)
                     if (sub(/^# .*Session profile: |^# Actuator: /, "", line)) named = named " " line
+                    else if (sub(/^# Static files: /, "", line)) print "static_of " name, line
                 close(environment)
                 print "kept " name, first_of(folder "/release"), first_of(folder "/fingerprint") named
             }

@@ -44,7 +44,7 @@ remove_app() {
     for slot in blue green; do
         rm -rf "${unit_file%.service}@$slot.service" "${unit_file%.service}@$slot.service.d" \
             "$configuration/$slot.env" "$configuration/$slot.yml" "$configuration/$slot-slot.env" \
-            "$saved_sessions@$slot" "$app_temporary@$slot"
+            "$configuration/$slot.files" "$saved_sessions@$slot" "$app_temporary@$slot"
     done
     systemctl daemon-reload
     systemctl reset-failed "$unit" 2>/dev/null || true
@@ -54,5 +54,5 @@ remove_app() {
         old-instance starting; do
         rm -rf "${state:?}/$kept"
     done
-    rmdir "$configuration" "$home" 2>/dev/null || true
+    rmdir "$app_files_folder" "$configuration" "$home" 2>/dev/null || true
 }

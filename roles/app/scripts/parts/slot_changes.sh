@@ -26,6 +26,7 @@ slot_variables() {
     url_of Actuator :0
     [ -z "$its_port" ] || echo "MANAGEMENT_SERVER_PORT=$its_port"
     locations=file:$slot_properties
+    [ ! -e "$slot_files/files" ] || locations=file:$app_files_folder/,$locations
     if [ "$slot_store" = sticky ]; then
         # The later file wins, so Spring itself decides whether a revision has sources of its own.
         locations=file:$slot_defaults,$locations
@@ -39,6 +40,35 @@ place_settings() { # place_settings ENVIRONMENT PROPERTIES: they may contain pas
     place_input "$1" 0600 <"$slot_files/environment"
     install -D -m 0640 -g "$app_name" "$slot_files/properties" "$2.new"
     mv "$2.new" "$2"
+}
+
+install_app_files() {
+    if [ ! -e "$slot_files/files" ]; then
+        rm -rf "$slot_app_files"
+        return
+    fi
+    mkdir -p "$app_files_folder"
+    # The folder itself stays, because a running slot has mounted it.
+    install -d -m 0750 -g "$app_name" "$slot_app_files"
+    if ! has_its_files; then
+        find "$slot_app_files" -mindepth 1 -delete
+        cp -r "$slot_files/files/." "$slot_app_files"
+    fi
+    chgrp -R "$app_name" "$slot_app_files"
+    chmod -R u=rwX,g=rX,o= "$slot_app_files"
+}
+
+# Not in the unit itself, because 00-slot.conf resets its mounts.
+install_mounts() {
+    mounts=$(
+        [ ! -e "$slot_files/files" ] || echo "BindReadOnlyPaths=$slot_app_files:$app_files_folder"
+        sed -n 's/^# Mounts: /BindPaths=/p' "$slot_files/unit"
+    )
+    if [ -n "$mounts" ]; then
+        printf '[Service]\n%s\n' "$mounts" | place_input "$slot_unit_file.d/10-mounts.conf" 0644
+    else
+        rm -f "$slot_unit_file.d/10-mounts.conf"
+    fi
 }
 
 install_slot() { # installs $slot_files; those of the active revision are at the paths that operators know
@@ -59,6 +89,8 @@ install_slot() { # installs $slot_files; those of the active revision are at the
         # Units of format 1 find their JAR through the link.
         sed -n "s|^WorkingDirectory=$current$|WorkingDirectory=$releases/$its_release|p" "$slot_files/unit"
     } | place_input "$slot_unit_file.d/00-release.conf" 0644
+    install_app_files
+    install_mounts
 }
 
 # A draining slot keeps its session store, whatever the active revision uses.
@@ -147,7 +179,7 @@ empty_slot() {
     systemctl stop "$slot_unit" 2>/dev/null || true
     systemctl reset-failed "$slot_unit" 2>/dev/null || true
     end_suspension
-    rm -rf "$saved_sessions@$slot" "$slot_environment" "$slot_properties"
+    rm -rf "$saved_sessions@$slot" "$slot_environment" "$slot_properties" "$slot_app_files"
 }
 
 # If memory runs out, the kernel ends the slot with the higher score.

@@ -10,6 +10,7 @@ use_slot() { # use_slot NAME [candidate]: sets the slot_ variables
     slot=$1 slot_unit=$app_name@$1.service slot_folder=$slots/$1
     slot_unit_file=${unit_file%/*}/$slot_unit
     slot_environment=$configuration/$1.env slot_properties=$configuration/$1.yml
+    slot_app_files=$configuration/$1.files
     slot_files=$slot_folder/${2:-checked} slot_state=empty other_slot=blue
     [ "$1" = green ] || other_slot=green
     slot_revision='' slot_store='' slot_id='' slot_port=0 slot_start_mb=0 slot_until=0 slot_is_past=''
@@ -25,6 +26,8 @@ use_slot() { # use_slot NAME [candidate]: sets the slot_ variables
 is_standby() {
     [ "$slot_state $slot_store" = "draining clustered" ] && grep -qsx slot_store=clustered "$slots/active/checked/record"
 }
+
+has_its_files() { [ ! -e "$slot_files/files" ] || diff -rq "$slot_files/files" "$slot_app_files" >/dev/null 2>&1; }
 
 slot_process() { systemctl show -p MainPID --value "$slot_unit"; }
 

@@ -1,6 +1,11 @@
 # shellcheck shell=sh disable=SC2154
 # nginx's configuration on a load balancer, and its balancing.
 
+# An adopted site is back. The kit's files are still there, but no visitor reaches their backends.
+has_gone_back() {
+    [ -e "$adopted" ] && [ ! -e "$adopted/state" ] && [ -e "$own_site_file" ] && [ ! -e "$own_site_link" ]
+}
+
 print_nginx() {
     if [ -e "$nginx_conf" ]; then
         version=$(nginx -v 2>&1)
@@ -16,14 +21,14 @@ print_nginx() {
         echo "nginx_files $(printf '%s\n' "$nginx_reads" |
             awk '/^# configuration file /{ shown = !/mime\.types:$/ } shown' | base64 -w 0)"
     fi
-    if [ -e "$upstream_file" ]; then
+    if [ -e "$upstream_file" ] && ! has_gone_back; then
         loaded=$({
             # shellcheck disable=SC2086
             cat $lb_files 2>/dev/null
             echo "${connections:-} ${open_files:-}"
         } | sha256sum)
         echo "lb_installed ${loaded%% *}"
-        sed -n 's/^# Backend: /backend /p' "$upstream_file"
+        sed -n 's/^# Backend: .* adopted .*/has_adopted_backends yes/p; s/^# Backend: /backend /p' "$upstream_file"
         [ ! -e "$hold_unit_file" ] || systemctl is-active --quiet "${hold_unit_file##*/}" || echo "lacks_hold yes"
         # The files of earlier kits don't name the balancing.
         awk 'sub(/^# Balancing: /, "") { named = $0 }
@@ -42,8 +47,14 @@ print_nginx() {
         ! grep -qs proxy_add_x_forwarded_for "$site_file" || echo "trusts_any_proxy yes"
         echo "nginx $(systemctl is-active nginx)"
         case "${nginx_reads:-}" in
-        "" | *"# configuration file $site_link:"*) [ ! -e "$site_link" ] || echo "site_enabled yes" ;;
+        "" | *"# configuration file $site_link:"*) ! is_site_enabled || echo "site_enabled yes" ;;
         esac
         print_line lb_loaded "$state/lb"
+        edited_by_hand | sed 's/^/edited_by_hand /'
+    fi
+    [ ! -e "$own_site_file" ] || print_sum own_site_sum "$own_site_file"
+    if [ -e "$static_releases" ]; then
+        sed -n 's/^# Static files: /static /p' "$site_file" 2>/dev/null
+        find "$static_releases" -mindepth 1 -maxdepth 1 -type d ! -name '.*' -printf 'static_versions %f\n'
     fi
 }

@@ -13,6 +13,13 @@ lock_nginx() { # lock_nginx SECONDS
     }
 }
 
+is_site_enabled() { [ -e "$site_link" ] && { [ -e "$own_site_link" ] || [ ! -e "$own_site_file" ]; }; }
+
+# A run records what nginx has loaded after it has written the files.
+edited_by_hand() {
+    find "$site_file" "$own_site_file" "$upstream_file" -newer "$state/lb" 2>/dev/null || true
+}
+
 # Tests for the default site of Debian's package: its file is unchanged, and its folder has only the package's
 # welcome page.
 is_debians_site() { # is_debians_site LINK
@@ -22,6 +29,20 @@ is_debians_site() { # is_debians_site LINK
     systemctl is-active --quiet nginx || return 0
     folder=$(sed -n 's/^[[:space:]]*root[[:space:]]*\(.*\);$/\1/p' "$file" | head -n 1)
     [ -z "$(find "$folder" -mindepth 1 ! -name index.nginx-debian.html -print -quit 2>/dev/null)" ]
+}
+
+# Writes the files in `file_lines`, enables the site, and adapts the files that all sites share.
+install_site() {
+    printf '%s' "$file_lines" | while read -r mode path text; do
+        if [ -n "$text" ]; then
+            place_decoded "$path" "$mode" "$text"
+        else
+            rm -f "$path"
+        fi
+    done
+    ln -sfn "$site_file" "$site_link"
+    if [ -e "$own_site_file" ]; then ln -sfn "$own_site_file" "$own_site_link"; else rm -f "$own_site_link"; fi
+    fit_names "$nginx_names_file" "$nginx_conf" "$(dirname "$site_link")"
 }
 
 # Worker limits, which can only be set in nginx's main file.
@@ -60,7 +81,7 @@ size_workers() { # size_workers FILE CONNECTIONS OPEN_FILES: everything else in 
 # and fails to load longer ones. The setting applies to all sites; an existing one elsewhere stays.
 
 fit_names() { # fit_names FILE NGINX_CONF SITES
-    longest=$(cat "$3"/* 2>/dev/null | sed -n 's/^ *server_name \(.*\);$/\1/p' | tr ' ' '\n' |
+    longest=$(cat "$3"/* 2>/dev/null | sed -n 's/^[[:space:]]*server_name[[:space:]]\([^;]*\).*/\1/p' | tr -s ' \t' '\n' |
         awk 'length > longest { longest = length } END { print longest + 0 }')
     others=$(find "$2" "$(dirname "$1")" -name '*.conf' ! -path "$1" 2>/dev/null || true)
     # shellcheck disable=SC2086

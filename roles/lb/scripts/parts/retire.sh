@@ -12,7 +12,7 @@ unused_defaults() {
         [ -e "$file" ] || continue
         port=${file##*-}
         listens="^[[:space:]]*listen[[:space:]]+([^;[:space:]]*:)?${port%.conf}[;[:space:]]"
-        others=$(find "${file%/*}" "${site_link%/*}" ! -type d ! -path "$file" ! -path "$site_link")
+        others=$(find "${file%/*}" "${site_link%/*}" ! -type d ! -path "$file" ! -path "$site_link" ! -path "$own_site_link")
         # shellcheck disable=SC2086
         grep -qsE "$listens" $others || echo "$file"
     done
@@ -39,7 +39,7 @@ print_lb() {
 remove_lb() {
     lock_nginx "$busy_timeout"
     # shellcheck disable=SC2046
-    set -- "$site_link" "$site_file" "$upstream_file" $(unused_defaults)
+    set -- "$site_link" "$site_file" "$own_site_link" "$own_site_file" "$upstream_file" $(unused_defaults)
     keep "$@" "$nginx_shutdown_file" "$nginx_names_file"
     rm -f "$@"
     limit_shutdown "$nginx_shutdown_file" "$nginx_conf" "${site_link%/*}"
@@ -55,12 +55,11 @@ remove_lb() {
     rm -f "$certificate_file" "$certificate_file.loaded"
     grep -qRsF "$ticket_key" "${site_link%/*}" "${upstream_file%/*}" || rm -f "$ticket_key"
     rmdir "${ticket_key%/*}" 2>/dev/null || true
-    if ! grep -qs '^# Made by the deploy' "${site_link%/*}"/*; then
-        rm -f "$nginx_unit_options"
-        systemctl daemon-reload
-    fi
+    grep -qs '^# Made by the deploy' "${site_link%/*}"/* || rm -f "$nginx_unit_options"
+    rm -f "$socket_unit_options"
+    systemctl daemon-reload
     systemctl disable --quiet --now "${hold_unit_file##*/}" 2>/dev/null || true
-    rm -rf "$error_pages" "$hold_unit_file" "$hold_script"
+    rm -rf "$error_pages" "$static_releases" "$hold_unit_file" "$hold_script"
     rmdir "$(dirname "$error_pages")" 2>/dev/null || true
     leave_acme
 }

@@ -71,6 +71,7 @@ print_found_redis() {
     esac
     echo "found_keys $(echo "$keyspace" | sed -n 's/^db[0-9]*:keys=\([0-9]*\).*/\1/p' |
         awk '{ sum += $1 } END { print sum + 0 }')"
+    ask_found config get dir | sed -n '2s/^/found_folder /p'
     ask_found info stats | sed -n 's/^\(expired_keys\|keyspace_hits\|keyspace_misses\):[1-9].*/found_traffic \1/p'
     ! pgrep -a -x java | grep -qv -e -Dsession-cluster.port= || echo "found_jvm yes"
     # Leaves out the client's own connection.

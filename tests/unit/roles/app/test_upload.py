@@ -7,9 +7,10 @@ from pathlib import Path
 import pytest
 from pyinfra.api.command import FileUploadCommand, FunctionCommand
 
-from roles.app.steps import incoming_file, upload
+from roles.app.steps import incoming_file
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps import changes
+from roles.engine.steps.transfers import upload
 from tests.unit.doubles.environments import APP1, app_settings
 from tests.unit.doubles.role import OneRole
 
@@ -27,7 +28,7 @@ def test_upload_uses_private_folder_next_to_releases(
     host = run.host(APP1)
     home = tmp_path / "site"
     executed: list[str] = []
-    for command in upload(run, tmp_path / "site.jar", incoming_file(run, "jar")):
+    for command in upload(run, tmp_path / "site.jar", incoming_file(run, "jar"), run.paths.uploads):
         if isinstance(command, FileUploadCommand):
             assert command.dest.startswith("/opt/image-studio/releases/incoming-")
             temporary = Path(command.remote_temp_filename.replace("/opt/image-studio", str(home)))

@@ -76,3 +76,12 @@ def test_another_sentinel_is_an_obstacle_only_for_several_hosts() -> None:
     found = redis_facts(found_settings=(RedisPaths.sentinel_conf,))
     assert RedisPaths.sentinel_conf in redis_error(redis_group(3), REDIS1, found)
     assert redis_error(redis_group(), REDIS1, found) is None
+
+
+def test_redis_that_would_come_back_empty_is_not_adopted() -> None:
+    def error(folder: str) -> str | None:
+        found = redis_facts(found_redis=IN_USE, found_folder=folder)
+        return redis_error(redis_group(adopt_redis=True), REDIS1, found)
+
+    assert "has its data in /srv/redis, and would come back empty" in str(error("/srv/redis"))
+    assert error("/var/lib/redis") is None

@@ -89,13 +89,15 @@ def test_invalid_variable_names_are_refused(name: str) -> None:
         build_settings(defaults(app_secrets=[name]))
 
 
-def test_missing_and_multiline_secrets_are_refused_by_name(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("DB_PASSWORD", "a b'\"$")
+def test_missing_and_unusable_secrets_are_refused_by_name(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("DB_PASSWORD", "a b'\"\n$")
     monkeypatch.delenv("MAIL_PASSWORD", raising=False)
-    assert app_secrets(["DB_PASSWORD"]) == {"DB_PASSWORD": "a b'\"$"}
+    assert app_secrets(build_settings(defaults(app_secrets=["DB_PASSWORD"]))) == {
+        "DB_PASSWORD": "a b'\"\n$"
+    }
     with pytest.raises(RefusedError, match="app_secrets needs MAIL_PASSWORD in the environment"):
-        app_secrets(["DB_PASSWORD", "MAIL_PASSWORD"])
-    monkeypatch.setenv("DB_PASSWORD", "5e55\nion")
+        app_secrets(build_settings(defaults(app_secrets=["DB_PASSWORD", "MAIL_PASSWORD"])))
+    monkeypatch.setenv("DB_PASSWORD", "5e55\rion")
     with pytest.raises(RefusedError, match="app_secrets has DB_PASSWORD, whose") as refused:
-        app_secrets(["DB_PASSWORD"])
+        app_secrets(build_settings(defaults(app_secrets=["DB_PASSWORD"])))
     assert "5e55" not in str(refused.value)

@@ -169,4 +169,5 @@ def test_every_pattern_is_tested_and_has_an_error_message() -> None:
     nested = {"app_environment", "app_secrets", "redis_key_prefixes"}
     nested |= {"server_names", "asset_paths", "error_pages"}
     nested |= {"firewall_open", "journey", "app_folders"}
+    nested |= {"app_files", "adopt_apps", "adopt_folders", "adopt_nginx"}
     assert patterned == set(PATTERNS) == set(ACCEPTED) - nested

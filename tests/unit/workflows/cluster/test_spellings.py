@@ -141,6 +141,7 @@ def test_only_files_are_looked_up_next_to_the_inventory() -> None:
     assert {
         *("app_jar", "backup", "backup_private_key", "backup_public_key", "error_pages"),
         *("redis_tls_certificate", "redis_tls_key", "tls_certificate", "tls_key"),
+        *("app_env_file", "app_files", "nginx_site", "static_folder"),
         *("ssh_config_file", "ssh_key", "ssh_known_hosts_file"),
     } == FILES
 

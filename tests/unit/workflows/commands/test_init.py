@@ -241,3 +241,21 @@ def test_jobs_are_named(folder, monkeypatch):
     result = init({**APP, **HOSTS})
     assert result.exit_code == 0 and "ShedLock" in result.output
     assert "a.B.send (every 1 h) has no lock: it runs on each of the 2 servers" in result.output
+
+
+@pytest.mark.parametrize(
+    ("domain", "has_terminal", "is_on"),
+    [
+        ("shop.example.org", True, True),
+        ("shop.example.org", False, False),
+        ("shop.local", True, False),
+    ],
+)
+def test_https_is_the_default_for_a_public_name_if_someone_is_asked(
+    folder, monkeypatch, domain, has_terminal, is_on
+):
+    monkeypatch.setattr(answers, "can_ask", lambda: has_terminal)
+    result = init({**APP, **HOSTS, "domain": domain}, "\n" * 10)
+    assert result.exit_code == 0, result.output
+    assert ('tls = "acme"' in (folder / "group_data/production.py").read_text()) == is_on
+    assert ("The site will use plain HTTP" in result.output) != is_on

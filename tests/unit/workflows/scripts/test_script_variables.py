@@ -39,6 +39,7 @@ from tests.unit.doubles.steps_of_redis import back_up_and_restore, fail_over, ke
 from tests.unit.doubles.steps_of_servers import (
     bring,
     get_certificates,
+    move_in,
     patch_and_monitor,
     rehearse,
     share_an_address,
@@ -47,7 +48,9 @@ from tests.unit.doubles.steps_of_servers import (
 
 NAMES = sorted(path.stem for each in PACKAGES for path in each.glob("**/scripts/*.sh"))
 USED_NAME = re.compile(r"\$\{?([a-z][a-z0-9_]*)")
-ASSIGNED_NAME = re.compile(r"\b([a-z][a-z0-9_]*)=|\bfor (\w+) in\b|\bread (?:-r )?([\w ]+)")
+ASSIGNED_NAME = re.compile(
+    r"\b([a-z][a-z0-9_]*)=|\bfor (\w+) in\b|\bread (?:-r )?([\w ]+)|\bmapfile [^<]*?(\w+) <"
+)
 # awk and Perl have variables of their own.
 AWK = re.compile(r"""(?:awk |parse_request=|"\$parse_request")'[^']*'""")
 COMMENT = re.compile(r"(?:^| )# .*$", re.MULTILINE)
@@ -112,6 +115,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
     opening_advice(lambda *asked: run.ask(*asked).lines, lb1, [80], None)
     read_list(run, server, "0ld.1", [Migration("1", "V1__a.sql", "db/V1__a.sql", "sum")])
     bring(hosts)
+    move_in(hosts, tmp_path)
     rehearse(hosts)
     patch_and_monitor(hosts, monkeypatch)
     start_a_slot(hosts)

@@ -1,0 +1,103 @@
+"""The operator's files that belong to a release: `app_files` and `app_env_file`.
+
+A missing file counts as empty here, because only a deploy needs it: see missing_file_error.
+"""
+
+import re
+from collections.abc import Mapping
+from functools import cache
+from hashlib import sha256
+from io import BytesIO, StringIO
+from os import R_OK, access
+from os.path import isfile
+from pathlib import Path
+from zipfile import ZipFile
+
+from roles.app.classes import CLASSES
+from roles.app.documents import Document, read_documents
+from roles.app.limits import MB, LimitError
+from roles.engine.errors import RefusedError
+from roles.engine.text_files import decoded
+
+# They travel inside of a script, and each revision keeps a copy.
+MOST_BYTES = 4 * MB
+VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
+SUM_LENGTH = 12
+
+
+def missing_file_error(app_files: Mapping[str, str], env_file: str) -> str | None:
+    """Report the first file that this machine can't read; None if it can read all."""
+    named = [("app_files", path) for path in app_files.values()]
+    for setting, path in named + [("app_env_file", env_file)] * bool(env_file):
+        if not isfile(path):
+            return f"{setting} names {path!r}, but this machine has no such file."
+        if not access(path, R_OK):
+            return f"{setting} names {path!r}, which can't be read: make it readable."
+    return None
+
+
+@cache
+def _content(path: str) -> bytes:
+    """Read a file once per run, so that all servers get the same."""
+    if not (isfile(path) and access(path, R_OK)):
+        return b""
+    with Path(path).open("rb") as file:
+        return file.read(MOST_BYTES + 1)
+
+
+def read_app_files(app_files: Mapping[str, str]) -> dict[str, bytes]:
+    """Return each file's content by its name on the servers; raises RefusedError."""
+    files = {name: _content(path) for name, path in sorted(app_files.items())}
+    if sum(map(len, files.values())) > MOST_BYTES:
+        raise RefusedError(
+            f"app_files are larger than {MOST_BYTES // MB} MB together: expected configuration "
+            "and keys. Put data into the JAR, or into one of app_folders."
+        )
+    return files
+
+
+def files_sum(files: Mapping[str, bytes]) -> str:
+    """Return a checksum of the files' names and contents; "" if there are none."""
+    lines = "".join(f"{name} {sha256(content).hexdigest()}\n" for name, content in files.items())
+    return sha256(lines.encode()).hexdigest()[:SUM_LENGTH] if files else ""
+
+
+def configuration_in(files: Mapping[str, bytes]) -> tuple[Document, ...]:
+    """Return the files that Spring reads, such as application-prod.yml; raises RefusedError."""
+    return _documents(tuple((name, files[name]) for name in files if "/" not in name))
+
+
+@cache
+def _documents(files: tuple[tuple[str, bytes], ...]) -> tuple[Document, ...]:
+    # Spring's rules for a folder are those for a JAR.
+    with ZipFile(BytesIO(), "w") as archive:
+        for name, content in files:
+            archive.writestr(CLASSES[0] + name, content)
+        try:
+            return read_documents(archive, shown_as="app_files")
+        except LimitError as error:
+            raise RefusedError(f"app_files: expected {error}.") from None
+
+
+def read_env_file(path: str) -> dict[str, str]:
+    """Return the variables of a .env file; raises RefusedError, which shows none of its text."""
+    return _variables(path, _content(path)) if path else {}
+
+
+@cache
+def _variables(path: str, content: bytes) -> dict[str, str]:
+    # Imported here because most sites have no such file.
+    from dotenv.parser import parse_stream
+
+    variables = {}
+    for name, value, original, is_wrong in parse_stream(StringIO(decoded(content))):
+        if is_wrong or (name and (value is None or not VARIABLE.fullmatch(name))):
+            blank = original.string.removesuffix(original.string.lstrip())
+            line = original.line + blank.count("\n")
+            raise RefusedError(
+                f"{path}:{line} (app_env_file): expected NAME=value, with a name of letters, "
+                "digits and _, and with closed quotes."
+            )
+        if name:
+            variables[name] = value or ""
+    return variables

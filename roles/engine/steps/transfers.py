@@ -1,0 +1,51 @@
+"""Copies files between this machine and the hosts."""
+
+from collections.abc import Mapping
+from hashlib import file_digest
+from pathlib import Path
+from shutil import copyfileobj
+
+from paramiko import SSHException
+from pyinfra.api import FileUploadCommand
+
+from roles.engine.member import Member
+from roles.engine.ssh.streaming import streaming_script
+from roles.engine.steps.changes import Commands, steps
+from roles.engine.steps.run import LockedRun
+
+
+def upload(run: LockedRun, file: Path, incoming: str, uploads: str) -> Commands:
+    """Upload a file to a path that no other user can read.
+
+    An SSH user's upload goes through a private folder with the prefix `uploads`, because /tmp may
+    be too small. root uploads directly.
+    """
+    folder = f"{uploads}-{run.lease.id}"
+    make = f'install -d -m 0700 -o "${{SUDO_UID:-0}}" {folder}'
+    put = FileUploadCommand(str(file), incoming, remote_temp_filename=f"{folder}/file")
+    # Includes the folders of interrupted runs.
+    remove = f"rm -rf {uploads}-*"
+    yield from steps(run, [f"{remove} && {make}", put, remove])
+
+
+def download(
+    run: LockedRun, source: Member, script: str, variables: Mapping[str, str], file: Path
+) -> bool:
+    """Write the output of a script to a file, and return whether it is complete."""
+    try:
+        with (
+            streaming_script(
+                run.host(source), script, {**run.paths.variables, **variables}
+            ) as channel,
+            file.open("wb") as to,
+        ):
+            channel.shutdown_write()
+            copyfileobj(channel.makefile("rb"), to)
+            return channel.recv_exit_status() == 0
+    except (OSError, EOFError, SSHException):
+        return False
+
+
+def file_sum(file: Path) -> str:
+    with file.open("rb") as stream:
+        return file_digest(stream, "sha256").hexdigest()

@@ -1,0 +1,70 @@
+"""Finds the path at which visitors reach a page of the app, if the operator's file moves it."""
+
+import re
+from collections.abc import Iterator
+from contextlib import suppress
+
+from roles.lb.own_site import OwnSite, Pass
+from roles.lb.syntax import Directive
+
+# The usual ways to strip a prefix with `rewrite`, such as ^/api/(.*)$ /$1 and ^/api(/.*) $1.
+STRIPPED = re.compile(r"\^?(/[\w/.-]*?)\??\(/?\.[*+]\)\$?")
+REPLACED = re.compile(r"([\w/.-]*)\$1")
+
+
+def visitors_path(own: OwnSite, path: str) -> str | None:
+    """Return where visitors request a path of the app; None if no location is known to pass it."""
+    server = own.app_servers[0]
+    for each in (each for each in own.passes if each.server is server):
+        for outer, inner in _prefixes(each):
+            public = outer + path.removeprefix(inner)
+            if (
+                path.startswith(inner)
+                and _location(server, public.partition("?")[0]) is each.location
+            ):
+                return public
+    return None
+
+
+def moved_prefix(each: Pass) -> tuple[str, str] | None:
+    """Return a location's prefix, and the other one that its proxy_pass puts in that place."""
+    outer = "".join(each.location.values[-1:])
+    is_moved = outer.startswith("/") and each.path.startswith("/") and "$" not in each.path
+    return (outer, each.path) if is_moved and outer != each.path else None
+
+
+def _prefixes(each: Pass) -> Iterator[tuple[str, str]]:
+    """Yield the possible beginnings of a visitor's path, each with what the app gets instead."""
+    for pattern, replacement, *_ in (
+        r.values for r in each.location.named("rewrite") if r.words[2:]
+    ):
+        if (outer := STRIPPED.fullmatch(pattern)) and (inner := REPLACED.fullmatch(replacement)):
+            yield outer[1], inner[1]
+            return
+    yield moved_prefix(each) or ("", "")
+
+
+def _location(block: Directive, path: str) -> Directive | None:
+    """Choose as nginx does: an exact match, else a regular expression, else the longest prefix."""
+    kinds = [(*_kind(each), each) for each in block.named("location") if each.values]
+    for modifier, text, each in kinds:
+        if modifier == "=" and text == path:
+            return each
+    prefixes = [kind for kind in kinds if kind[0] in ("", "^~") and path.startswith(kind[1])]
+    modifier, _, longest = max(prefixes, key=lambda kind: len(kind[1]), default=("", "", None))
+    nested = _location(longest, path) if longest else None
+    if modifier == "^~" or (nested and _kind(nested)[0] not in ("", "^~")):
+        return nested or longest
+    for modifier, text, each in kinds:
+        # Python doesn't know all of PCRE.
+        with suppress(re.error):
+            if modifier.startswith("~") and re.search(text, path, re.I if "*" in modifier else 0):
+                return _location(each, path) or each
+    return nested or longest
+
+
+def _kind(location: Directive) -> tuple[str, str]:
+    """Return a location's modifier and its text, which need no space between them."""
+    written = "".join(location.values)
+    modifier = next((sign for sign in ("=", "^~", "~*", "~") if written.startswith(sign)), "")
+    return modifier, written.removeprefix(modifier)

@@ -1,0 +1,109 @@
+"""Takes the site's ports, names and certificate from the operator's nginx file."""
+
+from collections.abc import Iterator
+from contextlib import suppress
+from posixpath import dirname, join
+
+from pydantic import TypeAdapter, ValidationError
+
+from roles.certificates.settings import ON_THE_HOST, ServerName
+from roles.engine.errors import RefusedError
+from roles.lb.existing_sites import Listen, http_blocks, names_of
+from roles.lb.own_site import OwnSite, has_tls, public_listens
+from roles.lb.paths import LbPaths
+from roles.lb.settings import LbSettings
+from roles.lb.syntax import Directive
+
+NAME = TypeAdapter[str](ServerName)
+
+
+def implied_settings(settings: LbSettings) -> dict[str, object]:
+    """Return the settings that follow from nginx_site; raises RefusedError if it is unusable."""
+    own = settings.own_site
+    if own is None:
+        return {}
+    if error := next(_mistakes(settings, own), None):
+        raise RefusedError(error)
+    main = own.app_servers[0]
+    listens = [each for server in (main, *own.servers) for each in public_listens(server)]
+    return {
+        "http_port": _port(listens, settings.http_port, tls=False),
+        "https_port": _port(listens, settings.https_port, tls=True),
+        "proxy_protocol": any("proxy_protocol" in each.options for each in public_listens(main)),
+        "server_names": settings.server_names or _names(settings, own),
+        **(_certificate(main) if has_tls(main) and not settings.uses_tls else {}),
+    }
+
+
+def _port(listens: list[Listen], configured: int, tls: bool) -> int:
+    return next((each.port for each in listens if ("ssl" in each.options) == tls), configured)
+
+
+def _names(settings: LbSettings, own: OwnSite) -> list[str]:
+    """Return the name that the kit visits, and the others that its own certificate must cover."""
+    others = [each for each in own.servers if settings.uses_tls and needs_certificate(each)]
+    full = [name for name in _host_names(own.app_servers[0]) if not name.startswith("*.")]
+    return list(dict.fromkeys([*full[:1], *(n for each in others for n in _host_names(each))]))
+
+
+def _host_names(server: Directive) -> Iterator[str]:
+    """Yield a block's names, except for patterns and `_`."""
+    for name in names_of(server):
+        with suppress(ValidationError):
+            yield NAME.validate_python(name.removeprefix("."))
+
+
+def needs_certificate(server: Directive) -> bool:
+    is_closed = any(each.value == "on" for each in server.inherited("ssl_reject_handshake"))
+    return has_tls(server) and not is_closed and not server.inherited("ssl_certificate")
+
+
+def _certificate(server: Directive) -> dict[str, str]:
+    names = {"tls_certificate": "ssl_certificate", "tls_key": "ssl_certificate_key"}
+    paths = {
+        setting: ON_THE_HOST + join(dirname(LbPaths.nginx_conf), each.value)
+        for setting, name in names.items()
+        for each in server.inherited(name)[:1]
+    }
+    return {"tls": "files", **paths}
+
+
+def _mistakes(settings: LbSettings, own: OwnSite) -> Iterator[str]:
+    """Yield what would make the file unusable although nginx might accept it."""
+    for block in own.tree.below("server", "location", "if"):
+        if block.inside and not block.end:
+            yield f"{own.place(block)}: this {block.name} block is never closed; a }} is missing."
+    for block in own.tree.named("http", "events"):
+        yield (
+            f"{own.place(block)}: expected only what belongs inside of nginx's http block, as in "
+            f"the files of sites-available, but found `{block.name}`."
+        )
+    for block in http_blocks(own.tree, "upstream"):
+        if block.value == own.app_name:
+            yield f"{own.place(block)}: remove the upstream {own.app_name}, which the kit provides."
+    if not own.app_servers:
+        yield (
+            f"nginx_site is {own.path!r}, but no server block there passes visitors to the app: "
+            f"add `proxy_pass http://{own.app_name};` to a location."
+        )
+    else:
+        yield from _tls_mistakes(settings, own, own.app_servers[0])
+
+
+def _tls_mistakes(settings: LbSettings, own: OwnSite, main: Directive) -> Iterator[str]:
+    files = [each.value for each in main.inherited("ssl_certificate")]
+    if settings.uses_tls and not has_tls(main):
+        yield (
+            f'tls is "{settings.tls}", but the server block at {own.place(main)} has no HTTPS: add '
+            "`listen 443 ssl;`, and the kit adds its certificate."
+        )
+    if not settings.uses_tls and needs_certificate(main):
+        yield (
+            f"{own.place(main)}: this server block has HTTPS but no ssl_certificate: add one, or "
+            'set tls, such as "acme", for the kit\'s.'
+        )
+    if settings.uses_tls and files and settings.certificate_files("")[0] not in files:
+        yield (
+            f'tls is "{settings.tls}", but the server block at {own.place(main)} has its own '
+            "ssl_certificate: remove one of the two."
+        )

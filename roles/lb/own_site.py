@@ -1,0 +1,105 @@
+"""Reads the operator's own server blocks (`nginx_site`), which are in front of the kit's.
+
+visitors -> the operator's server block -> a Unix socket -> the kit's server block -> slots
+"""
+
+import re
+from dataclasses import dataclass
+from functools import cache, cached_property
+from pathlib import Path
+
+from roles.engine.errors import RefusedError
+from roles.engine.text_files import read_text
+from roles.lb.existing_sites import Listen, NginxSite, http_blocks, listens_of, site_of
+from roles.lb.syntax import Directive, line_at, parse, seconds_in
+
+MOST_BYTES = 2**20
+TIMEOUTS = ("proxy_read_timeout", "proxy_send_timeout")
+
+
+@dataclass(frozen=True)
+class Pass:
+    """A proxy_pass to the app. `path` follows the upstream's name."""
+
+    directive: Directive
+    location: Directive
+    server: Directive
+    path: str
+
+
+@dataclass(frozen=True)
+class OwnSite:
+    """The text of the file at `path`, in which the app is the upstream `app_name`."""
+
+    path: str
+    text: str
+    app_name: str
+
+    @cached_property
+    def tree(self) -> Directive:
+        return parse(self.text)
+
+    @cached_property
+    def servers(self) -> list[Directive]:
+        return http_blocks(self.tree, "server")
+
+    @cached_property
+    def passes(self) -> list[Pass]:
+        to_app = re.compile(rf"http://{re.escape(self.app_name)}([/$].*|)", re.DOTALL)
+        return [
+            Pass(directive, location, server, found[1])
+            for server in self.servers
+            for directive in server.below("proxy_pass")
+            if (found := to_app.fullmatch(directive.value))
+            and (location := directive.around("location"))
+        ]
+
+    @cached_property
+    def app_servers(self) -> list[Directive]:
+        """The server blocks through which visitors reach the app, those with TLS first."""
+        found = dict.fromkeys(each.server for each in self.passes if public_listens(each.server))
+        return sorted(found, key=lambda server: not has_tls(server))
+
+    @property
+    def listens(self) -> list[Listen]:
+        return [each for server in self.servers for each in listens_of(server)]
+
+    @property
+    def public_ports(self) -> list[str]:
+        """The ports that other machines connect to, such as 443/tcp."""
+        public = (each for each in self.listens if not each.is_local)
+        return sorted({f"{e.port}/{'udp' if 'quic' in e.options else 'tcp'}" for e in public})
+
+    @property
+    def sites(self) -> list[NginxSite]:
+        return [site_of(self.path, server) for server in self.servers]
+
+    @property
+    def longest_timeout(self) -> int:
+        """How many seconds the file lets the app pause anywhere; 0 if it sets no limit."""
+        found = (each.location.inherited(name) for each in self.passes for name in TIMEOUTS)
+        return max((seconds_in(each.value) for limits in found for each in limits), default=0)
+
+    def place(self, directive: Directive) -> str:
+        return f"{self.path}:{line_at(self.text, directive.start)}"
+
+
+def public_listens(server: Directive) -> list[Listen]:
+    return [each for each in listens_of(server) if not each.is_local and "quic" not in each.options]
+
+
+def has_tls(server: Directive) -> bool:
+    return any("ssl" in each.options for each in listens_of(server))
+
+
+@cache
+def read_own_site(path: str, app_name: str) -> OwnSite:
+    """Read the file once per run, so that all hosts get the same; raises RefusedError."""
+    file = Path(path)
+    try:
+        if file.is_file() and file.stat().st_size <= MOST_BYTES:
+            return OwnSite(path, read_text(file), app_name)
+        found = "it is larger than 1 MB" if file.is_file() else "this machine has no such file"
+    except OSError as error:
+        found = f"it can't be read ({error.strerror})"
+    raise RefusedError(f"nginx_site is {path!r}: expected a file with server blocks, but {found}.")

@@ -1,0 +1,24 @@
+# shellcheck shell=sh
+# Has nginx test new files in a copy of its configuration, and prints its error. Changes nothing.
+. engine/scripts/parts/common.sh
+. lb/scripts/parts/nginx.sh
+
+real=${nginx_conf%/*}
+copy=$work/nginx
+to_copy() { printf '%s\n' "$1" | sed "s|$real/|$copy/|"; }
+
+# Links become files, so that nothing leads back to the real ones. A link without a target is left out.
+cp -rL "$real" "$copy" 2>/dev/null || true
+! is_debians_site "$default_site_link" || rm "$(to_copy "$default_site_link")"
+for path in $replaced_files; do rm -f "$(to_copy "$path")"; done
+file_lines=$(to_copy "$file_lines")"
+"
+site_file=$(to_copy "$site_file") site_link=$(to_copy "$site_link")
+own_site_file=$(to_copy "$own_site_file") own_site_link=$(to_copy "$own_site_link")
+nginx_names_file=$(to_copy "$nginx_names_file") nginx_conf=$(to_copy "$nginx_conf")
+install_site
+grep -rlIZF "$real/" "$copy" | xargs -0r sed -i "s|$real/|$copy/|g"
+if ! report=$(nginx -tq -c "$nginx_conf" 2>&1); then
+    printf '%s\n' "$report" | sed "/test failed$/d; /\[warn\]/d; s|$copy/|$real/|g"
+    exit 1
+fi

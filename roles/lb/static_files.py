@@ -1,0 +1,116 @@
+"""The folder of static files that belongs to a release, in versions on the load balancers."""
+
+import os
+import re
+import tarfile
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass
+from functools import cache
+from hashlib import file_digest, sha256
+from io import BytesIO
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from pyinfra.api import FunctionCommand
+from pyinfra.api.state import StateStage
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.steps.changes import Commands, refuse, script_step, step
+from roles.engine.steps.transfers import download, file_sum, upload
+from roles.lb.steps import LbRun
+
+VERSION_LENGTH = 12
+# As bundlers name their output: index-B7xk2aQp.js, main.3f2a9c1d.css, 9c1d3f2a7b.woff2, or a file
+# in Next.js's folder of a build.
+HASHED = re.compile(
+    r"(.*[.-][\w-]{8,}|(.*/)?[0-9a-f]{8,})(\.\w+)+(?<!\.html)|_next/static/.*", re.ASCII
+)
+
+
+@dataclass(frozen=True)
+class StaticFolder:
+    """A folder on this machine, the names of its files, and a checksum of all."""
+
+    path: Path
+    names: tuple[str, ...]
+    version: str
+
+
+@cache
+def read_static_folder(folder: str) -> StaticFolder:
+    """Read the folder once per run; raises RefusedError."""
+    path, version = Path(folder), sha256()
+    try:
+        names = tuple(sorted(_names(path)))
+        for name in names:
+            with (path / name).open("rb") as file:
+                version.update(os.fsencode(name) + b"\0" + file_digest(file, "sha256").digest())
+    except OSError as error:
+        raise RefusedError(
+            f"static_folder is {folder!r}, but {error.filename} can't be read ({error.strerror}): "
+            "build the front end, or set another path."
+        ) from None
+    if not names:
+        raise RefusedError(f"static_folder is {folder!r}, which has no files: build the front end.")
+    return StaticFolder(path, names, version.hexdigest()[:VERSION_LENGTH])
+
+
+def _names(folder: Path, prefix: str = "") -> Iterator[str]:
+    """Yield the files, except hidden ones such as .env and .git, which visitors must not get."""
+    for entry in folder.iterdir():
+        if entry.name.startswith(".") and entry.name != ".well-known":
+            continue
+        if entry.is_dir():
+            yield from _names(entry, f"{prefix}{entry.name}/")
+        elif entry.is_file() or entry.is_symlink():
+            yield prefix + entry.name
+
+
+def pack(folder: StaticFolder, file: Path) -> None:
+    """Write the archive that static.sh unpacks."""
+    hashed = b"".join(os.fsencode(name) + b"\0" for name in filter(HASHED.fullmatch, folder.names))
+    with tarfile.open(file, "w:gz", compresslevel=1, dereference=True) as archive:
+        for name in folder.names:
+            archive.add(folder.path / name, f"files/{name}")
+        entry = tarfile.TarInfo("hashed")
+        entry.size = len(hashed)
+        archive.addfile(entry, BytesIO(hashed))
+
+
+@step("Install the static files")
+def install(
+    run: LbRun,
+    member: Member,
+    lbs: Sequence[Member],
+    version: str,
+    folder: StaticFolder | None,
+    kept: Collection[str],
+) -> Commands:
+    """Prepare a version next to the one that nginx serves, and remove those that aren't `kept`.
+
+    Without a `folder`, as in a rollback, a load balancer that lacks it gets it from another one.
+    """
+    facts = run.facts(member)
+    if version in ("", facts.static) and version in ("", *facts.static_versions):
+        return
+    variables = {"version": version, "served": facts.static, "kept": " ".join(kept)}
+    if version in facts.static_versions or run.stage != StateStage.Execute:
+        yield script_step(run, "static", {**variables, "incoming": "", "sha256": ""})
+        return
+    with TemporaryDirectory() as scratch:
+        file, incoming = Path(scratch, "static.tar.gz"), f"{run.paths.state}/static-{run.lease.id}"
+        sources = (lb for lb in lbs if version in run.facts(lb).static_versions)
+        if folder:
+            pack(folder, file)
+        elif not any(download(run, lb, "give_static", variables, file) for lb in sources):
+            reason = (
+                f"No load balancer could provide the static files {version} of that revision: "
+                "deploy its JAR and its static_folder instead."
+            )
+            yield FunctionCommand(refuse, (reason,), {})
+            return
+        yield from upload(run, file, incoming, f"{run.paths.state}/.upload")
+        yield script_step(
+            run, "static", {**variables, "incoming": incoming, "sha256": file_sum(file)}
+        )

@@ -1,0 +1,105 @@
+"""Reads nginx's configuration as a tree of directives, with their places in the text."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+# Blanks, comments, quoted texts, punctuation, words.
+TOKEN = re.compile(
+    r"""\s+|#[^\n]*|"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|([{};])|((?:\$\{[^}]*\}|\\.|[^\s{};])+)""",
+    re.DOTALL,
+)
+# The line before each file in the output of `nginx -T`.
+FILE = re.compile(r"^# configuration file (\S+):$", re.MULTILINE)
+UNITS = {"ms": 0, "s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 604_800, "": 1}
+
+
+@dataclass(eq=False)
+class Directive:
+    """A directive from `start` to `end` in the text. A block's content begins at `inside`.
+
+    The whole file is a block without words. A block that is never closed has no `end`.
+    """
+
+    words: list[str]
+    start: int = 0
+    end: int = 0
+    inside: int = 0
+    parent: "Directive | None" = field(default=None, repr=False)
+    children: list["Directive"] = field(default_factory=list)
+
+    @property
+    def name(self) -> str:
+        return "".join(self.words[:1])
+
+    @property
+    def values(self) -> list[str]:
+        return self.words[1:]
+
+    @property
+    def value(self) -> str:
+        return "".join(self.words[1:2])
+
+    def named(self, *names: str) -> list["Directive"]:
+        """Return those of a block's own directives that have one of the names."""
+        return [child for child in self.children if child.name in names]
+
+    def below(self, *names: str) -> Iterator["Directive"]:
+        """Do the same at any depth, in the order of the text."""
+        waiting = self.children[::-1]
+        while waiting:
+            child = waiting.pop()
+            waiting += child.children[::-1]
+            if child.name in names:
+                yield child
+
+    def outward(self) -> Iterator["Directive"]:
+        """Yield the directive, and then the blocks around it."""
+        each: Directive | None = self
+        while each:
+            yield each
+            each = each.parent
+
+    def around(self, name: str) -> "Directive | None":
+        return next((each for each in self.outward() if each.name == name), None)
+
+    def inherited(self, *names: str) -> list["Directive"]:
+        """Return the directives that apply in a block: those of the nearest block that has any."""
+        return next(filter(None, (each.named(*names) for each in self.outward())), [])
+
+
+def parse(text: str) -> Directive:
+    """Return a file's directives. Mistakes are left for nginx to report."""
+    block = file = Directive([], end=len(text))
+    words, start = list[str](), 0
+    for token in TOKEN.finditer(text):
+        sign = token[3]
+        if sign is None:
+            start = start if words else token.start()
+            words += [word for word in (token[1], token[2], token[4]) if word is not None]
+            continue
+        if sign == "{":
+            block.children.append(Directive(words, start, inside=token.end(), parent=block))
+            block = block.children[-1]
+        elif sign == ";":
+            block.children.append(Directive(words, start, token.end(), parent=block))
+        elif block.parent:
+            block.end, block = token.end(), block.parent
+        words = []
+    return file
+
+
+def files_in(printed: str) -> dict[str, str]:
+    """Return the text of each file in the output of `nginx -T`."""
+    _, *parts = FILE.split(printed)
+    return {file: text[1:] for file, text in zip(parts[::2], parts[1::2], strict=True)}
+
+
+def line_at(text: str, place: int) -> int:
+    return text.count("\n", 0, place) + 1
+
+
+def seconds_in(time: str) -> int:
+    """Return the whole seconds of a time such as 1h30m."""
+    parts = re.findall(r"(\d{1,9})(ms|[smhdw]?)", time)
+    return sum(int(number) * UNITS[unit] for number, unit in parts)

@@ -1,0 +1,58 @@
+"""Carries out the actions of an adoption on the hosts, with scripts/adoption.sh."""
+
+from collections.abc import Iterable
+
+from gevent.pool import Group
+
+from roles.engine.errors import RefusedError
+from roles.engine.facts import facts_in
+from roles.engine.member import Member
+from roles.engine.scripts import BUSY_TIMEOUT, script_text
+from roles.engine.steps.changes import change
+from roles.engine.steps.lock import SILENCE_SECONDS
+from roles.engine.templates import render
+from session_cluster.cluster.old_apps import old_ports
+from session_cluster.reports.record import record_of
+from session_cluster.run.run import Run
+
+# As long as systemd gives a unit by default.
+STOP_SECONDS = 90
+
+
+def adoption_variables(run: Run, member: Member, action: str) -> dict[str, str]:
+    settings = run.settings
+    limits = {
+        "busy_timeout": BUSY_TIMEOUT,
+        "drain_timeout": settings.drain_timeout,
+        "readiness_timeout": settings.readiness_timeout,
+        "session_seconds": settings.session_timeout_seconds,
+        "silence_seconds": SILENCE_SECONDS,
+        "stop_seconds": STOP_SECONDS,
+        "lb_count": len(run.cluster.lb),
+    }
+    shared = {**run.paths.variables, **{name: str(value) for name, value in limits.items()}}
+    return {
+        **shared,
+        "action": action,
+        "old_ports": " ".join(map(str, old_ports(run.cluster, member))),
+        "guard_script": script_text("adoption", {**shared, "action": "guard"}),
+        "guard_unit_text": render("adoption/systemd/system/guard.service.j2", **shared),
+    }
+
+
+def act(run: Run, action: str, members: Iterable[Member]) -> None:
+    """Run an action on several hosts at once; raises RefusedError if it fails on one."""
+    settings = run.settings
+    timeout = (
+        2 * (BUSY_TIMEOUT + STOP_SECONDS + settings.drain_timeout) + settings.readiness_timeout
+    )
+
+    def on(member: Member) -> str | None:
+        variables = adoption_variables(run, member, action)
+        result = change(run, run.host(member), "adoption", variables, timeout)
+        for count in facts_in(result.lines)["sessions"] if record_of(run).has_visitors else ():
+            record_of(run).lost_sessions.append(int(count) if count.isdecimal() else None)
+        return None if result.succeeded else f"{member.name}: {' / '.join(result.lines[-3:])}"
+
+    if errors := list(filter(None, Group().map(on, dict.fromkeys(members)))):
+        raise RefusedError("\n".join(errors))

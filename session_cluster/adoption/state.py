@@ -1,0 +1,67 @@
+"""Tells from the hosts' facts how far an adoption has come, and what follows from that."""
+
+from collections.abc import Iterator
+from hashlib import sha256
+
+from roles.engine.member import Member
+from roles.lb.backends import ADOPTED, Backend
+from session_cluster.cluster.old_apps import OldApp, old_apps
+from session_cluster.run.run import Run
+
+# Shorter than a slot's, so that no session ID is taken for its suffix.
+ID_LENGTH = 8
+
+
+def is_pending(run: Run) -> bool:
+    """Return whether a load balancer still serves the old site, or may go back to it."""
+    named = set(run.settings.adopt_nginx)
+    return any(
+        facts.adoption != "done" and (facts.adoption or named & {s.file for s in facts.nginx_sites})
+        for facts in map(run.facts, run.cluster.lb if named else ())
+    )
+
+
+def is_done(run: Run) -> bool:
+    return not is_pending(run) and any(run.facts(lb).adoption == "done" for lb in run.cluster.lb)
+
+
+def running_apps(run: Run) -> list[OldApp]:
+    return [each for each in old_apps(run.cluster) if each.port in run.facts(each.member).old_apps]
+
+
+def name_of(run: Run, app: OldApp) -> str:
+    found = run.facts(app.member).old_apps.get(app.port)
+    return f"{(found and found.unit) or f'the app at port {app.port}'} on {app.member.name}"
+
+
+def ends_draining(run: Run) -> bool:
+    return run.work == "drain" and run.settings.allow_session_loss
+
+
+def keeps_visitors(run: Run) -> bool:
+    """Return whether an old app runs whose sessions are in its memory."""
+    if not run.settings.adopt_apps or ends_draining(run) or not running_apps(run):
+        return False
+    if is_pending(run):
+        return run.settings.session_profile != "clustered"
+    return any(run.facts(lb).has_adopted_backends for lb in run.cluster.lb)
+
+
+def old_backends(run: Run, state: str = ADOPTED) -> list[Backend]:
+    """Return all old apps in their order, so that ip_hash finds each visitor's."""
+    return [
+        Backend(sha256(address.encode()).hexdigest()[:ID_LENGTH], address, "sticky", state)
+        for address in run.settings.adopt_apps
+    ]
+
+
+def adoption_errors(run: Run, member: Member) -> Iterator[str]:
+    """Yield why a run can't work on a host at this point of an adoption."""
+    state = run.facts(member).adoption or ""
+    if state.startswith("trial") and run.lease.id not in state:
+        yield (
+            "an interrupted deploy was adopting the old site, and the host is bringing that back: "
+            f"try again in two minutes, or see `journalctl -u {run.paths.guard_unit}` there."
+        )
+    elif member == run.cluster.lb[0] and run.work != "deploy" and is_pending(run):
+        yield "it still serves the site that was set up by hand: deploy first."

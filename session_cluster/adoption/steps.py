@@ -1,0 +1,48 @@
+"""Ends the old app, once the load balancers no longer go back to it."""
+
+from collections.abc import Iterator
+
+from pyinfra.api.state import StateStage
+
+from roles.engine.member import Member
+from roles.engine.scripts import BUSY_TIMEOUT
+from roles.engine.steps.changes import Commands, script_step, step
+from session_cluster.adoption.actions import STOP_SECONDS, adoption_variables
+from session_cluster.adoption.state import (
+    ends_draining,
+    is_done,
+    is_pending,
+    keeps_visitors,
+    name_of,
+    running_apps,
+)
+from session_cluster.reports.record import record_of
+from session_cluster.run.run import Run
+
+
+@step("Stop the old app, or let it drain")
+def end_old_app(run: Run, member: Member) -> Commands:
+    facts = run.facts(member)
+    if not facts.old_apps or not is_done(run):
+        return
+    drains = keeps_visitors(run)
+    if drains and facts.old_apps.keys() <= set(facts.old_draining):
+        return
+    if not drains and facts.old_draining and run.stage == StateStage.Execute:
+        record_of(run).lost_sessions.append(None)
+    variables = adoption_variables(run, member, "drain_old" if drains else "stop_old")
+    yield script_step(run, "adoption", variables, BUSY_TIMEOUT + 2 * STOP_SECONDS)
+
+
+def announced_old_apps(run: Run) -> Iterator[str]:
+    """Yield the plan's sentence about old apps that have outlived their adoption."""
+    if not run.settings.adopt_apps or is_pending(run) or not is_done(run):
+        return
+    names = " and ".join(name_of(run, each) for each in running_apps(run))
+    if names and keeps_visitors(run):
+        yield (
+            f"Visitors from before the adoption stay with {names}, whatever this run deploys. "
+            "`drain --data allow_session_loss=true` ends their sessions."
+        )
+    elif names:
+        yield f"Stops {names}{', with the sessions there' * ends_draining(run)}."

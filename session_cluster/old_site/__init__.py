@@ -1,0 +1,1 @@
+"""Reads a site that was set up by hand, for `init --adopt`."""

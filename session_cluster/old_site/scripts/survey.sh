@@ -1,0 +1,39 @@
+# shellcheck shell=sh disable=SC2034
+# Prints nginx's configuration and the running Java apps, except the kit's. Changes nothing. Each app's lines begin
+# with its process ID; values that may have line breaks are in base64.
+. adoption/scripts/parts/old_apps.sh
+
+encoded() { base64 -w 0; }
+
+print_process() {
+    cd "/proc/$1" || return 0
+    echo "command $(encoded <cmdline)"
+    [ "$(readlink ns/pid)" = "$(readlink /proc/1/ns/pid)" ] || echo "is_in_container yes"
+    echo "environment $(encoded <environ)"
+    echo "folder $(readlink cwd)"
+    echo "java $(readlink exe)"
+    echo "user $(stat -c %U .)"
+    echo "parent $(cat "/proc/$(awk '/^PPid:/ { print $2 }' status)/comm")"
+    unit=$(unit_of "$1")
+    echo "unit $unit"
+    [ -z "$unit" ] || systemctl cat "$unit" | sed -n 's/^[[:space:]]*\([A-Za-z]*\)[[:space:]]*=.*/unit_option \1/p'
+    ss -Hltnp | awk -v process="pid=$1," 'index($0, process) { sub(/.*:/, "", $4); print "port", $4 }'
+    ss -Htnp state established | awk -v process="pid=$1," 'index($0, process) { sub(/.*:/, "", $4); print "peer_port", $4 }'
+    find fd -lname '/*' ! -lname '/dev/*' -perm -u+w -printf 'writes %l\n'
+    find cwd/ -mindepth 1 -maxdepth 1 -type d ! -name '.*' -printf 'subfolder %f\n'
+} 2>/dev/null
+
+echo "user $(id -un)"
+echo "nginx $(timeout 10 nginx -T 2>/dev/null | encoded)"
+ip -o address show | awk '{ sub(/[/].*/, "", $4); print "address", $4 }'
+ss -Hltn | awk '{ sub(/.*:/, "", $4); print "port", $4 }'
+grep -rhs '^[[:space:]]*@reboot' /var/spool/cron/crontabs /etc/crontab | sed 's/.*/starts_at_boot yes/'
+for name in /proc/[0-9]*/comm; do
+    read -r command 2>/dev/null <"$name" || continue
+    [ "$command" = java ] || continue
+    process=${name%/comm}
+    process=${process#/proc/}
+    ! grep -qsz '^-Dsession-cluster.port=' "/proc/$process/cmdline" || continue
+    echo "process $process"
+    (print_process "$process") | sed "s/^/$process:/"
+done

@@ -1,0 +1,83 @@
+"""Turns the old app's properties that the kit owns into settings: profiles, sessions and Redis."""
+
+import re
+from collections.abc import Iterator
+from contextlib import suppress
+from math import ceil
+from urllib.parse import unquote, urlsplit
+
+from roles.app.artifact import Artifact
+from roles.app.configuration import Configuration
+from roles.app.dependencies import has_library, keeps_own_sessions
+from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
+from roles.engine.durations import seconds_of
+
+REDIS_PASSWORD = "ADOPTED_REDIS_PASSWORD"
+REDIS_PORT = "6379"
+MEGABYTES = {"": 2**-20, "B": 2**-20, "KB": 2**-10, "MB": 1, "GB": 2**10}
+
+
+def _redis(configuration: Configuration, name: str) -> str:
+    """Return a property of Redis, by the name of Spring Boot 3 or else of 2."""
+    return configuration.value(f"spring.data.redis.{name}") or configuration.value(
+        f"spring.redis.{name}"
+    )
+
+
+def _first(configuration: Configuration, *names: str) -> str:
+    return next(filter(None, map(configuration.value, names)), "")
+
+
+def keeps_sessions_in_redis(artifact: Artifact, configuration: Configuration) -> bool:
+    excluded = configuration.values("spring.autoconfigure.exclude")
+    return (
+        has_library(artifact, "spring-session-data-redis")
+        and not keeps_own_sessions(artifact)
+        and set(excluded).isdisjoint(REDIS_AUTO_CONFIGURATIONS)
+        and configuration.value("spring.session.store-type").lower() in ("", "redis")
+    )
+
+
+def redis_login(configuration: Configuration) -> tuple[dict[str, object], str]:
+    """Return the settings of the old app's Redis as an external one, and its password."""
+    url = urlsplit(_redis(configuration, "url"))
+    host = url.hostname or _redis(configuration, "host") or "localhost"
+    password = unquote(url.password or "") or _redis(configuration, "password")
+    port = str(url.port or _redis(configuration, "port") or REDIS_PORT)
+    found = {
+        "redis_address": "127.0.0.1" if host == "localhost" else host,
+        "redis_port": port != REDIS_PORT and port.isdecimal() and int(port),
+        "redis_user": unquote(url.username or "") or _redis(configuration, "username"),
+        "redis_password_from": password and REDIS_PASSWORD,
+        "redis_tls": url.scheme == "rediss"
+        or "true" in (_redis(configuration, "ssl.enabled"), _redis(configuration, "ssl")),
+    }
+    return {name: value for name, value in found.items() if value}, password
+
+
+def redis_obstacles(configuration: Configuration) -> Iterator[str]:
+    if _redis(configuration, "database") not in ("", "0"):
+        yield "The old app uses another Redis database than 0, the only one that the kit uses."
+    if _redis(configuration, "sentinel.master") or _redis(configuration, "cluster.nodes"):
+        yield "The old app uses Redis Sentinel or Cluster, which the kit can't use from outside."
+
+
+def session_settings(configuration: Configuration) -> dict[str, object]:
+    """Return the settings that would otherwise override the app's own properties."""
+    found: dict[str, object] = {
+        "spring_profiles": ",".join(configuration.values("spring.profiles.active"))
+    }
+    spellings = ("spring.session.data.redis.namespace", "spring.session.redis.namespace")
+    if namespace := _first(configuration, *spellings):
+        found["session_namespace"] = namespace
+    if time := _first(configuration, "spring.session.timeout", "server.servlet.session.timeout"):
+        with suppress(ValueError):
+            seconds = int(time) if time.isdecimal() else int(seconds_of(time))
+            # To Tomcat, 0 is forever.
+            written = f"{seconds}s" if seconds % 60 else f"{seconds // 60}m"
+            found["session_timeout"] = written if 0 < seconds < 365 * 86_400 else "365d"
+    limit = configuration.value("spring.servlet.multipart.max-file-size").upper()
+    if size := re.fullmatch(r"(-?\d+) *([KMG]?B)?", limit):
+        megabytes = ceil(int(size[1]) * MEGABYTES[size[2] or ""])
+        found["upload_limit_mb"] = 1024 if limit.startswith("-") else max(1, min(megabytes, 1024))
+    return found

@@ -1,0 +1,84 @@
+"""A VM with a hand-made Spring site and its Redis moves in, and out again; in this order."""
+
+import pytest
+
+from lab.topology import PROJECT, Topology
+from tests.lab.by_hand import APP, HOME, Move, put, start_app, start_nginx
+from tests.lab.rig import JAR_BOOT4, WORKER, Rig
+
+PASSWORD = "only-for-redis"
+COMMAND = (
+    "/usr/bin/java -XX:TieredStopAtLevel=1 -Dshop.token=only-an-option -jar shop.jar"
+    " --spring.profiles.active=prod"
+)
+# Spring reads it from the working directory. The namespace decides whether sessions are kept.
+CONFIGURATION = f"""
+spring.data.redis.password: {PASSWORD}
+spring.session.data.redis.namespace: shop
+spring.servlet.multipart.max-file-size: 3MB
+shop.key: {HOME}/shop.pem
+"""
+PATIENT = ("readiness_timeout = 300", "smoke_timeout = 60", "session_gate_timeout = 60")
+
+
+@pytest.fixture(scope="module")
+def move(tmp_path_factory):
+    with Rig(Topology(f"session-adoption{WORKER}", "bookworm", {"app": 1})).running() as rig:
+        rig.run(
+            "app1",
+            "apt-get install -qq --no-install-recommends default-jre-headless redis-server "
+            ">/dev/null",
+        )
+        rig.run(
+            "app1",
+            f"echo requirepass {PASSWORD} >>/etc/redis/redis.conf; systemctl restart redis-server",
+        )
+        put(rig, "app1", f"{HOME}/config/application-prod.yml", CONFIGURATION)
+        put(rig, "app1", f"{HOME}/shop.pem", "only-in-the-key-file")
+        start_app(rig, "app1", PROJECT / JAR_BOOT4, COMMAND)
+        start_nginx(rig, "app1")
+        yield Move.of(rig, tmp_path_factory.mktemp("site"))
+
+
+def test_init_changes_nothing_and_keeps_the_secrets_out_of_git(move):
+    before = move.rig.files()
+    output = move.init("--adopt")
+    assert move.rig.files() == before
+    assert "Found shop.jar (shop.service) on app1, at port 8080." in output
+    folder = move.kit.folder
+    public = [
+        f for f in folder.rglob("*") if f.is_file() and "private" not in f.relative_to(folder).parts
+    ]
+    assert not any(b"only-" in file.read_bytes() for file in public) and "only-" not in output
+    assert (folder / "private/production/.gitignore").read_text() == "*\n"
+    move.add_settings('app_java_opts += " @/etc/shop-site/files/jvm.options"', *PATIENT)
+
+
+def test_old_site_serves_on_if_the_new_app_cannot_read_its_sessions(move):
+    before = move.old_files(), move.answers()
+    with move.visitors():
+        output = move.run("deploy", "session_namespace=another", exit_code=1)
+    assert "a session of the old app can't be read" in output
+    assert "The old site serves as before." in output
+    assert (move.old_files(), move.answers()) == before and not move.runs_slots()
+
+
+def test_visitors_keep_their_sessions_on_the_way_in_and_back(move):
+    files, answers = move.old_files(), move.answers()
+    assert answers == "301 , 403 , 200 max-age=300, 200 max-age=300, "
+    with move.visitors() as visitors:
+        output = move.run("deploy", "watch_seconds=5")
+        assert "Watch the release" in output and " 0 failed" in output and ", 0 lost." in output
+        assert move.answers() == answers and not move.runs_old_app()
+        assert move.rig.run("app1", "systemctl is-enabled shop || true") == "disabled\n"
+        process = move.rig.slots("app1", APP)["active"]["process"]
+        inside = f"cat /proc/{process}/environ /proc/{process}/root/etc/{APP}/files/shop.pem"
+        assert "SHOP_MAIL_KEY=only-in-the-unit" in move.rig.run("app1", inside)
+        assert "only-in-the-key-file" in move.rig.run("app1", inside)
+        assert "contains exactly what the visitor sent" in move.run("verify")
+        assert "Nothing was changed" in move.run("deploy")
+        visitors.join()
+
+        move.go_back(output)
+    assert (move.old_files(), move.answers()) == (files, answers) and not move.runs_slots()
+    assert move.rig.run("app1", "systemctl is-enabled shop") == "enabled\n"

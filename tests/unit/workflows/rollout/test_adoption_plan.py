@@ -1,0 +1,70 @@
+"""What the plan of an adoption says, and where nginx sends the old app's visitors."""
+
+from dataclasses import replace
+
+import pytest
+
+from session_cluster.adoption.state import adoption_errors, is_pending
+from session_cluster.rollout.adopting import AdoptingRunner
+from session_cluster.rollout.observing import goal_of
+from session_cluster.rollout.runner import Runner
+from tests.unit.doubles.examples import RUNNING
+from tests.unit.doubles.jars import write_app
+from tests.unit.doubles.role import FRESH_HOST
+
+LB, OLD = "192.0.2.1", ["192.0.2.12:8000", "192.0.2.11:8000"]
+DRAINING = ("adoption done", "has_adopted_backends yes")
+
+
+@pytest.fixture
+def adoption(hosts, tmp_path):
+    def run(lb=("adoption trial 1",), server=("available_mb 9000",), work="deploy", **data):
+        (tmp_path / "site.conf").write_text(
+            "server { location / { proxy_pass http://image-studio; } }"
+        )
+        hosts.all_facts[LB] = [*lb, *FRESH_HOST.splitlines()]
+        for name in ("app1", "app2"):
+            hosts.all_facts[name] = [
+                *server,
+                "old_app 8000 300 shop.service",
+                *FRESH_HOST.splitlines(),
+            ]
+        own = {"nginx_site": tmp_path / "site.conf", "app_jar": write_app(tmp_path / "app.jar")}
+        old = {"adopt_apps": OLD, "adopt_nginx": ["/etc/nginx/sites-enabled/shop"]}
+        return hosts.run(work, **{"session_profile": "sticky", **own, **old, **data})
+
+    return run
+
+
+def adopted(runner):
+    final = next(step for step in runner.plan.steps if step.is_final)
+    return [each.address for each in runner.routing(final).backends if each.state == "adopted"]
+
+
+@pytest.mark.parametrize(("profile", "addresses"), [("sticky", OLD), ("clustered", [])])
+def test_only_sessions_in_memory_stay_with_the_old_apps(adoption, profile, addresses):
+    run = adoption(session_profile=profile)
+    runner = AdoptingRunner(run, goal_of(run))
+    assert adopted(runner) == addresses and not runner.plan.losses
+    assert runner.plan.steps[-1].action == "watch"
+
+
+def test_plan_says_what_visitors_notice_without_memory_for_both(adoption):
+    run = adoption(server=["available_mb 200"])
+    runner = AdoptingRunner(run, goal_of(run))
+    said = " ".join(runner.old_site_sentences())
+    assert "503 MB of memory are needed, and 200 MB are available. Requests wait" in said
+    assert runner.plan.losses == {"in shop.service on app1": None, "in shop.service on app2": None}
+    assert adopted(runner) == []
+
+
+def test_later_release_keeps_the_old_apps_unless_it_breaks_the_database(adoption):
+    run = adoption(DRAINING, RUNNING)
+    assert not is_pending(run) and adopted(Runner(run, goal_of(run))) == OLD
+    breaking = replace(goal_of(run), migrates="breaking")
+    assert "still has visitors" in Runner(run, breaking).plan.refusal
+
+
+def test_run_waits_for_a_host_that_is_bringing_the_old_site_back(adoption):
+    run = adoption(["adoption trial of-another-run"])
+    assert "is bringing that back" in next(adoption_errors(run, run.cluster.lb[0]))
