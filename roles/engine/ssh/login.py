@@ -142,4 +142,6 @@ class SshLogin:
             except subprocess.TimeoutExpired:
                 return f"ssh did not finish within {LIMIT_SECONDS} s"
             output.seek(0)
-            return " ".join(output.read().split()) if ended.returncode else None
+            # It says nothing if a ProxyCommand has closed the pipe before ssh writes to it.
+            said = " ".join(output.read().split()) or f"ssh ended with status {ended.returncode}"
+            return said if ended.returncode else None

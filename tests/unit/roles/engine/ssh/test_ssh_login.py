@@ -121,3 +121,8 @@ def test_connect_fails_after_time_limit(
     monkeypatch.setattr(ssh_login, "LIMIT_SECONDS", 0.1)
     error = connection.connect()
     assert error == "ssh did not finish within 0.1 s. Debug it with: ssh -v front"
+
+
+def test_ssh_that_fails_without_a_word_has_failed(tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.setattr(SshLogin, "command", lambda *_: ["false"])
+    assert "ssh ended with status 1" in str(login(tmp_path, "front").connect())
