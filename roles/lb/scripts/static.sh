@@ -22,7 +22,7 @@ unpack() {
 # page may ask one that has not yet switched.
 lend_assets() { # lend_assets FROM TO
     (cd "$1/files" && xargs -0r sh -c '
-        for name; do [ -e "$0/$name" ] || cp -l --parents "./$name" "$0" || exit; done
+        for name in "$@"; do [ -e "$0/$name" ] || cp -l --parents "./$name" "$0" || exit; done
     ' "$static_releases/$2/files" <../hashed)
 }
 

@@ -1,7 +1,6 @@
 """Scheduled methods and cache names, read from classes that javac has compiled."""
 
 import subprocess
-from types import SimpleNamespace
 from zipfile import ZipFile
 
 import pytest
@@ -10,7 +9,9 @@ from roles.app.artifact import read_artifact
 from roles.app.bytecode import read_annotations
 from roles.app.configuration import Configuration
 from roles.app.jobs import unlocked_jobs
+from roles.app.settings import AppSettings
 from tests.unit.doubles.jars import write_app
+from tests.unit.doubles.role import role_settings
 
 pytestmark = pytest.mark.thorough
 
@@ -44,12 +45,7 @@ JOBS = """
     @Scheduled(fixedRate = 1) @SchedulerLock(name = "a") void locked() {}
     @Caching(cacheable = {@Cacheable(sync = true, value = {"a", "b"}), @Cacheable("c")}) void f() {}
 """
-SETTINGS = SimpleNamespace(
-    app_environment={"NIGHT": "0 0 3 * * *"},
-    app_java_opts="",
-    spring_properties={},
-    active_profiles="",
-)
+SETTINGS = role_settings(AppSettings, app_environment={"NIGHT": "0 0 3 * * *"}, spring_profiles="")
 
 
 @pytest.fixture(scope="module")
