@@ -6,7 +6,7 @@ from ipaddress import ip_address, ip_network
 
 from roles.firewall.facts import FirewallFacts
 from roles.firewall.settings import FirewallSettings, as_written
-from roles.firewall.sockets import is_service
+from roles.firewall.sockets import app_of, is_service
 
 
 @dataclass(frozen=True)
@@ -48,7 +48,9 @@ def blocked_services(
     found = facts.firewall
     allowed = {each.port for each in services if each.runs} | {*settings.firewall_open}
     allowed |= {f"{port}/tcp" for port in (found.app_port, *found.ssh_ports)}
-    apps = (settings.app_name, *found.other_apps)
+    adopted = {each.port for each in services if each.name == "adopt_apps"}
+    apps = {settings.app_name, *found.other_apps}
+    apps |= {app_of(each) for each in found.sockets if each.port in adopted}
     listening = {each.port: each.process for each in found.sockets if is_service(each, apps)}
     return [
         f"{process} at {as_written(port)}"

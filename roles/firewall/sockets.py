@@ -61,8 +61,13 @@ def _address(host: str) -> IPv4Address | IPv6Address | None:
     return getattr(address, "ipv4_mapped", None) or address
 
 
+def app_of(socket: Socket) -> str:
+    """Return the unit's name without its slot; before format 3, an app's unit had none."""
+    return socket.unit.removesuffix(".service").partition("@")[0]
+
+
 def is_service(socket: Socket, apps: Collection[str]) -> bool:
-    """Return whether a socket needs a firewall rule; `apps` are the kit's apps on the host."""
+    """Return whether a socket needs a firewall rule; `apps` are the site's apps on the host."""
     return not (
         (socket.address is not None and socket.address.is_loopback)
         or socket.port in (*DHCP_PORTS, *PLAIN_PROTOCOLS)
@@ -77,6 +82,4 @@ def _is_udp_client(socket: Socket, apps: Collection[str]) -> bool:
         return False
     if socket.address is not None and socket.address.is_multicast:
         return False
-    # An app runs in its slots' units, or before format 3 in one with its own name.
-    is_app = socket.unit.removesuffix(".service").partition("@")[0] in apps
-    return socket.is_new or socket.process in CLIENTS or is_app
+    return socket.is_new or socket.process in CLIENTS or app_of(socket) in apps

@@ -76,7 +76,7 @@ class OwnSite:
 
     @property
     def longest_timeout(self) -> int:
-        """How many seconds the file lets the app pause anywhere; 0 if it sets no limit."""
+        """The file's longest proxy timeout for the app, in seconds; 0 if it sets none."""
         found = (each.location.inherited(name) for each in self.passes for name in TIMEOUTS)
         return max((seconds_in(each.value) for limits in found for each in limits), default=0)
 

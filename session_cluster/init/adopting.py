@@ -112,7 +112,7 @@ def _artifact(answers: Answers, running: Instance, files: SiteFiles) -> tuple[Ar
 
 
 def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost]) -> str:
-    """The old service keeps its name, its user and its files, for the way back."""
+    """Ask for a name that is free: the old service keeps its own, for the way back."""
 
     def refuse_taken(name: str) -> None:
         if any(host.has_name(name) for host in hosts):
@@ -127,7 +127,7 @@ def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost]) -
 
 
 def _with_roles(site: Site, old: OldSite) -> Site:
-    """Give each host the roles that it has, and the address at which nginx reaches it."""
+    """Assign the hosts to groups by what runs there, with the addresses from the nginx file."""
     lbs, apps = (
         [front.host.name for front in old.routes],
         [each.host.name for each in old.instances],

@@ -4,20 +4,16 @@ from collections.abc import Mapping
 from dataclasses import replace
 from os.path import lexists
 from pathlib import Path
-from shlex import quote
 from tempfile import TemporaryDirectory
 
 import click
 
 from roles.app.artifact import Artifact, read_artifact
-from roles.app.dependencies import (
-    session_starters,
-)
+from roles.app.dependencies import session_starters
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from roles.engine.steps.failures import can_ask
 from session_cluster.cluster.cluster import GROUPS, Cluster, build_cluster
-from session_cluster.init.addresses import find_addresses
 from session_cluster.init.adopting import read_site
 from session_cluster.init.advice import app_errors, explain_sticky, site_warnings
 from session_cluster.init.answers import (
@@ -38,12 +34,11 @@ from session_cluster.init.app import (
     readiness_path,
     suggested_name,
 )
+from session_cluster.init.checking import check_site, conclude
 from session_cluster.init.database import ask_database
 from session_cluster.init.files import Site, write_draft, write_files
 from session_cluster.init.hosts import Hosts
-from session_cluster.init.readiness import deploy_error, host_errors
 from session_cluster.old_site.finding import running_site
-from session_cluster.verify.host_keys import compare
 
 
 def write_site(
@@ -77,7 +72,9 @@ def write_site(
     _write(site, inventory)
     if not site.groups["redis"] and not answers.is_given("redis"):
         explain_sticky(artifact, cluster)
-    to_do = _check(site, artifact, inventory, adds_keys, [*site_warnings(artifact, cluster)], to_do)
+    to_do = check_site(
+        site, artifact, inventory, adds_keys, [*site_warnings(artifact, cluster)], to_do
+    )
     if found := running_site(inventory) if to_do else None:
         click.echo(
             f"\n{found} `init --adopt` moves it in, with its settings, its nginx file and its "
@@ -88,7 +85,7 @@ def write_site(
             settings.unlink()
             return _adopt(Answers({**supplied, "name": None}), site, inventory, adds_keys)
         click.echo(f"To do that, delete {inventory} and {settings}, and add --adopt.")
-    return _conclude(inventory, to_do)
+    return conclude(inventory, to_do)
 
 
 def _adopt(answers: Answers, login: Site, inventory: Path, adds_keys: bool) -> bool:
@@ -110,8 +107,8 @@ def _adopt(answers: Answers, login: Site, inventory: Path, adds_keys: bool) -> b
         found.files.write(inventory.parent)
         _write(found.site, inventory)
         click.echo(found.files.written)
-        to_do = _check(found.site, artifact, inventory, adds_keys, notes, to_do)
-    return _conclude(inventory, to_do)
+        to_do = check_site(found.site, artifact, inventory, adds_keys, notes, to_do)
+    return conclude(inventory, to_do)
 
 
 def _hosts_to_read(answers: Answers) -> Site:
@@ -158,50 +155,3 @@ def _write(site: Site, inventory: Path) -> None:
     write_files(site, inventory)
     (inventory.parent / "known_hosts").touch()
     click.echo(f"Wrote {inventory} and {inventory.parent / 'group_data' / inventory.name}.")
-
-
-def _check(
-    site: Site,
-    artifact: Artifact,
-    inventory: Path,
-    adds_keys: bool,
-    notes: list[str],
-    to_do: list[str],
-) -> list[str]:
-    """Print what to know and to do, and return the latter with the hosts' errors."""
-    for line in [*notes, *to_do]:
-        click.echo(f"\n{line}")
-    # The hosts come last, because they may need an answer or take a while.
-    errors = check_hosts(site, artifact, inventory, adds_keys, is_app_ready=not to_do)
-    for error in errors:
-        click.echo(f"\n{error}")
-    return [*to_do, *errors]
-
-
-def _conclude(inventory: Path, to_do: list[str]) -> bool:
-    then = "Then deploy" if to_do else "Everything is ready. Deploy"
-    click.echo(f"\n{then}: session-cluster deploy {quote(str(inventory))}")
-    return not to_do
-
-
-def check_hosts(
-    site: Site, artifact: Artifact, inventory: Path, adds_keys: bool, is_app_ready: bool
-) -> list[str]:
-    """Log in, write the hosts' own addresses to the inventory, and return what must be fixed."""
-    try:
-        if not compare(str(inventory), adds_keys):
-            return [
-                "Not all SSH keys are known yet. Compare them, and add them with: session-cluster "
-                f"host-keys {quote(str(inventory))} --add"
-            ]
-        addresses = {**find_addresses(inventory), **site.known_addresses}
-        write_files(site.with_addresses(addresses), inventory)
-        for name, address in addresses.items():
-            roles = ", ".join(group for group, names in site.groups.items() if name in names)
-            click.echo(f"{name} ({roles}) has the address {address}.")
-        errors = list(host_errors(inventory, artifact))
-    except RefusedError as error:
-        return [str(error)]
-    if is_app_ready and not errors and (refusal := deploy_error(inventory)):
-        return [refusal]
-    return errors

@@ -45,7 +45,7 @@ class Started:
         return self.variables | self.system_properties | self.arguments
 
     def replace(self, name: str, value: str) -> None:
-        """Give a property another value where it is set, or else as an argument."""
+        """Change a property in the option or variable that sets it; otherwise add an argument."""
         if name in self.system_properties:
             own = f"-D{name}="
             self.options = [own + value if e.startswith(own) else e for e in self.options]

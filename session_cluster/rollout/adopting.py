@@ -29,6 +29,8 @@ from session_cluster.startup.invocation import command_for
 if TYPE_CHECKING:
     from session_cluster.visits.visitor import Visitor
 
+UNSEEN = "in the old app, which adopt_apps doesn't name"
+
 
 def reason_to_stop_first(run: Run, member: Member) -> str:
     """Return why the old app can't run next to the new one on a server; "" if it can."""
@@ -62,6 +64,8 @@ class AdoptingRunner(Runner):
         for each in self.old if self.in_memory else ():
             if each.member in self.stopping:
                 plan.losses[f"in {name_of(run, each)}"] = None
+        if not run.settings.adopt_apps:
+            plan.losses[UNSEEN] = None
         # An interrupted run may have left slots that need no change, and have had no watch.
         slots = {
             s.server: s for server in self.site.servers for s in server.slots if s.state == "active"
@@ -119,6 +123,8 @@ class AdoptingRunner(Runner):
         except RefusedError as error:
             host, _, reason = str(error).partition(": ")
             raise StepError(replace(last, action="accept"), [Problem(host, reason)]) from None
+        if UNSEEN in self.plan.losses:
+            record_of(run).lost_sessions.append(None)
         for member in self._hosts:
             run.refresh(member)
         way_back = command_for("rollback", "--data", f"release={ORIGINAL}")

@@ -1,4 +1,4 @@
-"""What the load balancers need before a rollout: static files, and a test of nginx_site."""
+"""Prepares the load balancers for a rollout: installs static files, and tests nginx_site."""
 
 from collections.abc import Sequence
 
@@ -22,7 +22,7 @@ def _static_by_revision(run: Run) -> dict[str, str]:
 def static_for(run: Run, revisions: Sequence[str]) -> str:
     """Return the static files for these active revisions; "" if nginx keeps those that it has.
 
-    A new front end may need the new API, so it comes when all servers have that.
+    A new front end may need the new API, so it is served only once all servers are updated.
     """
     decision, lbs = run.decision, [run.facts(each) for each in run.cluster.lb]
     if not (decision.static or any(facts.static for facts in lbs)):

@@ -52,6 +52,14 @@ def test_sample_app_has_no_problem():
     assert 0 < session["attributes"]["uploadedImage"] < session["redis_bytes_per_request"]
 
 
+def test_app_gets_its_files_and_its_env_file(tmp_path):
+    (tmp_path / "app.env").write_text("PROFILE=redirect\n")
+    (tmp_path / "own.yml").write_text("spring.profiles.active: ${PROFILE}\n")
+    files = json.dumps({"application.yml": str(tmp_path / "own.yml")})
+    report = check(FAULTS, NOTES, f"app_files={files}", f"app_env_file={tmp_path}/app.env")
+    assert "redirects to http://localhost:8080" in causes(report)[0]
+
+
 # For each profile: the stages in which the journey fails, and a pattern for each cause.
 EXPECTED = {
     "unserializable": (["clustered"], ["error serialization*$Note.author holds a java.util.Opt*"]),

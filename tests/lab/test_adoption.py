@@ -3,7 +3,8 @@
 import pytest
 
 from lab.topology import PROJECT, Topology
-from tests.lab.by_hand import APP, HOME, Move, put, start_app, start_nginx
+from tests.lab.by_hand import HOME, put, start_app, start_nginx
+from tests.lab.moving import APP, Move
 from tests.lab.rig import JAR_BOOT4, WORKER, Rig
 
 PASSWORD = "only-for-redis"

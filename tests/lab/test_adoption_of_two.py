@@ -7,7 +7,8 @@ import pytest
 from lab.light import JAVA, JOURNEY, light_jar
 from lab.topology import Topology
 from tests.lab import releases
-from tests.lab.by_hand import APP, HOME, Move, start_app, start_nginx
+from tests.lab.by_hand import HOME, start_app, start_nginx
+from tests.lab.moving import APP, Move
 from tests.lab.rig import WORKER, Rig, wait_until
 
 pytestmark = pytest.mark.light
@@ -39,8 +40,10 @@ def unchanged(move):
 
 def test_plain_init_offers_the_adoption(move, tmp_path):
     plain = Move.of(move.rig, tmp_path)
-    output = plain.init(f"--jar={light_jar(move.rig.topology)}", "--name=shop", exit_code=1)
-    assert "already serves shop.jar" in output and "add --adopt" in output
+    options = (f"--jar={light_jar(move.rig.topology)}", "--name=shop")
+    output = plain.init_in_terminal(options, agrees_to="Do that instead?")
+    assert "already serves shop.jar" in output
+    assert "adopt_apps" in (tmp_path / "group_data/production.py").read_text()
 
 
 def test_init_finds_both_servers(move):
@@ -69,6 +72,23 @@ def test_hosts_bring_the_old_site_back_if_the_run_is_killed(move, unchanged):
         move.kill_deploy_at("- Watch the release", "watch_seconds=120")
         assert "shop\n" not in move.rig.run("app1", "ls /etc/nginx/sites-enabled")
         wait_until(lambda: not any(map(move.runs_slots, SERVERS)))
+
+
+def test_old_site_comes_back_if_the_host_reboots_during_the_trial(move, unchanged):
+    move.kill_deploy_at("- Watch the release", "watch_seconds=120")
+    move.rig.container("app1").restart()
+    adopted = f"ls /var/lib/session-cluster/{APP}/adopted"
+    wait_until(lambda: "state" not in move.rig.run("app1", adopted).split())
+    wait_until(lambda: not any(map(move.runs_slots, SERVERS)))
+
+
+def test_app_that_the_kit_cannot_stop_is_replaced_in_nginx_only(move, unchanged):
+    with move.requesting("/note") as statuses:
+        output = move.run("deploy", "adopt_apps=[]", "firewall=off")
+        assert "an unknown number in the old app" in output and "0 sessions lost" not in output
+        assert all(map(move.runs_old_app, SERVERS)) and all(map(move.runs_slots, SERVERS))
+        move.run("rollback", "release=original", "adopt_apps=[]")
+    assert set(statuses) == {200}
 
 
 def test_sessions_in_memory_drain_through_further_releases_and_the_switch(move):

@@ -7,7 +7,8 @@ import pytest
 from lab.light import JAVA, JOURNEY, light_jar
 from lab.topology import Topology
 from tests.lab.authority import DIRECTORY, Authority
-from tests.lab.by_hand import Move, put, start_app
+from tests.lab.by_hand import put, start_app
+from tests.lab.moving import Move
 from tests.lab.rig import WORKER, Rig, wait_until
 from tests.lab.test_adoption_of_two import COMMAND
 

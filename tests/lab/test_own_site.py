@@ -114,6 +114,23 @@ def test_single_page_app_works_through_a_release_and_a_rollback(sticky, tmp_path
     assert status.exit_code == 0, status.output
 
 
+def test_rollback_copies_static_files_to_a_load_balancer_that_lacks_them(settled_two, tmp_path):
+    rig = settled_two.after_a_deploy()
+    first, second = release(tmp_path, "a"), release(tmp_path, "b")
+
+    def titles():
+        page = "curl -s http://127.0.0.1/ | head -n 1"
+        return {re.search("<title>(.)", rig.run(lb, page))[1] for lb in rig.members("lb")}
+
+    rig.deploy_well(*first)
+    rig.deploy_well(*second)
+    assert titles() == {"b"}
+    versions = f"/var/lib/session-cluster/{APP}/static"
+    rig.run("lb2", f"cd {versions} && rm -r $(grep -l '<title>a' */files/index.html | cut -d/ -f1)")
+    rig.deploy_well(*second, script="rollback.py")
+    assert titles() == {"a"}
+
+
 def test_rejected_file_is_named_with_its_line_and_nothing_changes(cluster, tmp_path):
     data = release(tmp_path, "a")
     site = tmp_path / "a/site.conf"

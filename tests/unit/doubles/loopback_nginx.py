@@ -17,7 +17,8 @@ NGINX_CONF = """
 daemon off;
 pid nginx.pid;
 error_log error.log;
-events {}
+worker_rlimit_nofile 8192;
+events { worker_connections 4096; }
 http {
     server_names_hash_bucket_size 512;
     access_log off;

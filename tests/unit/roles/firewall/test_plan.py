@@ -87,6 +87,15 @@ def test_random_udp_port_of_the_kits_apps_is_no_service(
     assert bool(reason(host, app_name="shop")) is is_service
 
 
+@pytest.mark.parametrize(("unit", "is_service"), [("old.service", False), ("vpn.service", True)])
+def test_random_udp_port_of_an_adopted_app_is_no_service(unit: str, is_service: bool) -> None:
+    lines = ("tcp LISTEN *:8000 32768-60999 old old.service java",)
+    lines += (f"udp UNCONN *:45000 32768-60999 old {unit} java",)
+    host = found(sockets=tuple(map(read_socket, lines)))
+    old_app = Service("adopt_apps", "8000/tcp", [])
+    assert bool(no_firewall_reason(settings(), [old_app], host)) is is_service
+
+
 def test_existing_firewall_stays_enabled_next_to_another() -> None:
     assert reason(found(files="sum", another="iptables -S INPUT")) is None
 

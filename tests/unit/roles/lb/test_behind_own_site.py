@@ -1,6 +1,8 @@
-"""What the kit's server block does behind the operator's, in a real nginx."""
+"""Requests through the operator's server block and then the kit's, in a real nginx."""
 
+import socket
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 
 import pytest
 
@@ -120,6 +122,16 @@ def test_challenge_of_the_ca_passes_a_redirect_of_the_whole_server(tmp_path):
     with edge(tmp_path, own=own, tls="acme") as site, visitor(site) as client:
         assert client.get("/.well-known/acme-challenge/a").text == "the proof"
         assert client.get("/").status_code == 301
+
+
+def test_burst_of_connections_passes_the_socket_between_the_blocks(tmp_path):
+    with edge(tmp_path, own=PLAIN, maintenance=True) as site, ExitStack() as stack:
+        address = ("127.0.0.1", site.port)
+        burst = [stack.enter_context(socket.create_connection(address, 30)) for _ in range(800)]
+        for each in burst:
+            each.sendall(b"GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+        # Only the inner block answers with the maintenance page; a full socket gives 502.
+        assert {each.recv(12) for each in burst} == {b"HTTP/1.1 503"}
 
 
 def test_no_request_fails_while_both_blocks_reload(tmp_path):

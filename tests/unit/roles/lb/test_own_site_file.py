@@ -1,4 +1,4 @@
-"""What the kit reads from the operator's nginx file, and what it refuses."""
+"""Reading the operator's nginx file, and refusing one that can't work."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""What `init --adopt` makes of a site, with a folder as the host's disk."""
+"""The settings and files that `init --adopt` writes; a folder stands in for the host's disk."""
 
 from pathlib import Path
 from posixpath import dirname

@@ -1,4 +1,4 @@
-"""What the plan of an adoption says, and where nginx sends the old app's visitors."""
+"""The plan of an adoption, and the routing of the old app's visitors."""
 
 from dataclasses import replace
 
@@ -56,6 +56,11 @@ def test_plan_says_what_visitors_notice_without_memory_for_both(adoption):
     assert "503 MB of memory are needed, and 200 MB are available. Requests wait" in said
     assert runner.plan.losses == {"in shop.service on app1": None, "in shop.service on app2": None}
     assert adopted(runner) == []
+
+
+def test_sessions_of_an_app_that_the_kit_cannot_see_are_not_promised(adoption):
+    run = adoption(adopt_apps=[])
+    assert list(AdoptingRunner(run, goal_of(run)).plan.losses.values()) == [None]
 
 
 def test_later_release_keeps_the_old_apps_unless_it_breaks_the_database(adoption):

@@ -1,0 +1,61 @@
+"""Checks the hosts of a site whose files are written, and says what is left to do."""
+
+from pathlib import Path
+from shlex import quote
+
+import click
+
+from roles.app.artifact import Artifact
+from roles.engine.errors import RefusedError
+from session_cluster.init.addresses import find_addresses
+from session_cluster.init.files import Site, write_files
+from session_cluster.init.readiness import deploy_error, host_errors
+from session_cluster.verify.host_keys import compare
+
+
+def check_site(
+    site: Site,
+    artifact: Artifact,
+    inventory: Path,
+    adds_keys: bool,
+    notes: list[str],
+    to_do: list[str],
+) -> list[str]:
+    """Print what to know and to do, and return the latter with the hosts' errors."""
+    for line in [*notes, *to_do]:
+        click.echo(f"\n{line}")
+    # The hosts come last, because they may need an answer or take a while.
+    errors = check_hosts(site, artifact, inventory, adds_keys, is_app_ready=not to_do)
+    for error in errors:
+        click.echo(f"\n{error}")
+    return [*to_do, *errors]
+
+
+def conclude(inventory: Path, to_do: list[str]) -> bool:
+    """Print the next command, and return whether the site can be deployed."""
+    then = "Then deploy" if to_do else "Everything is ready. Deploy"
+    click.echo(f"\n{then}: session-cluster deploy {quote(str(inventory))}")
+    return not to_do
+
+
+def check_hosts(
+    site: Site, artifact: Artifact, inventory: Path, adds_keys: bool, is_app_ready: bool
+) -> list[str]:
+    """Log in, write the hosts' own addresses to the inventory, and return what must be fixed."""
+    try:
+        if not compare(str(inventory), adds_keys):
+            return [
+                "Not all SSH keys are known yet. Compare them, and add them with: session-cluster "
+                f"host-keys {quote(str(inventory))} --add"
+            ]
+        addresses = {**find_addresses(inventory), **site.known_addresses}
+        write_files(site.with_addresses(addresses), inventory)
+        for name, address in addresses.items():
+            roles = ", ".join(group for group, names in site.groups.items() if name in names)
+            click.echo(f"{name} ({roles}) has the address {address}.")
+        errors = list(host_errors(inventory, artifact))
+    except RefusedError as error:
+        return [str(error)]
+    if is_app_ready and not errors and (refusal := deploy_error(inventory)):
+        return [refusal]
+    return errors

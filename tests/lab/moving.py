@@ -1,0 +1,143 @@
+"""Move a hand-made site in with the installed commands, and see how it answers."""
+
+import os
+import pty
+import re
+import shlex
+import signal
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from dataclasses import dataclass
+from itertools import cycle
+from threading import Event
+
+import httpx
+
+from lab.commands import BIN
+from lab.engine import engine
+from lab.network import visitor_addresses
+from tests.lab.by_hand import HOME, NAME
+from tests.lab.installed import InstalledKit, add_lab_settings
+from tests.lab.regulars import regulars
+from tests.lab.rig import Rig
+
+SITE, APP = "production.py", "shop-site"
+VISIT = (
+    "curl -sk -o /dev/null -w '%{http_code} %header{strict-transport-security}, '"
+    " --connect-to ::127.0.0.1:"
+)
+
+
+@dataclass(frozen=True)
+class Move:
+    """The operator's folder for a site on a lab; nginx runs on the first host."""
+
+    rig: Rig
+    kit: InstalledKit
+
+    @classmethod
+    def of(cls, rig, folder):
+        return cls(rig, InstalledKit(BIN / "session-cluster", folder))
+
+    def _login(self):
+        hosts = [
+            f"--host={name}=admin@{self.rig.address(name)}" for name in self.rig.members("app")
+        ]
+        key = f"--ssh-key={self.rig.topology.state}/id_ed25519"
+        return [*hosts, key, "--add-host-keys"]
+
+    def init(self, *options, exit_code=0):
+        return self.kit.run("init", *self._login(), *options, exit_code=exit_code)
+
+    def init_in_terminal(self, options, agrees_to):
+        """Answer one question with yes and all others with their defaults; return the output."""
+        keyboard, terminal = pty.openpty()
+        command, output = [self.kit.command, "init", *self._login(), *options], ""
+        with subprocess.Popen(
+            command, cwd=self.kit.folder, stdin=terminal, stdout=subprocess.PIPE
+        ) as init:
+            while printed := os.read(init.stdout.fileno(), 4096).decode():
+                output += printed
+                if output.endswith(": "):
+                    os.write(keyboard, b"y\n" if agrees_to in output.splitlines()[-1] else b"\n")
+        os.close(keyboard)
+        os.close(terminal)
+        return output
+
+    def add_settings(self, *lines):
+        add_lab_settings(self.kit, *lines)
+
+    def run(self, command, *data, exit_code=0):
+        options = ["-y"] * (command in ("deploy", "rollback", "drain"))
+        return self.kit.run(
+            command, *options, SITE, *(f"--data={item}" for item in data), exit_code=exit_code
+        )
+
+    def go_back(self, output):
+        """Run the command that a deploy has printed."""
+        printed = re.search(r"To bring it back: session-cluster (.*)", output)
+        return self.kit.run(*shlex.split(printed[1]), "-y")
+
+    def kill_deploy_at(self, step, *data):
+        command = [
+            self.kit.command,
+            "deploy",
+            "-y",
+            "-v",
+            SITE,
+            *(f"--data={item}" for item in data),
+        ]
+        with subprocess.Popen(
+            command, cwd=self.kit.folder, stderr=subprocess.PIPE, text=True
+        ) as deploy:
+            assert any(step in line for line in deploy.stderr), f"the deploy ended before {step}"
+            deploy.send_signal(signal.SIGKILL)
+
+    def visitors(self):
+        known = f"ssh_known_hosts_file={self.kit.folder}/known_hosts"
+        return regulars(self.rig, known, inventory=self.kit.folder / SITE)
+
+    @contextmanager
+    def requesting(self, path):
+        """Request a page again and again, without a session; provide the statuses."""
+        statuses, is_over = [], Event()
+
+        def request():
+            url = f"https://{self.rig.address('app1')}{path}"
+            # The watch doesn't count the errors of one client.
+            for source in cycle(
+                visitor_addresses(engine().networks.get(self.rig.topology.name), "ipv4")
+            ):
+                if is_over.wait(0.2):
+                    return
+                transport = httpx.HTTPTransport(verify=False, local_address=source)
+                with httpx.Client(transport=transport, timeout=120) as client:
+                    statuses.append(client.get(url, headers={"Host": NAME}).status_code)
+
+        with ThreadPoolExecutor(1) as pool:
+            requests = pool.submit(request)
+            try:
+                yield statuses
+            finally:
+                is_over.set()
+            requests.result()
+
+    def answers(self):
+        """Return how the pages answer that are nginx's own business."""
+        urls = [f"http://{NAME}/", f"https://{NAME}/compose", f"https://{NAME}/uploads/note.txt"]
+        urls.append(f"https://{NAME}{self.rig.page}")
+        return self.rig.run("app1", "; ".join(f"{VISIT} {url}" for url in urls))
+
+    def old_files(self):
+        """Return the files that were set up by hand, and the sites that nginx reads."""
+        files = f"{HOME}/shop.jar /etc/systemd/system/shop.service /etc/nginx/sites-available/shop"
+        return self.rig.run(
+            "app1", f"sha256sum {files} 2>&1; ls /etc/nginx/sites-enabled | grep -vx {APP}"
+        )
+
+    def runs_old_app(self, host="app1"):
+        return bool(self.rig.run(host, "ss -Hltn 'sport = :8080'"))
+
+    def runs_slots(self, host="app1"):
+        return bool(self.rig.run(host, f"pgrep -u {APP} java 2>/dev/null || true"))
