@@ -52,6 +52,7 @@ def test_sample_app_has_no_problem():
     assert 0 < session["attributes"]["uploadedImage"] < session["redis_bytes_per_request"]
 
 
+@pytest.mark.thorough
 def test_app_gets_its_files_and_its_env_file(tmp_path):
     (tmp_path / "app.env").write_text("PROFILE=redirect\n")
     (tmp_path / "own.yml").write_text("spring.profiles.include: ${PROFILE}\n")
