@@ -1,11 +1,12 @@
 """All facts that the roles need of a host, read in one round trip."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 from roles.app.facts import AppFacts
 from roles.baseline.facts import BaselineFacts
 from roles.engine.facts import all_of, by_name, facts, facts_in, flag, number, read_facts, text
+from roles.engine.member import Member
 from roles.firewall.facts import FirewallFacts
 from roles.lb.facts import LbFacts
 from roles.monitoring.facts import MonitoringFacts
@@ -39,6 +40,10 @@ class HostFacts(
     backup_untested: bool = flag()
     # The file names of this site's backups.
     backups: tuple[str, ...] = all_of("backup")
+
+
+# Returns a host's latest facts; raises RefusedError if they can't be read.
+FactsOf = Callable[[Member], HostFacts]
 
 
 def parse_facts(lines: Iterable[str]) -> HostFacts:

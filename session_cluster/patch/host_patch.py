@@ -17,8 +17,9 @@ from roles.system.steps import FETCH_TIMEOUT
 from roles.virtual_ip.moving import move_address
 from session_cluster.patch.facts import Updates, read_updates
 from session_cluster.patch.plan import is_primary, restart_error, shares_address
-from session_cluster.rollout.observing import goal_of
-from session_cluster.rollout.runner import Runner, StepError, read_again
+from session_cluster.rollout.problems import StepError
+from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.wiring import goal_of, observer_of, runner_of
 from session_cluster.run.run import Run
 from session_cluster.status.health import lasting_problems, peers
 
@@ -108,8 +109,8 @@ class HostPatch:
             required(self.run, self.member, "restart_services", {"roles": " ".join(roles)})
 
     def _runner(self, suspends: str = "", resumes: str = "") -> Runner:
-        read_again(self.run)
-        return Runner(self.run, replace(goal_of(self.run), suspends=suspends, resumes=resumes))
+        observer_of(self.run, self.run.work).read_again()
+        return runner_of(self.run, replace(goal_of(self.run), suspends=suspends, resumes=resumes))
 
     def _carry_out(self, runner: Runner, otherwise: str) -> None:
         if runner.plan.refusal:

@@ -2,7 +2,7 @@
 
 from roles.engine.member import Member
 from session_cluster.cluster.cluster import Cluster
-from session_cluster.run.run import Run
+from session_cluster.cluster.facts import FactsOf
 
 
 def announced_left_behind(cluster: Cluster) -> list[str]:
@@ -40,17 +40,15 @@ def _names(servers: list[str]) -> str:
     return " and ".join(servers)
 
 
-def announced_departures(run: Run) -> list[str]:
+def announced_departures(cluster: Cluster, facts: FactsOf) -> list[str]:
     """Report servers that are no longer in the inventory, and how to clean them up."""
-    members = {server.url_address for server in run.cluster.every_app}
-    known = dict.fromkeys(
-        server.address for lb in run.cluster.lb for server in run.facts(lb).upstream
-    )
+    members = {server.url_address for server in cluster.every_app}
+    known = dict.fromkeys(server.address for lb in cluster.lb for server in facts(lb).upstream)
     removed = [address for address in known if address.rpartition(":")[0] not in members]
     if not removed:
         return []
     return [
         f"No longer in the inventory, and without new visitors: {_names(removed)}. The app "
         "and its secrets stay there until you remove them: session-cluster retire -y HOST --data "
-        f"app_name={run.settings.app_name}."
+        f"app_name={cluster.settings.app_name}."
     ]

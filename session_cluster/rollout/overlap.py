@@ -1,5 +1,7 @@
 """Says for how long two releases run, because each runs the app's jobs."""
 
+from collections.abc import Mapping
+
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.jobs import unlocked_jobs
@@ -7,7 +9,6 @@ from session_cluster.cluster.settings import Settings
 from session_cluster.migrations.wording import names
 from session_cluster.rollout.linger import longest_linger
 from session_cluster.rollout.site import Plan
-from session_cluster.run.run import Run
 
 MOST_NAMES = 3
 
@@ -27,10 +28,12 @@ def _overlap(settings: Settings, plan: Plan) -> str:
     return "the last cutover" if previous - restarted or len(previous) > 1 else ""
 
 
-def announced_jobs(run: Run, artifact: Artifact, plan: Plan) -> list[str]:
-    if not (end := _overlap(run.settings, plan)):
+def announced_jobs(
+    settings: Settings, artifact: Artifact, secrets: Mapping[str, str], plan: Plan
+) -> list[str]:
+    if not (end := _overlap(settings, plan)):
         return []
-    jobs = unlocked_jobs(artifact, Configuration(artifact, run.settings, run.decision.secrets))
+    jobs = unlocked_jobs(artifact, Configuration(artifact, settings, secrets))
     if not jobs:
         return []
     which = f"Jobs without a lock ({names(jobs, MOST_NAMES)})"

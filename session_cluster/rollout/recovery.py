@@ -1,50 +1,23 @@
 """After a failed rollout: returns to a state that serves visitors, and says what is true now."""
 
-from collections.abc import Iterator
-from contextlib import nullcontext
-from dataclasses import replace
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import dataclass, replace
 
-from roles.engine.steps.changes import lost_lock
 from session_cluster.cluster.journey import proves_sessions
-from session_cluster.migrations.comparison import changes_of
+from session_cluster.cluster.settings import Settings
+from session_cluster.migrations.comparison import Changes
 from session_cluster.migrations.log import FAILED, RAN, UNFINISHED
 from session_cluster.migrations.wording import names
-from session_cluster.reports.record import record_of
-from session_cluster.rollout.observing import reason_to_stay, recovery_goal
-from session_cluster.rollout.runner import Runner, StepError, read_again
-from session_cluster.run.run import Run
-from session_cluster.visits.in_redis import fresh_caches
+from session_cluster.reports.record import Record
+from session_cluster.rollout.goals import reason_to_stay, recovery_goal
+from session_cluster.rollout.observing import Observer
+from session_cluster.rollout.problems import StepError
+from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.site import Goal
 
 
-def _has_migrated(run: Run) -> bool:
-    """Return whether the database may differ from what the previous release knows."""
-    record = record_of(run)
-    return bool(record.started and (changes_of(run).method or record.migrations))
-
-
-def _restore(run: Run, goes_back: bool, stays: str | None) -> str:
-    """Carry out a recovery, and describe its result; raises StepError."""
-    read_again(run)
-    goal = recovery_goal(run, goes_back and not stays)
-    if stays and changes_of(run).method == "breaking":
-        goal = replace(goal, draining="move")
-    try:
-        Runner(run, goal, is_recovery=True).carry_out()
-    except StepError as error:
-        if not (goal.revisions and _has_migrated(run) and error.step.action in ("start", "check")):
-            raise
-        reason = f"the previous one fails with the migrated database ({error.problems[0].reason})"
-        return _restore(run, False, reason)
-    if goal.revisions:
-        return f"Rolled back: {', '.join(goal.revisions)}."
-    if stays:
-        return f"The release stays, because {stays}."
-    active = (f"{m.name}: {run.facts(m).release or 'none'}" for m in run.cluster.app)
-    return f"Active releases: {', '.join(active)}."
-
-
-def _migrations(run: Run) -> Iterator[str]:
-    found = record_of(run).migrations
+def _migrations(found: Mapping[tuple[str, str], str]) -> Iterator[str]:
     for (host, name), outcome in found.items():
         yield f"Migration {name} on {host}: {outcome}."
     if not found:
@@ -55,54 +28,88 @@ def _migrations(run: Run) -> Iterator[str]:
         yield "Check the database: its history table or its lock may need a repair."
 
 
-def _try_releases(run: Run) -> Iterator[str]:
-    """Run the journey on each server, and take those that fail out of rotation if others pass."""
-    read_again(run)
-    runner = Runner(run, recovery_goal(run, goes_back=False), is_recovery=True)
-    active = [s for server in runner.site.servers for s in server.slots if s.state == "active"]
-    errors = {slot.server: runner.checks.failed_journey(slot) for slot in active}
-    limit = "" if proves_sessions(run.settings.journey) else ", which may not use the database"
-    for server, error in errors.items():
-        result = f"fails the journey now: {error}" if error else f"passes the journey{limit}"
-        yield f"Release {run.facts(run.cluster.member(server)).release} on {server} {result}."
-    failing = frozenset(server for server, error in errors.items() if error)
-    if failing and failing < errors.keys():
-        Runner(run, replace(runner.goal, failing=failing), is_recovery=True).carry_out()
-        yield f"No new visitors go to {', '.join(sorted(failing))} until the next run."
-    has_run = RAN in record_of(run).migrations.values()
-    unchanged = ", with the migrations that ran unchanged" * has_run
-    if failing:
-        yield (
-            f"Visitors get errors. Deploy a release that works with this database{unchanged}, or "
-            "restore the database from your backup."
+@dataclass(frozen=True)
+class Recovery:
+    """Recovers from a rollout with these changes to the database, and this record."""
+
+    settings: Settings
+    changes: Changes
+    record: Record
+    observer: Observer
+    runner_for: Callable[[Goal], Runner]
+    fresh_caches: Callable[[], AbstractContextManager[None]]
+
+    def recover(self, failed: Goal, error: StepError) -> Iterator[str]:
+        """Return to a state that serves visitors, and describe it."""
+        action, stays = error.step.action, error.problems[0].stays
+        goes_back = action == "watch" or (
+            action != "route" and self.settings.rollback_on_failure == "fleet"
         )
-    else:
-        yield f"Fix the release and deploy it{unchanged}."
+        has_cut_over = bool(self.record.releases)
+        if has_cut_over:
+            stays = stays or reason_to_stay(self.settings, self.changes)
+        try:
+            with self.fresh_caches() if self.record.started else nullcontext():
+                yield self._restore(failed, goes_back, stays)
+            if self._has_migrated:
+                yield from _migrations(self.record.migrations)
+                yield from self._try_releases(failed)
+            elif self.changes.left:
+                yield (
+                    f"That release may fail because of {names(self.changes.left)}, which the "
+                    "database keeps. Deploy a fix on top of the current release instead."
+                )
+        except StepError as again:
+            problem = again.problems[0]
+            yield f"The recovery stopped at {problem.host} ({problem.reason}): see the status."
 
+    @property
+    def _has_migrated(self) -> bool:
+        """Whether the database may differ from what the previous release knows."""
+        return bool(self.record.started and (self.changes.method or self.record.migrations))
 
-def recover(run: Run, error: StepError) -> Iterator[str]:
-    """Return to a state that serves visitors, and describe it."""
-    if run.lease.lost_on:
-        yield lost_lock(run.lease.lost_on)
-        return
-    action, stays, changes = error.step.action, error.problems[0].stays, changes_of(run)
-    goes_back = action == "watch" or (
-        action != "route" and run.settings.rollback_on_failure == "fleet"
-    )
-    has_cut_over = bool(record_of(run).releases)
-    if has_cut_over:
-        stays = stays or reason_to_stay(run)
-    try:
-        with fresh_caches(run) if record_of(run).started else nullcontext():
-            yield _restore(run, goes_back, stays)
-        if _has_migrated(run):
-            yield from _migrations(run)
-            yield from _try_releases(run)
-        elif changes.left:
+    def _restore(self, failed: Goal, goes_back: bool, stays: str | None) -> str:
+        """Carry out a recovery, and describe its result; raises StepError."""
+        self.observer.read_again()
+        revisions = self.observer.previous_revisions() if goes_back and not stays else {}
+        goal = recovery_goal(failed, revisions)
+        if stays and self.changes.method == "breaking":
+            goal = replace(goal, draining="move")
+        try:
+            self.runner_for(goal).carry_out()
+        except StepError as error:
+            if not (revisions and self._has_migrated and error.step.action in ("start", "check")):
+                raise
+            cause = error.problems[0].reason
+            reason = f"the previous one fails with the migrated database ({cause})"
+            return self._restore(failed, False, reason)
+        if revisions:
+            return f"Rolled back: {', '.join(revisions)}."
+        if stays:
+            return f"The release stays, because {stays}."
+        active = (f"{name}: {each or 'none'}" for name, each in self.observer.releases().items())
+        return f"Active releases: {', '.join(active)}."
+
+    def _try_releases(self, failed: Goal) -> Iterator[str]:
+        """Run the journey on each server; those that fail leave the rotation if others pass."""
+        self.observer.read_again()
+        runner, releases = self.runner_for(recovery_goal(failed, {})), self.observer.releases()
+        active = [s for server in runner.site.servers for s in server.slots if s.state == "active"]
+        errors = {s.server: runner.servers.checks.visitors.failed_journey(s) for s in active}
+        limit = "" if proves_sessions(self.settings.journey) else ", which may not use the database"
+        for server, error in errors.items():
+            result = f"fails the journey now: {error}" if error else f"passes the journey{limit}"
+            yield f"Release {releases[server]} on {server} {result}."
+        failing = frozenset(server for server, error in errors.items() if error)
+        if failing and failing < errors.keys():
+            self.runner_for(replace(runner.goal, failing=failing)).carry_out()
+            yield f"No new visitors go to {', '.join(sorted(failing))} until the next run."
+        has_run = RAN in self.record.migrations.values()
+        unchanged = ", with the migrations that ran unchanged" * has_run
+        if failing:
             yield (
-                f"That release may fail because of {names(changes.left)}, which the database "
-                "keeps. Deploy a fix on top of the current release instead."
+                f"Visitors get errors. Deploy a release that works with this database{unchanged}, "
+                "or restore the database from your backup."
             )
-    except StepError as again:
-        problem = again.problems[0]
-        yield f"The recovery stopped at {problem.host} ({problem.reason}): see the status."
+        else:
+            yield f"Fix the release and deploy it{unchanged}."

@@ -1,6 +1,6 @@
 """The rollout as pyinfra operations; every host calls them."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import nullcontext
 from functools import cache, partial
 
@@ -11,24 +11,24 @@ from pyinfra.api.state import State, StateStage
 from roles.app.steps import install_slots
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.steps.changes import Commands, refuse, step
+from roles.engine.steps.changes import Commands, lost_lock, refuse, step
 from roles.engine.steps.locking import has_waited
 from roles.engine.steps.once import Once
 from roles.engine.steps.run import PLAN, Failure
 from roles.redis.password_rotation import announced_renewal
 from roles.redis.steps import announced_restart, announced_versions
 from roles.system.steps import mark_format
-from session_cluster.adoption.state import is_pending
+from session_cluster.adoption.steps import announced_old_apps
 from session_cluster.hooks.steps import announced_command
 from session_cluster.provision.differences import show_differences
 from session_cluster.provision.firewall import announced_firewall
 from session_cluster.provision.redis_moves import replaced_at_once
 from session_cluster.provision.warnings import announced_doubts, announced_edits
 from session_cluster.rollout.adopting import AdoptingRunner
-from session_cluster.rollout.announcement import sentences
-from session_cluster.rollout.observing import goal_of
-from session_cluster.rollout.recovery import recover
-from session_cluster.rollout.runner import Runner, StepError
+from session_cluster.rollout.old_site import announced_adoption
+from session_cluster.rollout.problems import StepError
+from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.wiring import announcer_of, goal_of, recovery_of, runner_of
 from session_cluster.run.run import Run
 from session_cluster.visits.in_redis import fresh_caches
 
@@ -57,8 +57,7 @@ def _planned(run: Run, stage: StateStage) -> Once[tuple[Runner, list[Member]]]:
     """Return the runner of a stage, and the hosts that it will change."""
 
     def plan() -> tuple[Runner, list[Member]]:
-        is_adoption = run.work == "deploy" and is_pending(run)
-        runner = (AdoptingRunner if is_adoption else Runner)(run, goal_of(run))
+        runner = runner_of(run, goal_of(run))
         return runner, list(filter(runner.changes, run.members))
 
     return Once(plan)
@@ -75,9 +74,10 @@ def announce(run: Run) -> None:
 
 
 def _print_plan(run: Run, runner: Runner, others: Sequence[str] = ()) -> None:
+    adopts = isinstance(runner, AdoptingRunner)
     for sentence in [
-        *sentences(run, runner.site, runner.plan),
-        *runner.old_site_sentences(),
+        *announcer_of(run).sentences(runner.site, runner.plan),
+        *(announced_adoption(run.settings, runner.old_site) if adopts else announced_old_apps(run)),
         *others,
     ]:
         logger.info(f"    {sentence}", extra={PLAN: True})
@@ -93,6 +93,14 @@ def print_new_plan(run: Run, member: Member) -> Commands:
         announce(Run(run.inventory, run.work))
     except RefusedError as error:
         yield FunctionCommand(refuse, (str(error),), {})
+
+
+def _recover(run: Run, runner: Runner, error: StepError) -> Iterable[str]:
+    if isinstance(runner, AdoptingRunner):
+        return runner.recover(error)
+    if run.lease.lost_on:
+        return [lost_lock(run.lease.lost_on)]
+    return recovery_of(run).recover(runner.goal, error)
 
 
 def _roll_out(run: Run, runner: Runner) -> None:
@@ -114,9 +122,7 @@ def _roll_out(run: Run, runner: Runner) -> None:
         is_check = error.step.action in ("start", "check", "probe") and not run.lease.lost_on
         details = [f"{'health check failed: ' * is_check}{first.reason}", *first.lines]
         unit = "nginx" if is_lb else run.paths.unit
-        state = "\n".join(
-            runner.recover(error) if isinstance(runner, AdoptingRunner) else recover(run, error)
-        )
+        state = "\n".join(_recover(run, runner, error))
         advice = f"{state} Read the log: `journalctl -u {unit}` on {first.host}."
         raise RefusedError(
             "\n".join([what, *(f"    {line}" for line in details), advice])

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from lab.commands import BIN, LAB_INVENTORY, lab_environment
 from lab.topology import PROJECT
-from session_cluster.rollout.announcement import STEP
+from session_cluster.rollout.titles import STEP
 from tests.lab.rig import Rig
 
 STARTING = "--> Starting operation: "

@@ -27,7 +27,7 @@ from session_cluster.rehearsal import copies
 from session_cluster.rehearsal.pages import Instance, Pages
 from session_cluster.rollout import front
 from session_cluster.rollout.site import Slot
-from session_cluster.rollout.slot_actions import act
+from session_cluster.rollout.wiring import slot_actions_of
 from session_cluster.visits import virtual_ip as virtual_ip_visit
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import KEPT_REVISIONS
@@ -68,7 +68,7 @@ def start_a_slot(hosts: AnsweringHosts) -> None:
     for step in (mark_format, install_slots):
         (command,) = step._inner(run, server)
         command.function(run.inventory.state, run.host(server), *command.args)
-    act(run, "start", Slot(server.name, "blue"), "deploy")
+    slot_actions_of(run, "deploy").act("start", Slot(server.name, "blue"))
     run.ask(server, "connections", {"endpoints": ""})
 
 

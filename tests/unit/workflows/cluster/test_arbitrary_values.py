@@ -21,7 +21,7 @@ from session_cluster.cluster.cluster import Cluster, build_cluster
 from session_cluster.cluster.peers import app_peers
 from session_cluster.cluster.settings import Settings
 from session_cluster.cluster.validation import HOST_KEYS, SMOKE_DEFAULTS
-from session_cluster.rollout.observing import batch_and_kept
+from session_cluster.rollout.goals import batch_and_kept
 from session_cluster.startup import inputs
 from session_cluster.startup.local_files import with_files_of
 from tests.unit.doubles.examples import defaults

@@ -12,8 +12,8 @@ from session_cluster.cluster.path_settings import FILES, PATHS
 from session_cluster.cluster.setting_errors import setting_sentence
 from session_cluster.cluster.settings import Settings
 from session_cluster.cluster.validation import build_settings
+from session_cluster.rollout.goals import batch_and_kept
 from session_cluster.rollout.linger import linger_after, longest_linger
-from session_cluster.rollout.observing import batch_and_kept
 from session_cluster.rollout.site import Plan, Step
 from tests.unit.doubles.examples import defaults
 

@@ -14,9 +14,7 @@ from session_cluster.migrations.comparison import changes_of, desired_migrations
 from session_cluster.migrations.stored import render_list
 from session_cluster.migrations.wording import planned
 from session_cluster.rollout import overlap
-from session_cluster.rollout.announcement import sentences
-from session_cluster.rollout.observing import goal_of
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.wiring import announcer_of, goal_of, runner_of
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
@@ -87,8 +85,10 @@ def test_release_without_new_migrations_is_an_ordinary_one(run_with):
 
 def test_plan_warns_of_a_release_that_drops_its_tables(run_with):
     run = run_with(CREATE, CREATE, "spring.jpa.hibernate.ddl-auto: create-drop")
-    runner = Runner(run, goal_of(run))
-    assert "Hibernate drops the app's tables" in " ".join(sentences(run, runner.site, runner.plan))
+    runner = runner_of(run, goal_of(run))
+    assert "Hibernate drops the app's tables" in " ".join(
+        announcer_of(run).sentences(runner.site, runner.plan)
+    )
 
 
 def test_app_without_migrations_costs_no_round_trip(hosts):
@@ -115,7 +115,7 @@ def test_release_of_an_earlier_kit_is_searched_for_the_files(tmp_path):
 def test_requests_wait_longer_only_while_a_breaking_migration_holds_them(run_with, hosts):
     run = run_with(CREATE, CREATE | RENAME, session_profile="sticky")
     hosts.all_facts["app1"] += RUNNING
-    runner, lb = Runner(run, goal_of(run)), run.cluster.lb[0]
+    runner, lb = runner_of(run, goal_of(run)), run.cluster.lb[0]
     first, *_, last = (
         installed_files(run, lb, runner.routing(step))[1].text
         for step in runner.plan.steps
@@ -137,5 +137,6 @@ def test_plan_says_for_how_long_two_releases_run_the_jobs(run_with, hosts, monke
     monkeypatch.setattr(overlap, "unlocked_jobs", lambda *_: [Job("Loans.remind", "every 1 h")])
     run = run_with(CREATE, CREATE, **data)
     hosts.all_facts["app1"] = ["available_mb 9000", *hosts.all_facts["app1"], *RUNNING]
-    lines = overlap.announced_jobs(run, run.decision.artifact, Runner(run, goal_of(run)).plan)
+    plan = runner_of(run, goal_of(run)).plan
+    lines = overlap.announced_jobs(run.settings, run.decision.artifact, {}, plan)
     assert [said in line for line in lines] == [True] * bool(said)

@@ -5,9 +5,8 @@ from dataclasses import replace
 import pytest
 
 from session_cluster.adoption.state import adoption_errors, is_pending
-from session_cluster.rollout.adopting import AdoptingRunner
-from session_cluster.rollout.observing import goal_of
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.old_site import announced_adoption
+from session_cluster.rollout.wiring import goal_of, runner_of
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
@@ -44,15 +43,15 @@ def adopted(runner):
 @pytest.mark.parametrize(("profile", "addresses"), [("sticky", OLD), ("clustered", [])])
 def test_only_sessions_in_memory_stay_with_the_old_apps(adoption, profile, addresses):
     run = adoption(session_profile=profile)
-    runner = AdoptingRunner(run, goal_of(run))
+    runner = runner_of(run, goal_of(run))
     assert adopted(runner) == addresses and not runner.plan.losses
     assert runner.plan.steps[-1].action == "watch"
 
 
 def test_plan_says_what_visitors_notice_without_memory_for_both(adoption):
     run = adoption(server=["available_mb 200"])
-    runner = AdoptingRunner(run, goal_of(run))
-    said = " ".join(runner.old_site_sentences())
+    runner = runner_of(run, goal_of(run))
+    said = " ".join(announced_adoption(run.settings, runner.old_site))
     assert "503 MB of memory are needed, and 200 MB are available. Requests wait" in said
     assert runner.plan.losses == {"in shop.service on app1": None, "in shop.service on app2": None}
     assert adopted(runner) == []
@@ -60,14 +59,14 @@ def test_plan_says_what_visitors_notice_without_memory_for_both(adoption):
 
 def test_sessions_of_an_app_that_the_kit_cannot_see_are_not_promised(adoption):
     run = adoption(adopt_apps=[])
-    assert list(AdoptingRunner(run, goal_of(run)).plan.losses.values()) == [None]
+    assert list(runner_of(run, goal_of(run)).plan.losses.values()) == [None]
 
 
 def test_later_release_keeps_the_old_apps_unless_it_breaks_the_database(adoption):
     run = adoption(DRAINING, RUNNING)
-    assert not is_pending(run) and adopted(Runner(run, goal_of(run))) == OLD
+    assert not is_pending(run) and adopted(runner_of(run, goal_of(run))) == OLD
     breaking = replace(goal_of(run), migrates="breaking")
-    assert "still has visitors" in Runner(run, breaking).plan.refusal
+    assert "still has visitors" in runner_of(run, breaking).plan.refusal
 
 
 def test_run_waits_for_a_host_that_is_bringing_the_old_site_back(adoption):

@@ -4,9 +4,7 @@ import pytest
 
 from roles.app.jobs import Job
 from session_cluster.rollout import overlap
-from session_cluster.rollout.announcement import sentences
-from session_cluster.rollout.observing import goal_of
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.wiring import announcer_of, goal_of, runner_of
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
@@ -34,8 +32,8 @@ def plan(hosts, tmp_path, monkeypatch):
             hosts.all_facts[server] = ["available_mb 9000", *FRESH_HOST.splitlines(), *running]
         jar = write_app(tmp_path / "app.jar")
         run = hosts.run(app_jar=str(jar), session_profile=after, **data)
-        runner = Runner(run, goal_of(run))
-        return " ".join(sentences(run, runner.site, runner.plan))
+        runner = runner_of(run, goal_of(run))
+        return " ".join(announcer_of(run).sentences(runner.site, runner.plan))
 
     return text
 

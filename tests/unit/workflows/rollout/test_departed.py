@@ -16,7 +16,8 @@ from tests.unit.doubles.role import FRESH_HOST
 def departures(hosts: AnsweringHosts, folder: Path, *upstream: str) -> list[str]:
     lines = [*SENDING, *(f"upstream {line}" for line in upstream)]
     hosts.all_facts["192.0.2.1"] = [*FRESH_HOST.splitlines(), *lines]
-    return announced_departures(hosts.run(app_jar=str(write_jar(folder / "site.jar"))))
+    run = hosts.run(app_jar=str(write_jar(folder / "site.jar")))
+    return announced_departures(run.cluster, run.facts)
 
 
 def test_plan_omits_servers_in_the_inventory_whatever_their_port(

@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 from roles.lb.steps import Routing, installed_files
-from session_cluster.rollout.observing import proxied_app
+from session_cluster.rollout.wiring import router_of
 from session_cluster.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import KEPT_REVISIONS
@@ -17,7 +17,8 @@ SHOP = {"server.servlet.context-path": "/shop"}
 
 def blocked(run: Run, is_final: bool = False) -> set[str]:
     """Return the Actuator paths that nginx blocks, of those in these tests."""
-    routing = Routing(run.cluster.lb, backends(), proxied_app(run, is_final), is_final=is_final)
+    app = router_of(run).proxied_app(is_final)
+    routing = Routing(run.cluster.lb, backends(), app, is_final=is_final)
     _, site, *_ = installed_files(run, run.cluster.lb[0], routing)
     patterns = re.findall(r'location ~ "(.*)"', site.text)
     paths = ("/actuator", "/shop/actuator", "/old")

@@ -6,8 +6,7 @@ import pytest
 
 from roles.app.files import app_fingerprint
 from roles.engine.errors import RefusedError
-from session_cluster.rollout.observing import goal_of
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.wiring import goal_of, runner_of
 from session_cluster.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import RUNNING
@@ -45,7 +44,7 @@ def set_facts(hosts: AnsweringHosts, host: str, facts: dict[str, str], *lines: s
 
 
 def started(run):
-    return tuple(slot.server for slot in Runner(run, goal_of(run)).plan.slots("start"))
+    return tuple(slot.server for slot in runner_of(run, goal_of(run)).plan.slots("start"))
 
 
 @pytest.mark.parametrize(
@@ -65,7 +64,7 @@ def test_second_jvm_needs_memory_for_as_long_as_both_run(
     running = [line.replace("sticky", store) for line in RUNNING]
     hosts.all_facts["app1"] = [*sizes, "blue_start_mb 220", *FRESH_HOST.splitlines(), *running]
     run = hosts.run(session_profile=store, without="app2")
-    assert list(Runner(run, goal_of(run)).plan.methods) == [method]
+    assert list(runner_of(run, goal_of(run)).plan.methods) == [method]
 
 
 def test_host_of_a_newer_format_is_refused(hosts):
@@ -152,5 +151,5 @@ def test_redis_password_is_not_read_for_sticky_sessions(
 
 def test_skipped_server_stays_in_the_upstream_out_of_rotation(hosts):
     run = hosts.run(without="app1")
-    backends = Runner(run, goal_of(run)).plan.steps[-1].backends
+    backends = runner_of(run, goal_of(run)).plan.steps[-1].backends
     assert [each.in_rotation for each in backends] == [False, True]

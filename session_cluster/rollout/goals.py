@@ -1,0 +1,57 @@
+"""Turns a command and the settings into the planner's goal."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+from math import ceil, floor
+from typing import Literal
+
+from roles.engine.shares import part_of
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.journey import proves_sessions
+from session_cluster.cluster.settings import Settings
+from session_cluster.migrations.comparison import Changes
+from session_cluster.rollout.site import Goal
+from session_cluster.run.decision import Decision
+from session_cluster.run.run import Work
+
+# A recovery undoes a rollout that has failed.
+Purpose = Work | Literal["recovery"]
+
+
+def batch_and_kept(settings: Settings, servers: int) -> tuple[int, int]:
+    """Return rolling_batch and rolling_keep; a share is rounded down for one, up for the other."""
+    batch, keep = part_of(settings.rolling_batch, servers), part_of(settings.rolling_keep, servers)
+    return max(1, floor(batch)), ceil(keep)
+
+
+def goal_for(work: Work, cluster: Cluster, decision: Decision, lock_id: str) -> Goal:
+    """Return a command's goal, as far as it doesn't depend on migrations."""
+    settings = cluster.settings
+    ports = (settings.app_port, settings.second_port)[: 1 if settings.restarts == "in_place" else 2]
+    batch, keep = batch_and_kept(settings, len(cluster.app))
+    goal = Goal(lock_id, ports, batch=batch, keep=keep)
+    if work == "patch":
+        return goal
+    if work == "drain":
+        return replace(goal, draining="stop" if settings.allow_session_loss else "move")
+    revisions = {each.name: (decision.revision_of(each), decision.profile) for each in cluster.app}
+    if work == "deploy":
+        return replace(goal, revisions=revisions, watches=bool(settings.watch_seconds))
+    return replace(goal, revisions=revisions, draining="move")
+
+
+def recovery_goal(failed: Goal, revisions: Mapping[str, tuple[str, str]]) -> Goal:
+    """Return the goal after a failure: some servers return to `revisions`, the others stay."""
+    goal = replace(failed, keep=1, watches=False, migrates="", revisions=revisions)
+    return replace(goal, draining="move" if revisions else "keep")
+
+
+def rehearses(settings: Settings, purpose: Purpose) -> bool:
+    return bool(settings.rehearsal_sessions) and purpose in ("deploy", "rollback")
+
+
+def reason_to_stay(settings: Settings, changes: Changes) -> str | None:
+    """Return why a release that fails after its cutover won't be rolled back, if that is known."""
+    if changes.method == "breaking" and not proves_sessions(settings.journey):
+        return "the journey proves too little to tell whether the previous one fits the database"
+    return None

@@ -1,0 +1,84 @@
+"""Tells the user and the report what a rollout does."""
+
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from time import time
+
+from pyinfra import logger
+from pyinfra.api import Host
+
+from roles.app.facts import SlotFacts
+from roles.engine.facts import Found
+from roles.engine.steps.run import FAILED, PHASE
+from session_cluster.migrations.log import outcomes
+from session_cluster.reports.record import Check, Record
+from session_cluster.rollout.site import Plan, Slot, Step
+from session_cluster.rollout.titles import phase_title, step_title
+
+
+def count_lost_sessions(
+    record: Record, action: str, slot: Slot, before: SlotFacts, output: Found
+) -> None:
+    """Note the sessions that a successful action has ended."""
+    lost = next((int(counts.split()[1]) for counts in output["sessions"]), None)
+    has_run = before.listens or before.is_suspended
+    had_sessions = before.store == "sticky" and has_run and before.sessions != 0
+    if lost is None and not had_sessions:
+        lost = 0
+    if action == "start":
+        # A revert would load the same sessions again.
+        record.lost_by_candidate[str(slot)] = lost
+    elif action in ("revert", "stop"):
+        record.lost_by_candidate.pop(str(slot), None)
+        record.lost_sessions.append(lost)
+    elif action == "accept":
+        record.lost_sessions.append(record.lost_by_candidate.pop(str(slot), 0))
+
+
+@dataclass(frozen=True)
+class Progress:
+    """Prints a rollout's events, and notes them in the record."""
+
+    record: Record
+    host_named: Callable[[str], Host]
+
+    def say(self, host: str, lines: Iterable[str]) -> None:
+        for line in lines:
+            self.host_named(host).log(line)
+
+    def step_begins(self, step: Step, plan: Plan) -> None:
+        phase = phase_title(step, plan)
+        self.record.begin_phase(phase)
+        logger.info(step_title(step), extra={PHASE: phase})
+
+    def step_failed(self) -> None:
+        logger.info("That step has failed.", extra={PHASE: FAILED})
+        self.record.fail_phase()
+
+    def action_ran(self, action: str, slot: Slot, output: Found) -> None:
+        """Report what counts also if the action has failed."""
+        self.record.started |= action == "start"
+        for name, outcome in outcomes(output["migration"]).items():
+            self.record.migrations[slot.server, name] = outcome
+            self.say(slot.server, [f"migration {name}: {outcome}"])
+
+    def start_failed(self, slot: Slot, output: Found) -> None:
+        check, seconds = output["failure"][0].partition(":")[0], float(output["failed_after"][0])
+        self.record.checks.append(Check(slot.server, check, seconds, False))
+
+    def action_succeeded(self, action: str, slot: Slot, before: SlotFacts, output: Found) -> None:
+        for times in output["times"]:
+            began, started, ready = map(float, times.split())
+            for check, seconds in (("start", started - began), ("readiness", ready - started)):
+                self.record.checks.append(Check(slot.server, check, round(seconds, 2), True))
+        for counts in output["sessions"]:
+            kept, lost = counts.split()
+            text = f"{slot.name}: sessions kept: {kept}, lost: {lost}"
+            if lost == "0":
+                self.say(slot.server, [text])
+            else:
+                self.host_named(slot.server).log_styled(text, fg="yellow", log_func=logger.warning)
+        count_lost_sessions(self.record, action, slot, before, output)
+
+    def serves(self, address: str, revision: str) -> None:
+        self.record.releases.append((time(), address, revision.rpartition(".")[0]))

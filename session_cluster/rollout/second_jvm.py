@@ -1,0 +1,47 @@
+"""Decides whether a server can run a second JVM next to the one that serves."""
+
+from session_cluster.cluster.facts import HostFacts
+from session_cluster.cluster.settings import Settings
+
+# The most that a JVM is assumed to need for its start, until one has been measured.
+START_MB = 400
+# For the rest of the host.
+RESERVE_MB = 128
+
+
+def objections(settings: Settings, facts: HostFacts, store: str) -> tuple[str, str]:
+    """Return an obstacle and a drawback for a second JVM on a server; "" if there is none."""
+    active, draining = facts.slot("active"), facts.slot("draining")
+    owners = {each.port: each.app for each in facts.neighbours}
+    owners |= {e.port: e.command for e in facts.listeners if e.unit not in settings.paths.app_units}
+    if settings.second_port in owners:
+        return f"{owners[settings.second_port]} uses port {settings.second_port}", ""
+    if settings.restarts != "auto":
+        return "", ""
+    if facts.keeps_files:
+        return "the app has files in its state folder, which two instances would share", ""
+    available = facts.available_mb + draining.mb
+    shortage = f"{{}} MB of memory are needed, and {available} MB are available"
+    start = active.start_mb or min(active.mb, START_MB)
+    if available < (needed := start * 5 // 4 + RESERVE_MB):
+        return shortage.format(needed), ""
+    if facts.writes_log_file:
+        return "", "the app writes a log file, which two instances would share"
+    # While the old JVM drains, the new one grows as large, and either may grow further.
+    needed += max(0, active.mb - start) + facts.memory_mb * settings.app_heap_percent // 100
+    drains = {active.store, store} != {"clustered"}
+    return "", shortage.format(needed) if drains and available < needed else ""
+
+
+def reason_to_stop_first(settings: Settings, facts: HostFacts) -> str:
+    """Return why a server's old app can't run next to the new one; "" if it can."""
+    if settings.migrations == "breaking":
+        return 'migrations is "breaking"'
+    if settings.restarts == "side_by_side":
+        return ""
+    if settings.restarts == "in_place":
+        return 'restarts is "in_place"'
+    needed = min(max(each.mb for each in facts.old_apps.values()), START_MB) * 5 // 4 + RESERVE_MB
+    if facts.available_mb >= needed or facts.active:
+        return ""
+    return f"{needed} MB of memory are needed, and {facts.available_mb} MB are available"

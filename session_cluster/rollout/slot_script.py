@@ -1,0 +1,92 @@
+"""Runs the script that changes a slot, with all that it must know."""
+
+import os
+from base64 import b64encode
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Literal
+
+from roles.app.environment import render_lines
+from roles.app.files import MOST_REVISIONS, slot_variables
+from roles.app.migrations.migration import Migration
+from roles.app.own_files import read_app_files
+from roles.app.spring import stop_seconds
+from roles.engine.member import Member
+from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
+from roles.redis.app_environment import redis_place, redis_tls_variables
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.journey import variables as variables_of_journey
+from session_cluster.cluster.secrets import secrets_in_files
+from session_cluster.migrations.log import LINES
+from session_cluster.migrations.stored import render_list
+from session_cluster.rollout.site import Slot
+from session_cluster.run.decision import Decision
+
+# "restore" undoes a failed deploy.
+How = Literal["deploy", "rollback", "restore"]
+# Runs a script under the deploy lock: the host, the script, its variables and its time limit.
+Change = Callable[[Member, str, Mapping[str, str], int], ScriptResult]
+NO_FILES = dict.fromkeys(("environment", "properties", "unit_text", "migrations", "file_lines"), "")
+
+
+@dataclass(frozen=True)
+class SlotScript:
+    """The script `slot`; only the start of a deploy sends it files, and reads the migrations."""
+
+    cluster: Cluster
+    decision: Decision
+    how: How
+    migrations: Callable[[], Sequence[Migration]]
+    change: Change
+
+    def run(
+        self, action: str, slot: Slot, process: int, seconds: int, can_drain: bool
+    ) -> ScriptResult:
+        """Run an action on a slot whose JVM was `process` when the run planned it."""
+        settings, member = self.cluster.settings, self.cluster.member(slot.server)
+        variables = {
+            **slot_variables(settings, member.url_address),
+            **(self._files(member) if (action, self.how) == ("start", "deploy") else NO_FILES),
+            **self._redis_variables(),
+            **{
+                key: str(getattr(slot, key))
+                for key in ("name", "revision", "store", "id", "port", "until")
+            },
+            "desired_state": slot.state,
+            "action": action,
+            "how": self.how,
+            "release": self.decision.release,
+            "process": str(process),
+            "keep_releases": str(settings.keep_releases),
+            "most_revisions": str(MOST_REVISIONS),
+            "can_drain": "yes" * can_drain,
+            "seconds": str(seconds),
+            "migration_lines": LINES,
+        }
+        stop = stop_seconds(*settings.given_properties)
+        timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
+        return self.change(member, "slot", variables, timeout)
+
+    def secrets(self) -> list[str]:
+        """Return the secrets on this machine that the script may quote from an app's log."""
+        settings = self.cluster.settings
+        names = [*settings.app_secrets, *variables_of_journey(settings.journey)]
+        exported = (os.environ.get(name, "") for name in names)
+        return [self.decision.redis_password() or "", *exported, *secrets_in_files(settings)]
+
+    def _files(self, member: Member) -> dict[str, str]:
+        own_files = read_app_files(self.cluster.settings.app_files).items()
+        lines = (f"{name} {b64encode(data).decode()}\n" for name, data in own_files)
+        return {
+            **self.decision.app_files(member),
+            "migrations": render_list(self.migrations()),
+            "file_lines": "".join(lines),
+        }
+
+    def _redis_variables(self) -> dict[str, str]:
+        """Return today's password and address of Redis, for a revision that a server has kept."""
+        cluster, password, place = self.cluster, self.decision.redis_password(), ""
+        if cluster.redis and password is not None and not cluster.settings.redis_address:
+            tls = redis_tls_variables(cluster.settings.redis_tls, self.decision.redis_ca())
+            place = render_lines({**redis_place(cluster.redis_group, password), **tls})
+        return {"redis_password": password or "", "redis_place": place}

@@ -1,0 +1,101 @@
+"""The test visitors of a rollout's slots."""
+
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import dataclass, field
+
+from gevent.pool import Group
+
+from roles.engine.member import Member
+from roles.lb.backends import ADOPTED
+from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.facts import FactsOf
+from session_cluster.cluster.old_apps import OldApp
+from session_cluster.rollout.progress import Progress
+from session_cluster.rollout.site import Slot
+from session_cluster.visits.health_checks import SESSIONS, Visits
+from session_cluster.visits.visitor import Visitor
+from session_cluster.watch.witness import Watched
+
+
+def watched_slot(cluster: Cluster, slot: Slot) -> Watched:
+    return Watched(cluster.member(slot.server), slot.name, slot.port)
+
+
+def watched_old_app(app: OldApp) -> Watched:
+    return Watched(Member(app.member.name, app.address), ADOPTED, app.port)
+
+
+@dataclass
+class Visitors:
+    """Sends test visitors to slots; `profile` is the desired session profile."""
+
+    cluster: Cluster
+    facts: FactsOf
+    profile: str
+    visits_of: Callable[[Watched], Visits]
+    clear_caches: Callable[[], object]
+    progress: Progress
+    _prepared: dict[Slot, Visits] = field(default_factory=dict)
+    _is_broken: bool = False
+
+    def _visits(self, slot: Slot) -> Visits:
+        return self.visits_of(watched_slot(self.cluster, slot))
+
+    def prepare(self, slot: Slot) -> None:
+        """Get a session from the running release, if the next one must read it."""
+        if slot in self._prepared:
+            return
+        visits = self._prepared[slot] = self._visits(slot)
+        if self.facts(visits.member).sessions == slot.store == "clustered":
+            visits.write_probe()
+
+    def forget(self) -> None:
+        while self._prepared:
+            self._prepared.popitem()[1].forget()
+
+    def _visit(self, slot: Slot, is_urgent: bool) -> str | None:
+        is_new = slot in self._prepared
+        visits = self._prepared.pop(slot, None) or self._visits(slot)
+        in_redis = slot.store == self.profile == "clustered"
+        failure = visits.failed_check(in_redis, warms_up=is_new and not is_urgent)
+        self._is_broken |= visits.has_timed_out
+        self.progress.say(slot.server, visits.said)
+        return failure
+
+    def visit(self, slots: Sequence[Slot], held: Collection[str]) -> dict[Slot, str]:
+        """Return the check that each slot fails."""
+        is_urgent = any(str(slot) in held for slot in slots)
+        results = Group().map(lambda slot: self._visit(slot, is_urgent), slots)
+        failures = {slot: failure for slot, failure in zip(slots, results, strict=True) if failure}
+        # If an app allows one session per user, the visitors have logged each other out.
+        for slot in list(failures) if len(slots) > 1 and not self._is_broken else []:
+            old = self.facts(self.cluster.member(slot.server))
+            if old.port == slot.port and failures[slot].startswith(SESSIONS):
+                break
+            self.prepare(slot)
+            if self._visit(slot, is_urgent):
+                break
+            del failures[slot]
+        return failures
+
+    def failed_journey(self, slot: Slot) -> str | None:
+        """Return why a slot with visitors fails twice; more attempts would prolong their errors."""
+        if not self._visits(slot).failed_attempt():
+            return None
+        # It may have met what the new release has cached.
+        self.clear_caches()
+        return self._visits(slot).failed_attempt()
+
+    def session_of_old_app(self, app: OldApp) -> Visitor | None:
+        """Return a visitor with a session of an app that was started by hand, if it gives one."""
+        visitor, tried = self.visits_of(watched_old_app(app)).new_session(app.port)
+        if tried.failed:
+            said = f"no test session from the old app: {tried.failed}"
+            self.progress.say(app.member.name, [said])
+        return visitor
+
+    def unreadable(self, slot: Slot, visitor: Visitor) -> str | None:
+        visits = self._visits(slot)
+        error = visits.unreadable(visitor)
+        visits.forget()
+        return error
