@@ -1,7 +1,7 @@
 # The commands of the kit; README.md explains them. LAB_NAME, SUITE and TOPOLOGY choose a lab.
 PYTHON := .venv/bin/python
 PYTEST := .venv/bin/pytest
-APPS := shop guestbook mirror faults library
+APPS := shop guestbook mirror faults library logins
 # Tools that check the Python packages. Deploys don't need them.
 SUPPLY_CHAIN := .venv-supply-chain
 # Ansible, which the benchmarks compare the kit with.
@@ -21,7 +21,7 @@ WORKERS := 3
 QUEUE = $(PYTEST) -q -n $(WORKERS) --dist loadscope -m "not sweep" $(REPORT)
 TESTS := tests/lab tests/apps tests/browser tests/unit
 
-.PHONY: help demo test test-all test-rest core-tests all-tests rest-tests lint unit core-unit site full-site upgrade rest-set-up $(REST_LABS) rest-local jars core-jars lab-images lab-tests app-tests sample-app lab-up lab-down bench evidence sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
+.PHONY: help demo test test-all test-rest core-tests all-tests rest-tests lint unit core-unit site full-site upgrade rest-set-up $(REST_LABS) rest-local jars core-jars lab-images lab-tests app-tests sample-app library lab-up lab-down bench evidence sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
 
 help: ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 14
@@ -130,6 +130,9 @@ $(eval $(call sample-jar,sample-app/target,boot4))
 $(eval $(call sample-jar,sample-app/target-boot3,boot3))
 
 sample-app: $(SAMPLE_JARS) ## Build the sample app's JARs
+
+library: python ## Rebuild the committed JARs of the Java library
+	@$(PYTHON) -m setup.library
 
 jars: $(SAMPLE_JARS) $(APP_JARS) $(OLD_BOOT_JARS)
 

@@ -1,0 +1,28 @@
+package sessioncluster.library;
+
+import org.springframework.boot.origin.Origin;
+import org.springframework.boot.origin.OriginLookup;
+import org.springframework.core.env.ConfigurableEnvironment;
+
+/** The app's properties that the library respects. */
+final class AppProperties {
+
+    private static final String PERSISTENT = "server.servlet.session.persistent";
+
+    private final ConfigurableEnvironment environment;
+
+    AppProperties(ConfigurableEnvironment environment) {
+        this.environment = environment;
+    }
+
+    /** Only the operator can turn saving off. In a JAR, "false" is usually meant for development. */
+    boolean allowsSaving() {
+        Origin origin = OriginLookup.getOrigin(environment.getPropertySources().get("configurationProperties"), PERSISTENT);
+        return String.valueOf(origin).contains("class path resource")
+                || environment.getProperty(PERSISTENT, Boolean.class, true);
+    }
+
+    boolean setsAcceptCount() {
+        return environment.containsProperty("server.tomcat.accept-count");
+    }
+}

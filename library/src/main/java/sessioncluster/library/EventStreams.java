@@ -1,0 +1,93 @@
+package sessioncluster.library;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import org.apache.catalina.connector.Request;
+import org.apache.catalina.connector.Response;
+import org.apache.catalina.core.AsyncContextImpl;
+
+/**
+ * Ends idle streams of server-sent events at shutdown. Spring would wait for them until its time is up, while
+ * everybody's requests are held. Browsers reconnect. Other requests, however slow, may finish.
+ */
+final class EventStreams {
+
+    static final String TASK = "end idle event streams";
+    static final Duration IDLE = Duration.ofSeconds(3);
+
+    private static final String EVENTS = "text/event-stream";
+
+    // Tomcat reuses requests and responses, but not these keys.
+    private final Map<AsyncContextImpl, Open> open = new ConcurrentHashMap<>();
+    private final LongSupplier nanoseconds;
+    private boolean isShuttingDown;
+
+    EventStreams(LongSupplier nanoseconds) {
+        this.nanoseconds = nanoseconds;
+    }
+
+    /** Takes any asynchronous request, because its content type may not be known yet. */
+    void add(Request request, Response response) {
+        open.computeIfAbsent(request.getAsyncContextInternal(), any -> new Open(request, response));
+    }
+
+    synchronized void beginShutdown() {
+        isShuttingDown = true;
+        inspect();
+    }
+
+    synchronized void inspect() {
+        open.forEach((async, each) -> {
+            if (each.request.getAsyncContextInternal() != async) {
+                open.remove(async);
+            } else if (each.isIdle() && isShuttingDown && each.isEventStream()) {
+                open.remove(async);
+                each.end(async);
+            }
+        });
+    }
+
+    private final class Open {
+        private final Request request;
+        private final Response response;
+        private final boolean asksForEvents;
+        private long written;
+        private long writtenAt = nanoseconds.getAsLong();
+
+        Open(Request request, Response response) {
+            this.request = request;
+            this.response = response;
+            asksForEvents = "GET".equals(request.getMethod()) && EVENTS.equals(request.getHeader("Accept"));
+            written = response.getContentWritten();
+        }
+
+        boolean isIdle() {
+            long total = response.getContentWritten();
+            if (total != written) {
+                written = total;
+                writtenAt = nanoseconds.getAsLong();
+            }
+            return nanoseconds.getAsLong() - writtenAt >= IDLE.toNanos();
+        }
+
+        /** Spring may set the content type only with the first event. */
+        boolean isEventStream() {
+            String type = response.getContentType();
+            return type == null ? asksForEvents : type.startsWith(EVENTS);
+        }
+
+        void end(AsyncContextImpl async) {
+            try {
+                // Browsers don't reconnect after a response of another type.
+                if (response.getContentType() == null) {
+                    response.setContentType(EVENTS);
+                }
+                async.complete();
+            } catch (IllegalStateException alreadyEnded) {
+                // The app or the visitor was faster.
+            }
+        }
+    }
+}

@@ -1,0 +1,76 @@
+package sessioncluster.library;
+
+import java.io.Serializable;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.apache.catalina.session.StandardManager;
+import org.apache.catalina.session.StandardSession;
+
+/** Counts Tomcat's sessions, and estimates from a sample how many would lose an attribute in a restart. */
+final class SessionCounts {
+
+    private static final int SAMPLE = 200;
+    private static final Duration TRIAL_TIME = Duration.ofMillis(5);
+    private static final String FAILED_TRIAL = "session-cluster.unsaveable";
+
+    private final StandardManager manager;
+    private final long loaded;
+    private final boolean saves;
+    private int turn;
+
+    SessionCounts(StandardManager manager, long loaded, boolean saves) {
+        this.manager = manager;
+        this.loaded = loaded;
+        this.saves = saves;
+    }
+
+    /** Returns the report's lines; none once Tomcat stops, because it then ends the sessions that it has saved. */
+    Optional<String> lines() {
+        long live = manager.getActiveSessions();
+        String lines = "loaded " + loaded + "\nlive " + live + "\nexpired " + manager.getExpiredSessions() + "\n";
+        if (saves) {
+            lines += "unsaveable " + unsaveableAmong(live) + "\n";
+        }
+        return manager.getState().isAvailable() ? Optional.of(lines) : Optional.empty();
+    }
+
+    /** Fields inside attributes show only in a trial, which takes time: each call goes on where the last one ended. */
+    void inspect() {
+        List<StandardSession> sample = sample();
+        // This also ends those that have timed out, which Tomcat does only once a minute.
+        sample.removeIf(session -> !manager.getState().isAvailable() || !session.isValid());
+        Trial trial = new Trial();
+        long began = System.nanoTime();
+        for (int left = sample.size(); saves && left > 0 && System.nanoTime() - began < TRIAL_TIME.toNanos(); left--) {
+            turn = (turn + 1) % sample.size();
+            note(sample.get(turn), trial);
+        }
+    }
+
+    private static void note(StandardSession session, Trial trial) {
+        if (Trial.attributesOf(session).values().stream().anyMatch(value -> trial.of(value) == Trial.Result.UNSAVEABLE)) {
+            session.setNote(FAILED_TRIAL, true);
+        } else {
+            session.removeNote(FAILED_TRIAL);
+        }
+    }
+
+    private long unsaveableAmong(long live) {
+        List<StandardSession> sample = sample();
+        long found = sample.stream().filter(SessionCounts::isUnsaveable).count();
+        return found == 0 ? 0 : (long) Math.ceil((double) (found * live) / sample.size());
+    }
+
+    private static boolean isUnsaveable(StandardSession session) {
+        return session.getNote(FAILED_TRIAL) != null
+                || !Trial.attributesOf(session).values().stream().allMatch(Serializable.class::isInstance);
+    }
+
+    private List<StandardSession> sample() {
+        return Arrays.stream(manager.findSessions()).limit(SAMPLE).map(StandardSession.class::cast)
+                .collect(Collectors.toList());
+    }
+}

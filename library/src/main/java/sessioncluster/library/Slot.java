@@ -1,0 +1,55 @@
+package sessioncluster.library;
+
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** The slot that this JVM runs in: what the kit asks of it through the environment, and its report. */
+final class Slot {
+
+    final Report report;
+
+    private final Map<String, String> variables;
+    private final AtomicBoolean hasWebServer = new AtomicBoolean();
+
+    Slot(Map<String, String> variables) {
+        this.variables = variables;
+        report = new Report(variable("SLOT_REPORT").map(Path::of));
+    }
+
+    /** Ends each session ID, so that nginx finds the slot. */
+    Optional<String> id() {
+        return variable("SLOT_ID");
+    }
+
+    Optional<Path> sessionFolder() {
+        return variable("SERVER_SERVLET_SESSION_STOREDIR").map(Path::of);
+    }
+
+    /** Returns true only the first time: the slot has one report and one file of sessions. */
+    boolean claimWebServer() {
+        return !hasWebServer.getAndSet(true);
+    }
+
+    /** The only way in which the library fails a start. The kit then returns to the release that saved them. */
+    void requireLoaded(long sessions) {
+        long required = variable("SLOT_MUST_LOAD").filter(text -> text.matches("\\d{1,18}")).map(Long::valueOf).orElse(0L);
+        if (sessions < required) {
+            throw new IllegalStateException("This release cannot load the saved sessions");
+        }
+    }
+
+    /** Runs a step without which the counts would be wrong. If it fails, the app goes on with unknown sessions. */
+    boolean attempt(String what, Tasks.Task step) {
+        boolean hasWorked = Tasks.attempt(what, step);
+        if (!hasWorked) {
+            report.hide("the library cannot " + what);
+        }
+        return hasWorked;
+    }
+
+    private Optional<String> variable(String name) {
+        return Optional.ofNullable(variables.get(name)).filter(value -> !value.isEmpty());
+    }
+}

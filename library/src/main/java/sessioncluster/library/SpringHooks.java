@@ -1,0 +1,95 @@
+package sessioncluster.library;
+
+import java.lang.reflect.Method;
+import java.util.function.Predicate;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.util.ClassUtils;
+
+/** Looks at an app's beans, to find its web server and the libraries that keep sessions elsewhere. */
+final class SpringHooks implements BeanPostProcessor, ApplicationListener<ApplicationEvent> {
+
+    private static final String SHIRO = "org.apache.shiro.web.mgt.WebSecurityManager";
+
+    private final Predicate<Object> isWebServer = isA("org.springframework.boot.web.server.WebServerFactory");
+    private final Predicate<Object> isTomcat =
+            isA("org.springframework.boot.web.embedded.tomcat.TomcatServletWebServerFactory")
+                    .or(isA("org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory"));
+    private final Predicate<Object> isSpringSession = isA("org.springframework.session.web.http.SessionRepositoryFilter");
+    private final Predicate<Object> isShiro = isA(SHIRO);
+
+    private final Slot slot;
+    private final ConfigurableApplicationContext context;
+    private volatile boolean hasWebServer;
+    private volatile Runnable atShutdown = () -> { };
+
+    SpringHooks(Slot slot, ConfigurableApplicationContext context) {
+        this.slot = slot;
+        this.context = context;
+    }
+
+    /** Only now have the app's customizers run, which could replace the factory's listeners. */
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        if (isWebServer.test(bean)) {
+            meetWebServer(bean);
+        } else if (isSpringSession.test(bean)) {
+            slot.report.hide("Spring Session keeps the sessions");
+        } else if (isShiro.test(bean)) {
+            slot.attempt("ask Shiro where its sessions are", () -> meetShiro(bean));
+        }
+        return bean;
+    }
+
+    @Override
+    public void onApplicationEvent(ApplicationEvent event) {
+        if (event instanceof ContextClosedEvent && event.getSource() == context) {
+            atShutdown.run();
+        } else if (!hasWebServer && isOwnWebServerStart(event)) {
+            meetWebServer(event.getSource());
+        }
+    }
+
+    /** For a factory that Spring hasn't made. The class of this event has moved in Boot 4. */
+    private boolean isOwnWebServerStart(ApplicationEvent event) {
+        return event.getClass().getName().endsWith("WebServerInitializedEvent")
+                && ClassUtils.hasMethod(context.getClass(), "getWebServer");
+    }
+
+    private void meetWebServer(Object server) {
+        hasWebServer = true;
+        if (!slot.claimWebServer()) {
+            slot.report.hide("the app has several web servers");
+        } else if (!isTomcat.test(server)) {
+            slot.report.hide("the app uses " + ClassUtils.getShortName(server.getClass()));
+            slot.requireLoaded(0);
+        } else if (!slot.attempt("watch this version of Tomcat", () -> hookInto(server))) {
+            slot.requireLoaded(0);
+        }
+    }
+
+    private void hookInto(Object tomcatFactory) throws ReflectiveOperationException {
+        TomcatHooks hooks = new TomcatHooks(slot, new AppProperties(context.getEnvironment()));
+        hooks.addTo(tomcatFactory);
+        atShutdown = hooks::beginShutdown;
+    }
+
+    private void meetShiro(Object securityManager) throws ReflectiveOperationException {
+        Method usesTomcat = Class.forName(SHIRO).getMethod("isHttpSessionMode");
+        if (!(Boolean) usesTomcat.invoke(securityManager)) {
+            slot.report.hide("Shiro keeps the sessions");
+        }
+    }
+
+    /** By name, because the app may lack the type. */
+    private static Predicate<Object> isA(String type) {
+        try {
+            return Class.forName(type, false, SpringHooks.class.getClassLoader())::isInstance;
+        } catch (ClassNotFoundException | LinkageError absent) {
+            return bean -> false;
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package sessioncluster.library;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+
+/** Runs the library's work so that its failures reach the log, and never the app. */
+final class Tasks {
+
+    interface Task {
+        void run() throws Exception;
+    }
+
+    private static final Set<String> SAID = ConcurrentHashMap.newKeySet();
+
+    private Tasks() {
+    }
+
+    /** Returns whether the task has worked. A LinkageError means an unknown version of Spring or Tomcat. */
+    static boolean attempt(String what, Task task) {
+        try {
+            task.run();
+            return true;
+        } catch (Exception | LinkageError | StackOverflowError failure) {
+            if (SAID.add(what)) {
+                say("cannot " + what + ": " + failure);
+            }
+            return false;
+        }
+    }
+
+    /** Each task has its own thread, because the app's code may block one. */
+    static void everySecond(String what, Task task) {
+        Executors.newSingleThreadScheduledExecutor(work -> {
+            Thread thread = new Thread(work, "session-cluster: " + what);
+            thread.setDaemon(true);
+            // With the loader of Tomcat's context, Tomcat would report the thread as a leak.
+            thread.setContextClassLoader(Tasks.class.getClassLoader());
+            return thread;
+        }).scheduleWithFixedDelay(() -> attempt(what, task), 1, 1, TimeUnit.SECONDS);
+    }
+
+    /** Not through the app's logging, which may be off, or already closed when the sessions are saved. */
+    static void say(String message) {
+        System.err.println("session-cluster: " + message);
+    }
+}

@@ -1,0 +1,95 @@
+package sessioncluster.library;
+
+import org.apache.catalina.Container;
+import org.apache.catalina.Context;
+import org.apache.catalina.Lifecycle;
+import org.apache.catalina.LifecycleEvent;
+import org.apache.catalina.LifecycleListener;
+import org.apache.catalina.Manager;
+import org.apache.catalina.connector.Connector;
+import org.apache.catalina.session.StandardManager;
+
+/** Sets up Tomcat while its context starts, which is before Spring Boot opens the port. */
+final class TomcatHooks implements LifecycleListener {
+
+    private static final String ACCEPT_COUNT = "acceptCount";
+    private static final String TOMCATS_ACCEPT_COUNT = "100";
+    // After a restart, all held requests arrive at once.
+    private static final String OUR_ACCEPT_COUNT = "4096";
+
+    private final Slot slot;
+    private final AppProperties properties;
+    private final EventStreams streams = new EventStreams(System::nanoTime);
+    private long loaded;
+
+    TomcatHooks(Slot slot, AppProperties properties) {
+        this.slot = slot;
+        this.properties = properties;
+    }
+
+    /** By reflection, because the factory's class has moved in Boot 4. */
+    void addTo(Object factory) throws ReflectiveOperationException {
+        Object listeners = new LifecycleListener[] {this};
+        factory.getClass().getMethod("addContextLifecycleListeners", LifecycleListener[].class).invoke(factory, listeners);
+    }
+
+    void beginShutdown() {
+        Tasks.attempt(EventStreams.TASK, streams::beginShutdown);
+    }
+
+    @Override
+    public void lifecycleEvent(LifecycleEvent event) {
+        Context context = (Context) event.getLifecycle();
+        if (Lifecycle.BEFORE_START_EVENT.equals(event.getType())) {
+            Tasks.attempt("raise Tomcat's accept-count", () -> raiseAcceptCount(context));
+            slot.attempt("watch requests", () -> watchRequests(context));
+        } else if (Lifecycle.AFTER_START_EVENT.equals(event.getType())) {
+            slot.attempt("count Tomcat's sessions", () -> manageSessions(context.getManager()));
+            slot.requireLoaded(loaded);
+        }
+    }
+
+    private void raiseAcceptCount(Context context) {
+        for (Connector connector : Container.getService(context).findConnectors()) {
+            boolean isDefault = TOMCATS_ACCEPT_COUNT.equals(String.valueOf(connector.getProperty(ACCEPT_COUNT)));
+            if (isDefault && !properties.setsAcceptCount()) {
+                connector.setProperty(ACCEPT_COUNT, OUR_ACCEPT_COUNT);
+            }
+        }
+    }
+
+    private void watchRequests(Context context) {
+        OtherCookies cookies = new OtherCookies(context);
+        context.getPipeline().addValve(new AfterRequest((request, response) -> {
+            if (request.isAsync()) {
+                streams.add(request, response);
+            } else {
+                cookies.inspect(response);
+            }
+        }));
+        slot.report.hideWhile(cookies::reason);
+        Tasks.everySecond(EventStreams.TASK, streams::inspect);
+    }
+
+    private void manageSessions(Manager any) {
+        // A subclass may keep its sessions anywhere.
+        if (any.getClass() != StandardManager.class) {
+            slot.report.hide(any.getClass().getName() + " keeps the sessions");
+            return;
+        }
+        StandardManager manager = (StandardManager) any;
+        slot.id().ifPresent(manager.getSessionIdGenerator()::setJvmRoute);
+        boolean saves = slot.sessionFolder().isPresent() && properties.allowsSaving();
+        slot.sessionFolder().map(folder -> new SavedSessions(manager, folder)).ifPresent(saved -> {
+            saved.load();
+            if (saves) {
+                saved.saveAtShutdown(() -> slot.report.hidden().isEmpty());
+            }
+        });
+        // A session may have timed out during the restart.
+        loaded = manager.getActiveSessions() + manager.getExpiredSessions();
+        SessionCounts counts = new SessionCounts(manager, loaded, saves);
+        slot.report.show(counts::lines);
+        Tasks.everySecond("try to serialize sessions", counts::inspect);
+    }
+}

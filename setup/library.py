@@ -1,0 +1,33 @@
+"""Builds the Java library into roles/app/library/. Its JARs are committed, so users need no JDK."""
+
+import shutil
+import subprocess
+from hashlib import sha256
+from pathlib import Path
+
+PROJECT = Path(__file__).resolve().parent.parent
+SOURCES = PROJECT / "library"
+COMMITTED = PROJECT / "roles/app/library"
+BUILT_AS = {"library.jar": "library.jar", "loader.jar": "library-loader.jar"}
+
+
+def sources_checksum() -> str:
+    """Return what each JAR's manifest says about the sources that it was built from."""
+    checksum = sha256()
+    for path in [SOURCES / "pom.xml", *sorted((SOURCES / "src/main").rglob("*.*"))]:
+        checksum.update(bytes(path.relative_to(SOURCES)) + b"\0" + path.read_bytes())
+    # A manifest wraps long lines.
+    return checksum.hexdigest()[:32]
+
+
+def build() -> None:
+    options = [f"-Dsources.checksum={sources_checksum()}", "-Dmaven.test.skip"]
+    maven = [str(PROJECT / "setup/maven.sh"), "--file", str(SOURCES / "pom.xml"), *options]
+    if status := subprocess.call([*maven, "clean", "package"]):
+        raise SystemExit(status)
+    for name, built in BUILT_AS.items():
+        shutil.copyfile(SOURCES / "target" / built, COMMITTED / name)
+
+
+if __name__ == "__main__":
+    build()
