@@ -37,6 +37,8 @@ for task in "$@"; do
         need testssl testssl.sh
         need systemd-analyze systemd
         need nft nftables
+        # The tests run the agent as hosts do.
+        need /usr/bin/pydoc3 python3
         ;;
     # A bare Debian has no font for Korean.
     browser) need chromium-headless-shell chromium-headless-shell fonts-nanum ;;

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 
 import yaml
 
+from roles.agent.limits import LEAST_MB, SILENCE_SECONDS
 from roles.app.artifact import Artifact
 from roles.app.environment import Peers, app_environment, own_sources
 from roles.app.own_files import files_sum, read_app_files
@@ -13,7 +14,6 @@ from roles.app.spring import shutdown_seconds, stop_seconds
 from roles.engine.installed_files import checksum
 from roles.engine.member import Member
 from roles.engine.scripts import script_text
-from roles.engine.steps.lock import SILENCE_SECONDS
 from roles.engine.templates import TEMPLATES, render
 
 # Sandbox options for the app and for the code that release.sh runs.
@@ -44,10 +44,6 @@ COMMON_SANDBOX = (
     "UMask=0077",
 )
 SANDBOX = (*COMMON_SANDBOX, "RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX")
-# Settings change more often than releases, so `keep_releases` doesn't limit the revisions.
-MOST_REVISIONS = 50
-# With less available memory, a host stops its second JVM.
-LEAST_MB = 48
 
 
 def unpacking_sandbox(paths: AppPaths) -> tuple[str, ...]:

@@ -6,12 +6,13 @@ challenges that it can't answer to the others. Until then it uses a self-signed 
 
 from datetime import UTC, datetime
 
+from roles.agent.limits import BUSY_TIMEOUT
 from roles.certificates.paths import CertificatePaths
 from roles.certificates.plan import is_renewed, needs_acme_certificate
 from roles.certificates.self_signed import CertificateRun
 from roles.engine.installed_files import checksum, in_base64
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT, script_file
+from roles.engine.scripts import script_file
 from roles.engine.steps.changes import Commands, script_step, step
 from roles.engine.templates import render
 

@@ -1,4 +1,4 @@
-"""Runs one of the kit's shell scripts on a host, in a single round trip."""
+"""Runs a script on a host, in a single round trip: a shell script, or a part of the agent."""
 
 import re
 import shlex
@@ -14,15 +14,24 @@ from paramiko import ChannelException, SSHException
 from pyinfra.api import Host, StringCommand
 from pyinfra.api.arguments import CONNECTOR_ARGUMENT_KEYS, ConnectorArguments, pop_global_arguments
 
+from roles.engine.agent import PYTHON, module_file, program
 from roles.engine.folders import PACKAGES
+from roles.engine.without_python import answered
 
-# Seconds that a script waits for the last step of a run whose control machine died.
-BUSY_TIMEOUT = 300
 # Scripts that run at once over a host's connection: sshd allows ten sessions, a hardened one fewer,
 # and all servers of a batch may query Redis.
 SESSIONS = 5
 # A script includes another as in the shell, on its own line.
 PART = re.compile(r"^\. ([\w/]+\.sh)$", re.MULTILINE)
+AGENT_CALL = re.compile(r"\b(?:call|ask)_agent ((?:steps|queries)\.\w+)")
+# The scripts around the agent's entry points, by their folders.
+AROUND_ENTRY = {
+    "steps": """. engine/scripts/parts/common.sh
+. engine/scripts/parts/agent.sh
+wait_for_other_runs "$state" "$busy_timeout"
+call_agent steps.{}""",
+    "queries": ". engine/scripts/parts/agent.sh\nask_agent queries.{}",
+}
 # The script comes through standard input, so that no process list shows its values.
 SHELL = StringCommand("sh", "-s")
 
@@ -50,13 +59,23 @@ def script_text(script: str, variables: Mapping[str, str]) -> str:
     standard input. The umask gives new files the usual modes, even if root has a stricter one on a
     hardened host.
     """
-    body = _read(script_file(f"{script}.sh"))
+    body = _body(script)
+    if entries := AGENT_CALL.findall(body):
+        agent = {"agent_program": program(entries, variables), "agent_python": PYTHON}
+        variables = {**variables, **agent}
     # Shell arithmetic uses names without $.
     used = set(re.findall(r"\w+", body))
     assignments = "".join(
         f"{name}={shlex.quote(value)}\n" for name, value in variables.items() if name in used
     )
     return f"umask 022\n{assignments}main() {{\n{body}\n}}\nmain </dev/null\n"
+
+
+def _body(script: str) -> str:
+    for folder, around in AROUND_ENTRY.items():
+        if module_file(f"{folder}.{script}").exists():
+            return _with_parts(around.format(script))
+    return _read(script_file(f"{script}.sh"))
 
 
 @cache
@@ -70,7 +89,10 @@ def script_file(name: str) -> Path:
 
 @cache
 def _read(path: Path) -> str:
-    text = path.read_text(encoding="utf-8")
+    return _with_parts(path.read_text(encoding="utf-8"))
+
+
+def _with_parts(text: str) -> str:
     return PART.sub(lambda part: script_part(part[1]), text)
 
 
@@ -98,7 +120,16 @@ def run_script(
     `timeout` is in seconds, without the wait for a free session. The output is never logged: some
     of it is secret.
     """
-    connector_arguments = {**_connector_arguments(host), "_stdin": script_text(script, variables)}
+    result = _run_text(host, script_text(script, variables), timeout)
+    try:
+        lines = answered(result.lines, variables, lambda text: _run_text(host, text, timeout).lines)
+        return ScriptResult(result.succeeded, list(lines))
+    except ConnectionError as error:
+        return ScriptResult(False, [f"the connection to {host.name} was lost: {error}"])
+
+
+def _run_text(host: Host, text: str, timeout: int | None) -> ScriptResult:
+    connector_arguments = {**_connector_arguments(host), "_stdin": text}
     # pyinfra's own time-out starts with the command, but a host may hang before that.
     limit = Timeout(timeout, TimeoutError(f"no answer within {timeout} s"))
     try:

@@ -2,9 +2,9 @@
 
 from collections.abc import Collection, Iterable, Sequence
 
+from roles.agent.limits import SILENCE_SECONDS
 from roles.engine.installed_files import checksum
 from roles.engine.member import Member
-from roles.engine.steps.lock import SILENCE_SECONDS
 from roles.engine.templates import TEMPLATES, render
 from roles.lb.nginx_features import HostNginx
 from roles.lb.paths import LbPaths, nginx_default_file

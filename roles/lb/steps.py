@@ -6,13 +6,14 @@ from dataclasses import dataclass, replace
 from hashlib import sha256
 from posixpath import dirname
 
+from roles.agent.limits import BUSY_TIMEOUT
 from roles.certificates.paths import CertificatePaths
 from roles.certificates.plan import shows_another
 from roles.certificates.supplied import supplied_certificate
 from roles.certificates.tickets import new_ticket_key, ticket_sum
 from roles.engine.installed_files import InstalledFile, checksum, plain
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
+from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import change
 from roles.engine.steps.run import RoleRun
 from roles.lb.backends import Backend

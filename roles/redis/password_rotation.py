@@ -9,9 +9,9 @@ from enum import StrEnum
 
 from pyinfra.api import FunctionCommand, Host, State
 
+from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT
 from roles.engine.steps.changes import Commands, refuse, run_step, step
 from roles.redis.run import RedisRun
 from roles.redis.sentinel_steps import shared_secrets

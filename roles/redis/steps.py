@@ -9,9 +9,10 @@ from pyinfra.api import FunctionCommand, Host, operation
 from pyinfra.api.state import State, StateStage
 from pyinfra.operations import files
 
+from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
+from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import Commands, refuse, run_step, script_step, step, under_lock
 from roles.redis import tls_steps as redis_tls
 from roles.redis.cache_eviction import keep_room

@@ -5,10 +5,10 @@ from datetime import UTC, datetime
 from pyinfra import host
 from pyinfra.api import FunctionCommand, Host, State, operation
 
+from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.errors import RefusedError
 from roles.engine.installed_files import checksum, encoded
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT
 from roles.engine.steps.changes import Commands, refuse, run_step
 from roles.redis.run import RedisRun
 from roles.redis.tls_files import render_redis_tls, render_renewal

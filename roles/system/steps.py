@@ -7,9 +7,10 @@ from pyinfra import logger
 from pyinfra.api import FunctionCommand, Host, State
 from pyinfra.operations import apt
 
+from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
+from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import Commands, change, script_step, step, steps
 from roles.engine.steps.run import RoleRun
 from roles.engine.version import HOST_FORMAT

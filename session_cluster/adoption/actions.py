@@ -4,12 +4,12 @@ from collections.abc import Iterable
 
 from gevent.pool import Group
 
+from roles.agent.limits import BUSY_TIMEOUT, SILENCE_SECONDS
 from roles.engine.errors import RefusedError
 from roles.engine.facts import facts_in
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT, script_text
+from roles.engine.scripts import script_text
 from roles.engine.steps.changes import change
-from roles.engine.steps.lock import SILENCE_SECONDS
 from roles.engine.templates import render
 from session_cluster.cluster.old_apps import old_ports
 from session_cluster.reports.record import record_of

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 from pyinfra.api.state import StateStage
 
+from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT
 from roles.engine.steps.changes import Commands, script_step, step
 from session_cluster.adoption.actions import STOP_SECONDS, adoption_variables
 from session_cluster.adoption.state import (

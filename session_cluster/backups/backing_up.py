@@ -16,9 +16,9 @@ from shutil import which
 from paramiko import ChannelFile, SSHException
 from pyinfra import logger
 
+from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT
 from roles.engine.ssh.streaming import complaint, streaming_script
 from roles.engine.steps.once import Once, once
 from session_cluster.backups.archive import (

@@ -9,9 +9,10 @@ from paramiko import SSHException
 from pyinfra import logger
 from pyinfra.api import FunctionCommand, Host, State
 
+from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult, run_script, script_file
+from roles.engine.scripts import ScriptResult, run_script, script_file
 from roles.engine.ssh.streaming import complaint, streaming_script
 from roles.engine.steps.changes import Commands, refuse, show, step
 from roles.engine.steps.holding import under_own_lock

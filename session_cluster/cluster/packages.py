@@ -4,12 +4,13 @@ from collections.abc import Collection
 from itertools import chain
 
 from roles.app.java import OPENJDK, VERSIONS
+from roles.engine.agent import PYTHON_PACKAGE
 from roles.engine.member import Member
 from roles.redis.paths import RedisPaths
 from session_cluster.cluster.cluster import Cluster
 
 # Packages such as nginx-full depend on nginx, or satisfy its dependencies. curl checks the site.
-LB_PACKAGES = ("nginx", "curl")
+LB_PACKAGES = ("nginx", "curl", PYTHON_PACKAGE)
 # Creates self-signed certificates for load balancers and Redis.
 CERTIFICATE_PACKAGES = ("openssl",)
 # With nftables, a patch moves the address without breaking connections.
@@ -17,7 +18,7 @@ VIRTUAL_IP_PACKAGES = ("keepalived", "nftables")
 # Requests certificates, and renews them with its own timer.
 ACME_PACKAGES = ("certbot",)
 # systemd-run --wait needs D-Bus.
-APP_PACKAGES = ("curl", "dbus")
+APP_PACKAGES = ("curl", "dbus", PYTHON_PACKAGE)
 # Shares the folders of an adopted app.
 ACL_PACKAGES = ("acl",)
 # App servers query an external Redis, or Sentinel for the primary.

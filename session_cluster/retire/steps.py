@@ -8,10 +8,11 @@ from functools import cache
 from pyinfra import host, logger
 from pyinfra.api import FunctionCommand, Host, Inventory, State, operation
 
+from roles.agent.limits import BUSY_TIMEOUT
 from roles.app.ownership import foreign_files
 from roles.engine.errors import RefusedError
 from roles.engine.facts import facts_in, lines_after
-from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult, run_script
+from roles.engine.scripts import ScriptResult, run_script
 from roles.engine.steps.changes import Commands, refuse, show, trial_place
 from roles.engine.steps.holding import under_own_lock
 from roles.engine.steps.lock import new_id

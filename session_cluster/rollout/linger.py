@@ -1,10 +1,8 @@
 """Calculates the draining time: `linger`, or the minimum that the rollout needs."""
 
+from roles.agent.limits import LEAST_LINGER
 from session_cluster.cluster.settings import Settings
 from session_cluster.rollout.site import Plan, Step
-
-# In seconds. Load balancers and servers must both know the end of `linger` before it comes.
-LEAST_LINGER = 15
 
 
 def linger_after(route: Step, settings: Settings, watches: bool) -> int:

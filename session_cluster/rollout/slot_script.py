@@ -6,13 +6,14 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
+from roles.agent.limits import BUSY_TIMEOUT, MOST_REVISIONS
 from roles.app.environment import render_lines
-from roles.app.files import MOST_REVISIONS, slot_variables
+from roles.app.files import slot_variables
 from roles.app.migrations.migration import Migration
 from roles.app.own_files import read_app_files
 from roles.app.spring import stop_seconds
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult
+from roles.engine.scripts import ScriptResult
 from roles.redis.app_environment import redis_place, redis_tls_variables
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.journey import variables as variables_of_journey

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
 
 import testinfra
@@ -19,6 +19,7 @@ from roles.engine.scripts import script_text
 from roles.engine.ssh.login import SshLogin, render_ssh_config, ssh_folder
 from roles.engine.ssh.route import read_route
 from roles.engine.ssh.sudo import sudo_password
+from roles.engine.without_python import answered
 from session_cluster.cluster.cluster import Cluster, build_cluster
 from session_cluster.cluster.paths import Paths
 from session_cluster.verify.root import SshWithPassword
@@ -52,9 +53,13 @@ class Target:
         return self._connections[member.name]
 
     def ask(self, member: Member, script: str, variables: Mapping[str, str]) -> list[str]:
-        """Run one of the kit's scripts, with variables that are no secrets; return its lines."""
-        output: str = self.host(member).run("sh -c %s", script_text(script, variables)).stdout
-        return output.splitlines()
+        """Run one of the kit's scripts as root; return its lines, or none if the host is gone."""
+        sudo = bool(self.hosts[member.name].data.get("_sudo"))
+        shell = partial(self.logins[member.name].output, sudo=sudo)
+        try:
+            return list(answered(shell(script_text(script, variables)), variables, shell))
+        except ConnectionError:
+            return []
 
     def visible_address(self, member: Member) -> str:
         """Return a member's address for URLs, as this machine's SSH configuration resolves it."""

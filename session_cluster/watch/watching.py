@@ -8,6 +8,7 @@ import gevent
 from gevent.pool import Group
 from pyinfra import logger
 
+from roles.agent.limits import MANY_CRASHES
 from roles.lb.access_log import ABANDONED, AccessLog, Requests
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.reports.record import record_of
@@ -19,8 +20,6 @@ from session_cluster.watch.witness import Slots, Watched, look_at
 LOOK_SECONDS, JOURNEY_SECONDS = 1, 10
 # The previous release is judged by about its last 5,000 requests, within an hour.
 BASELINE_BYTES, BASELINE_SECONDS = 2 * 2**20, 3600
-# As in roles/app/scripts/parts/health.sh.
-MANY_CRASHES = 2
 
 
 class Watch:

@@ -17,6 +17,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.folders import BASE
 from roles.engine.member import InventoryHost
 from roles.engine.ssh.route import Route
+from roles.engine.ssh.sudo import ASKING
 
 # pyinfra's settings, and OpenSSH's options for them.
 SSH_OPTIONS = {
@@ -115,11 +116,14 @@ class SshLogin:
         error = self.run("-fN")
         return error and f"{error.rstrip('.')}. Debug it with: ssh -v {destination}"
 
-    def output(self, script: str) -> list[str]:
-        """Run a script as the SSH user, over the shared connection; return its lines."""
-        command = [*self.command(), "sh -s"]
-        ended = subprocess.run(command, input=script, capture_output=True, text=True, check=False)
-        return ended.stdout.splitlines()
+    def output(self, script: str, sudo: bool = False) -> list[str]:
+        """Run a script over the shared connection; return its lines."""
+        shell = "sudo /bin/sh -s" if sudo else "sh -s"
+        if sudo and self.sudo_password:
+            shell, script = f"{ASKING} /bin/sh -s", f"{self.sudo_password}\n{script}"
+        command = [*self.command(), shell]
+        ended = subprocess.run(command, input=script.encode(), capture_output=True, check=False)
+        return ended.stdout.decode(errors="replace").splitlines()
 
     def hang_up(self) -> None:
         self.run("-O", "exit")

@@ -9,7 +9,8 @@ from pyinfra.api import Host, StringCommand
 from pyinfra.api.arguments import CONNECTOR_ARGUMENT_KEYS, pop_global_arguments
 from pyinfra.connectors.util import make_unix_command
 
-from roles.engine.scripts import BUSY_TIMEOUT, script_text
+from roles.agent.limits import BUSY_TIMEOUT
+from roles.engine.scripts import script_text
 from roles.engine.ssh.sudo import CONTROL, as_root, sudo_password
 from roles.engine.ssh.transport import transport_of
 

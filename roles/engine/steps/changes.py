@@ -12,9 +12,10 @@ from pyinfra import logger
 from pyinfra.api import Host, State, operation
 from pyinfra.api.command import FunctionCommand, PyinfraCommand, StringCommand
 
+from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.scripts import BUSY_TIMEOUT, ScriptResult, run_script
+from roles.engine.scripts import ScriptResult, run_script
 from roles.engine.ssh.sudo import reconnect
 from roles.engine.steps.lock import LOST
 from roles.engine.steps.run import LockedRun

@@ -6,14 +6,13 @@ from collections.abc import Callable
 import gevent
 from pyinfra.api import Host, State
 
+from roles.agent.limits import LEASE_SECONDS, RENEW_SECONDS
 from roles.engine.member import Member
 from roles.engine.paths import EnginePaths
 from roles.engine.scripts import ScriptResult, run_script
 from roles.engine.steps.lock import (
     HELD,
-    LEASE_SECONDS,
     LOST,
-    RENEW_SECONDS,
     Lock,
     LockAction,
     new_lock,

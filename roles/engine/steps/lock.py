@@ -14,15 +14,12 @@ from pathlib import Path
 from secrets import token_hex
 from uuid import getnode
 
+from roles.agent.limits import LEASE_SECONDS
+
 # lock.sh prints a lock after these: another run's, a dead run's, one freed by hand.
 HELD, ABANDONED, FREED = "held ", "abandoned ", "freed "
 # Printed by every script that finds the lock missing or held by another run.
 LOST = "lost the deploy lock"
-# Seconds until a lock that isn't renewed is free, and between a run's renewals.
-LEASE_SECONDS = 90
-RENEW_SECONDS = 15
-# After two missed renewals, the hosts end a restart by themselves, because visitors are waiting.
-SILENCE_SECONDS = 40
 
 
 class LockAction(StrEnum):

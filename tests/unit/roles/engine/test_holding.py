@@ -8,10 +8,11 @@ import pytest
 from gevent.event import Event
 from pyinfra.api.host import Host
 
+from roles.agent.limits import LEASE_SECONDS
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps import holding, lock
 from roles.engine.steps.holding import Holding
-from roles.engine.steps.lock import LEASE_SECONDS, LOST, Lease
+from roles.engine.steps.lock import LOST, Lease
 from roles.engine.steps.run import LockedRun
 from tests.unit.doubles.locking_runs import wait_until
 

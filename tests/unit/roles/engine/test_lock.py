@@ -7,15 +7,8 @@ from subprocess import PIPE
 
 import pytest
 
-from roles.engine.steps.lock import (
-    LEASE_SECONDS,
-    RENEW_SECONDS,
-    Lock,
-    is_abandoned,
-    new_lock,
-    read_lock,
-    refusal,
-)
+from roles.agent.limits import LEASE_SECONDS, RENEW_SECONDS
+from roles.engine.steps.lock import Lock, is_abandoned, new_lock, read_lock, refusal
 
 
 @pytest.fixture

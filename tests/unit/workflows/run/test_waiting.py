@@ -7,8 +7,9 @@ from unittest.mock import Mock
 import gevent
 import pytest
 
+from roles.agent.limits import LEASE_SECONDS
 from roles.engine.steps import locking, waiting
-from roles.engine.steps.lock import LEASE_SECONDS, new_lock
+from roles.engine.steps.lock import new_lock
 from tests.unit.doubles.answering_hosts import LockedSite
 from tests.unit.doubles.locking_runs import OTHER, WAITS, WELL, prepared, release, taken, wait_until
 from tests.unit.doubles.role import FRESH_HOST

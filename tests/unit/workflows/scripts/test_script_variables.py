@@ -12,7 +12,7 @@ from roles.app import steps as app
 from roles.app.migrations.migration import Migration
 from roles.baseline import steps as baseline
 from roles.engine.folders import PACKAGES
-from roles.engine.scripts import PART, script_text
+from roles.engine.scripts import AROUND_ENTRY, PART, script_text
 from roles.engine.steps import changes, holding, waiting
 from roles.engine.steps.lock import LockAction, new_lock
 from roles.firewall import steps as firewall
@@ -170,4 +170,5 @@ def test_every_part_is_included_by_a_script() -> None:
         for each in PACKAGES
         for path in each.glob("**/scripts/**/*.sh")
     ]
+    texts += AROUND_ENTRY.values()
     assert {part for text in texts for part in PART.findall(text) if "/parts/" in part} == parts

@@ -1,0 +1,49 @@
+"""Calls an entry point: a module with a function `main(machine, ...)`.
+
+Its other parameters are named tuples. Each field gets the variable of the same name, which the
+control machine has sent, as a `str`, `int` or `bool`.
+"""
+
+import os
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from importlib import import_module
+from typing import Any
+
+from roles.agent.errors import FailedError
+from roles.agent.machine.clock import Clock
+from roles.agent.machine.commands import Commands
+from roles.agent.machine.files import Files
+from roles.agent.machine.machine import Machine, machine_of
+
+
+def inputs_of(main: Callable[..., None]) -> list[Any]:
+    """Return the named tuples that an entry point takes."""
+    return [kind for kind in main.__annotations__.values() if kind not in (Machine, None)]
+
+
+def filled(kind: Any, variables: Mapping[str, str]) -> Any:
+    return kind(*(convert(variables[name]) for name, convert in kind.__annotations__.items()))
+
+
+def call(entry: str, machine: Machine, variables: Mapping[str, str]) -> int:
+    """Run an entry point, such as "steps.slot"; return its exit code."""
+    main = import_module(f"roles.agent.{entry}").main
+    try:
+        main(machine, *(filled(kind, variables) for kind in inputs_of(main)))
+    except (FailedError, OSError) as error:
+        machine.say(str(error))
+        return 1
+    return 0
+
+
+def call_here(entry: str, variables: Mapping[str, str]) -> int:
+    return call(entry, machine_of(Clock(), Files(), Commands(), _print), variables)
+
+
+def _print(line: str) -> None:
+    # A step finishes even if the control machine has disconnected.
+    with suppress(OSError):
+        rest = f"{line}\n".encode(errors="replace")
+        while rest:
+            rest = rest[os.write(1, rest) :]

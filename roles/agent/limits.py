@@ -1,0 +1,29 @@
+"""The limits on which runs, load balancers and app servers must agree. Times are in seconds."""
+
+# Until a lock that isn't renewed is free, and between a run's renewals.
+LEASE_SECONDS = 90
+RENEW_SECONDS = 15
+# After two missed renewals, the hosts end a restart by themselves, because visitors are waiting.
+SILENCE_SECONDS = 40
+# A step waits this long for the last step of a run whose control machine died.
+BUSY_TIMEOUT = 300
+
+# Load balancers and servers must both know the end of `linger` before it comes.
+LEAST_LINGER = 15
+# From the end of `linger`, load balancers hold a slot's requests this long, so that its server can
+# stop it. They wait as long for a server to replace the candidate of a dead run.
+STOP_SECONDS = 6
+# The server begins that restart when the requests are held, or not at all. The rest of
+# STOP_SECONDS is for the stop itself, and for clocks that differ.
+EARLIEST_RESTART, LATEST_RESTART = 1, STOP_SECONDS // 2
+# This close to the end of `linger`, load balancers would take a slot's stop for that restart.
+NO_STOP_SECONDS = 5 * STOP_SECONDS
+# Requests aren't held for longer than this, so older saved sessions may have ended since.
+SAVED_SESSIONS_SECONDS = 15 * 60
+
+# A slot is unhealthy if it has crashed this often within this time.
+MANY_CRASHES, CRASH_SECONDS = 2, 600
+# With less available memory, a host stops its second JVM.
+LEAST_MB = 48
+# Settings change more often than releases, so `keep_releases` doesn't limit the revisions.
+MOST_REVISIONS = 50

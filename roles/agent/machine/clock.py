@@ -1,0 +1,30 @@
+"""Tells the time, and waits."""
+
+import time
+from collections.abc import Callable
+
+POLL_SECONDS = 0.2
+
+
+class Clock:
+    """The host's clock."""
+
+    def now(self) -> float:
+        """Return the Unix time."""
+        return time.time()
+
+    def sleep(self, seconds: float) -> None:
+        time.sleep(seconds)
+
+    def wait_for(self, condition: Callable[[], object], seconds: float) -> bool:
+        """Return whether a condition has become true in time; it is tried at least once."""
+        deadline = self.now() + seconds
+        while True:
+            began = self.now()
+            if condition():
+                return True
+            if self.now() >= deadline:
+                return False
+            # On a slow host, the checks would take CPU time from what they wait for.
+            took = self.now() - began
+            self.sleep(POLL_SECONDS + (3 * took if took >= 0.1 else 0))

@@ -1,0 +1,46 @@
+"""Runs programs."""
+
+import subprocess
+from typing import NamedTuple
+
+from roles.agent.errors import FailedError
+
+# The exit codes that a shell and `timeout` give.
+NOT_FOUND, TIMED_OUT = 127, 124
+
+
+class Ended(NamedTuple):
+    """A program's exit code, and what it has printed."""
+
+    code: int
+    output: bytes = b""
+    errors: bytes = b""
+
+
+class Commands:
+    """The host's programs. Process lists show their arguments, so none may be a secret."""
+
+    def run(self, *command: str, timeout: float | None = None) -> Ended:
+        try:
+            ended = subprocess.run(
+                command, stdin=subprocess.DEVNULL, capture_output=True, timeout=timeout, check=False
+            )
+        except subprocess.TimeoutExpired:
+            return Ended(TIMED_OUT)
+        except OSError as error:
+            return Ended(NOT_FOUND, errors=str(error).encode())
+        return Ended(ended.returncode, ended.stdout, ended.stderr)
+
+    def succeeds(self, *command: str, timeout: float | None = None) -> bool:
+        return self.run(*command, timeout=timeout).code == 0
+
+    def output(self, *command: str) -> str:
+        """Return what a program prints, even if it fails."""
+        return self.run(*command).output.decode(errors="replace").rstrip("\n")
+
+    def require(self, *command: str) -> None:
+        """Run a program; raises FailedError if it fails."""
+        ended = self.run(*command)
+        if ended.code:
+            reason = ended.errors.decode(errors="replace").strip() or f"exit code {ended.code}"
+            raise FailedError(f"`{' '.join(command)}` failed: {reason}")

@@ -1,0 +1,142 @@
+"""Reads and changes files. A file that doesn't exist is no error, unless a change needs it."""
+
+import os
+import shutil
+import stat
+from contextlib import suppress
+from typing import NamedTuple
+
+MISSING = (FileNotFoundError, NotADirectoryError, ProcessLookupError)
+
+
+class Status(NamedTuple):
+    """What `stat` tells of a file; `changed` also counts changes of its name, owner or mode."""
+
+    mode: int
+    inode: int
+    size: int
+    modified: float
+    changed: float
+
+
+def as_text(content: bytes) -> str:
+    """Decode a file so that any bytes can be written back unchanged."""
+    return content.decode(errors="surrogateescape")
+
+
+def as_bytes(text: str) -> bytes:
+    return text.encode(errors="surrogateescape")
+
+
+class Files:
+    """The host's files. All reading goes through the first five methods."""
+
+    def read(self, path: str, start: int = 0, limit: int = -1) -> bytes | None:
+        with suppress(*MISSING), open(path, "rb") as file:
+            if start:
+                file.seek(start)
+            return file.read(limit)
+        return None
+
+    def read_untrusted(self, path: str, limit: int) -> bytes:
+        """Read a file that another user controls: not through a link, and not from a pipe."""
+        with suppress(OSError):
+            descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
+            try:
+                if stat.S_ISREG(os.fstat(descriptor).st_mode):
+                    return os.read(descriptor, limit)
+            finally:
+                os.close(descriptor)
+        return b""
+
+    def status(self, path: str, follow_link: bool = True) -> Status | None:
+        with suppress(*MISSING):
+            found = os.stat(path, follow_symlinks=follow_link)
+            return Status(
+                found.st_mode, found.st_ino, found.st_size, found.st_mtime, found.st_ctime
+            )
+        return None
+
+    def names(self, folder: str) -> list[str]:
+        with suppress(*MISSING):
+            return sorted(os.listdir(folder))
+        return []
+
+    def link_target(self, path: str) -> str:
+        """Return where a link points; "" if there is no link."""
+        with suppress(OSError):
+            return os.readlink(path)
+        return ""
+
+    def text(self, path: str) -> str:
+        return as_text(self.read(path) or b"")
+
+    def line(self, path: str) -> str:
+        """Return a file's first line."""
+        return self.text(path).partition("\n")[0]
+
+    def exists(self, path: str) -> bool:
+        return self.status(path) is not None
+
+    def is_folder(self, path: str) -> bool:
+        """Return whether a path is a folder, and not only a link to one."""
+        status = self.status(path, follow_link=False)
+        return status is not None and stat.S_ISDIR(status.mode)
+
+    def tree(self, folder: str) -> dict[str, bytes | None]:
+        """Return the content of all files in a folder and below, by their relative paths."""
+        found: dict[str, bytes | None] = {}
+        for name in self.names(folder):
+            path = f"{folder}/{name}"
+            if self.is_folder(path):
+                found |= {f"{name}/{inner}": each for inner, each in self.tree(path).items()}
+            else:
+                found[name] = self.read(path)
+        return found
+
+    def write(self, path: str, content: str | bytes, mode: int = 0o600, group: str = "") -> None:
+        """Replace a file atomically. A missing folder is made, for root only."""
+        content = as_bytes(content) if isinstance(content, str) else content
+        new = f"{path}.new"
+        os.makedirs(os.path.dirname(path), mode=0o700, exist_ok=True)
+        self.remove(new)
+        with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
+            file.write(content)
+        self.permit(new, mode, group)
+        # An unchanged file keeps its time: systemd uses it to decide if units need a daemon-reload.
+        if self.read(path) == content:
+            old = os.stat(path)
+            os.utime(new, ns=(old.st_atime_ns, old.st_mtime_ns))
+        os.replace(new, path)
+
+    def link(self, path: str, target: str) -> None:
+        """Replace a file or a symbolic link with a symbolic link, atomically."""
+        self.remove(f"{path}.new")
+        os.symlink(target, f"{path}.new")
+        os.replace(f"{path}.new", path)
+
+    def hard_link(self, path: str, existing: str) -> None:
+        os.link(existing, path, follow_symlinks=False)
+
+    def make_folder(self, path: str, mode: int = 0o755, group: str = "") -> None:
+        os.makedirs(path, mode=mode, exist_ok=True)
+        self.permit(path, mode, group)
+
+    def permit(self, path: str, mode: int, group: str = "") -> None:
+        if group:
+            shutil.chown(path, group=group)
+        os.chmod(path, mode)
+
+    def move(self, source: str, destination: str) -> None:
+        os.replace(source, destination)
+
+    def copy_folder(self, source: str, destination: str) -> None:
+        """Replace a folder with a copy of another, with its modes and times."""
+        self.remove(destination)
+        shutil.copytree(source, destination, symlinks=True)
+
+    def remove(self, *paths: str) -> None:
+        """Delete files, links and whole folders, without following links."""
+        for path in paths:
+            with suppress(*MISSING):
+                (shutil.rmtree if self.is_folder(path) else os.unlink)(path)

@@ -1,0 +1,36 @@
+"""Reads the memory and the processes of the host."""
+
+import re
+from contextlib import suppress
+
+from roles.agent.machine.files import Files
+
+
+class Processes:
+    """The host's /proc. A process may end at any moment, and then has no values."""
+
+    def __init__(self, files: Files) -> None:
+        self._files = files
+
+    def available_mb(self) -> int:
+        return self._megabytes("/proc/meminfo", "MemAvailable")
+
+    def megabytes(self, process: int) -> int:
+        """Return the memory that a process uses."""
+        return self._megabytes(f"/proc/{process}/status", "VmRSS")
+
+    def arguments(self, process: int) -> list[str]:
+        return self._files.text(f"/proc/{process}/cmdline").split("\0")[:-1]
+
+    def environment(self, process: int) -> dict[str, str]:
+        variables = self._files.text(f"/proc/{process}/environ").split("\0")
+        return dict(each.split("=", 1) for each in variables if "=" in each)
+
+    def set_oom_score(self, process: int, score: int) -> None:
+        """If memory runs out, the kernel ends the process with the higher score."""
+        with suppress(OSError), open(f"/proc/{process}/oom_score_adj", "w") as file:
+            file.write(str(score))
+
+    def _megabytes(self, path: str, name: str) -> int:
+        found = re.search(rf"^{name}:\s*(\d+)", self._files.text(path), re.MULTILINE)
+        return int(found[1]) // 1024 if found else 0

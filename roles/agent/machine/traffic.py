@@ -1,0 +1,43 @@
+"""Notices the requests to a port, from the connections that the kernel reports when they end."""
+
+import re
+import subprocess
+from os import set_blocking
+
+from roles.agent.machine.clock import Clock
+
+LOOPBACK = re.compile(rb"127\.0\.0\.1[]:]|\[::1]")
+
+
+class Traffic:
+    """Watches each port from the first question about it, until this process ends."""
+
+    def __init__(self, clock: Clock, counts_loopback: bool) -> None:
+        self._clock, self._counts_loopback = clock, counts_loopback
+        self._watchers: dict[int, subprocess.Popen[bytes]] = {}
+        self._last_request: dict[int, float] = {}
+
+    def idle_seconds(self, port: int) -> float:
+        """Return how long no connection has ended. Ask every few seconds: that reads the news."""
+        watcher = self._watchers.get(port)
+        if watcher is None or watcher.poll() is not None:
+            # A port that nobody has watched must not look idle.
+            self._watchers[port] = _watch(port)
+            self._last_request[port] = self._clock.now()
+        elif self._has_news(watcher):
+            self._last_request[port] = self._clock.now()
+        return self._clock.now() - self._last_request[port]
+
+    def _has_news(self, watcher: "subprocess.Popen[bytes]") -> bool:
+        connections = (watcher.stdout and watcher.stdout.read()) or b""
+        return any(
+            self._counts_loopback or not LOOPBACK.search(each) for each in connections.splitlines()
+        )
+
+
+def _watch(port: int) -> "subprocess.Popen[bytes]":
+    command = ["stdbuf", "-oL", "ss", "-HEtn", f"sport = :{port}"]
+    watcher = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+    if watcher.stdout:
+        set_blocking(watcher.stdout.fileno(), False)
+    return watcher

@@ -1,0 +1,1 @@
+"""Entry points that systemd runs. They act when no run can."""

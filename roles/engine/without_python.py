@@ -1,0 +1,93 @@
+"""Answers the agent's queries about a host that has no Python yet.
+
+Earlier versions of the kit didn't install it, and a status or a plan must not. So the query runs
+on this machine, and each file that it reads or command that it runs is a round trip.
+"""
+
+import shlex
+from base64 import b64decode
+from collections.abc import Callable, Iterator, Mapping, Sequence
+
+from roles.agent.entry import call
+from roles.agent.machine.clock import Clock
+from roles.agent.machine.commands import Commands, Ended
+from roles.agent.machine.files import Files, Status, as_text
+from roles.agent.machine.machine import machine_of
+
+# scripts/parts/agent.sh prints this and the query, in place of the answer.
+UNANSWERED = "without_python "
+# Runs a shell script on the host as root, and returns its lines.
+Shell = Callable[[str], Sequence[str]]
+
+
+def answered(lines: Sequence[str], variables: Mapping[str, str], shell: Shell) -> Iterator[str]:
+    """Yield a script's lines, with the answers to its unanswered queries.
+
+    Raises ConnectionError if a query can't be answered.
+    """
+    for line in lines:
+        if not line.startswith(UNANSWERED):
+            yield line
+            continue
+        commands, answer = _Commands(shell), list[str]()
+        machine = machine_of(_Clock(commands), _Files(commands), commands, answer.append)
+        if call(line.removeprefix(UNANSWERED), machine, variables):
+            raise ConnectionError(answer[-1])
+        yield from answer
+
+
+class _Commands(Commands):
+    def __init__(self, shell: Shell) -> None:
+        self._shell = shell
+
+    def run(self, *command: str, timeout: float | None = None) -> Ended:
+        limited = ("timeout", str(timeout), *command) if timeout else command
+        script = (
+            f"{{ {shlex.join(limited)} </dev/null 2>/dev/null; printf ' %s' $?; }} | base64 -w 0"
+        )
+        lines = self._shell(f"echo ended $({script})")
+        encoded = next((each[6:] for each in lines if each.startswith("ended ")), None)
+        if encoded is None:
+            raise ConnectionError(f"no answer to `{command[0]}`")
+        output, _, code = b64decode(encoded).rpartition(b" ")
+        return Ended(int(code), output)
+
+
+class _Clock(Clock):
+    def __init__(self, commands: Commands) -> None:
+        self._commands = commands
+
+    def now(self) -> float:
+        return float(self._commands.output("date", "+%s.%N"))
+
+
+class _Files(Files):
+    def __init__(self, commands: Commands) -> None:
+        self._commands = commands
+
+    def read(self, path: str, start: int = 0, limit: int = -1) -> bytes | None:
+        count = [f"count={limit}"] if limit >= 0 else []
+        options = ("bs=64K", "iflag=skip_bytes,count_bytes", f"skip={start}", *count)
+        ended = self._commands.run("dd", f"if={path}", *options)
+        return None if ended.code else ended.output
+
+    def read_untrusted(self, path: str, limit: int) -> bytes:
+        options = (f"bs={limit}", "count=1", "iflag=nofollow,nonblock")
+        return self._commands.run("dd", f"if={path}", *options).output
+
+    def status(self, path: str, follow_link: bool = True) -> Status | None:
+        found = self._commands.output(
+            "stat", "-Lc" if follow_link else "-c", "%f %i %s %Y %Z", path
+        )
+        if not found:
+            return None
+        mode, inode, size, modified, changed = found.split()
+        return Status(int(mode, 16), int(inode), int(size), float(modified), float(changed))
+
+    def names(self, folder: str) -> list[str]:
+        options = ("-mindepth", "1", "-maxdepth", "1", "-printf", r"%f\0")
+        found = self._commands.run("find", f"{folder}/", *options).output
+        return sorted(as_text(found).split("\0")[:-1])
+
+    def link_target(self, path: str) -> str:
+        return self._commands.output("readlink", path)
