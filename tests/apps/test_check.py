@@ -54,7 +54,8 @@ def test_sample_app_has_no_problem():
 
 @pytest.mark.thorough
 def test_app_gets_its_files_and_its_env_file(tmp_path):
-    (tmp_path / "app.env").write_text("PROFILE=redirect\n")
+    # The report masks the env file's values, so this one must not occur in the expected finding.
+    (tmp_path / "app.env").write_text("PROFILE=redirect,unused\n")
     (tmp_path / "own.yml").write_text("spring.profiles.include: ${PROFILE}\n")
     files = json.dumps({"application.yml": str(tmp_path / "own.yml")})
     report = check(FAULTS, NOTES, f"app_files={files}", f"app_env_file={tmp_path}/app.env")
