@@ -74,7 +74,10 @@
           <archive>
             <addMavenDescriptor>false</addMavenDescriptor>
             <manifest><addDefaultEntries>false</addDefaultEntries></manifest>
-            <manifestEntries><Sources>${sources.checksum}</Sources></manifestEntries>
+            <manifestEntries>
+              <Sources>${sources.checksum}</Sources>
+              <Build-Jdk-Spec>${java.specification.version}</Build-Jdk-Spec>
+            </manifestEntries>
           </archive>
         </configuration>
         <executions>

@@ -20,10 +20,14 @@ def sources_checksum() -> str:
     return checksum.hexdigest()[:32]
 
 
+def build_command(folder: Path) -> list[str]:
+    """Return the command that tests the sources in a folder, and builds them into its target/."""
+    options = ["--file", str(folder / "pom.xml"), f"-Dsources.checksum={sources_checksum()}"]
+    return [str(PROJECT / "setup/maven.sh"), *options, "clean", "package"]
+
+
 def build() -> None:
-    options = [f"-Dsources.checksum={sources_checksum()}", "-Dmaven.test.skip"]
-    maven = [str(PROJECT / "setup/maven.sh"), "--file", str(SOURCES / "pom.xml"), *options]
-    if status := subprocess.call([*maven, "clean", "package"]):
+    if status := subprocess.call(build_command(SOURCES)):
         raise SystemExit(status)
     for name, built in BUILT_AS.items():
         shutil.copyfile(SOURCES / "target" / built, COMMITTED / name)

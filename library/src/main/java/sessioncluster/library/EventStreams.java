@@ -28,9 +28,12 @@ final class EventStreams {
         this.nanoseconds = nanoseconds;
     }
 
-    /** Takes any asynchronous request, because its content type may not be known yet. */
+    /** Takes any asynchronous GET, because its content type may not be known yet. Browsers repeat no other method. */
     void add(Request request, Response response) {
-        open.computeIfAbsent(request.getAsyncContextInternal(), any -> new Open(request, response));
+        AsyncContextImpl async = request.getAsyncContextInternal();
+        if (async != null && "GET".equals(request.getMethod())) {
+            open.computeIfAbsent(async, any -> new Open(request, response));
+        }
     }
 
     synchronized void beginShutdown() {
@@ -59,7 +62,7 @@ final class EventStreams {
         Open(Request request, Response response) {
             this.request = request;
             this.response = response;
-            asksForEvents = "GET".equals(request.getMethod()) && EVENTS.equals(request.getHeader("Accept"));
+            asksForEvents = EVENTS.equals(request.getHeader("Accept"));
             written = response.getContentWritten();
         }
 

@@ -52,6 +52,9 @@ final class Report {
     }
 
     private void keepWriting() {
+        if (file.isEmpty()) {
+            return;
+        }
         Tasks.attempt(WRITE, this::write);
         if (!isRepeated) {
             isRepeated = true;
@@ -66,7 +69,7 @@ final class Report {
             Tasks.say("the number of sessions is unknown, because " + reason.get());
         }
         Optional<String> text = reason.map(why -> "hidden " + why + "\n").or(counts);
-        if (file.isPresent() && text.isPresent()) {
+        if (text.isPresent()) {
             replace(file.get(), text.get());
         }
     }

@@ -35,7 +35,8 @@ final class Slot {
     /** The only way in which the library fails a start. The kit then returns to the release that saved them. */
     void requireLoaded(long sessions) {
         long required = variable("SLOT_MUST_LOAD").filter(text -> text.matches("\\d{1,18}")).map(Long::valueOf).orElse(0L);
-        if (sessions < required) {
+        // Tomcat's sessions are of no use to a release that keeps its own elsewhere.
+        if ((report.hidden().isPresent() ? 0 : sessions) < required) {
             throw new IllegalStateException("This release cannot load the saved sessions");
         }
     }

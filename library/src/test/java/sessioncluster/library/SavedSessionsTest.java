@@ -1,0 +1,94 @@
+package sessioncluster.library;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import javax.servlet.http.HttpSession;
+import org.apache.catalina.LifecycleException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.core.NestedExceptionUtils;
+
+class SavedSessionsTest {
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void sessionsSurviveARestartButNotACrash() throws Exception {
+        String id = saveSessionWith("cart");
+        assertTrue(id.endsWith(".blue1"));
+        assertEquals("saved 1\ndamaged 0\n", Files.readString(folder.resolve("SESSIONS.count")));
+        try (App app = new App(folder)) {
+            app.variables.put("SLOT_MUST_LOAD", "1");
+            assertEquals("cart", app.startWithLibrary().session(id).getAttribute("value"));
+            assertEquals("loaded 1\nlive 1\nexpired 0\nunsaveable 0\n", app.read("report"));
+            assertNothingSaved();
+        }
+    }
+
+    @Test
+    void unserializableFieldCostsOnlyItsAttribute() throws Exception {
+        String damaged;
+        String whole;
+        try (App app = new App(folder).startWithLibrary()) {
+            HttpSession session = app.sessionWith(new ArrayList<>(List.of(new Object())));
+            session.setAttribute("login", "ada");
+            damaged = session.getId();
+            whole = app.sessionWith("cart").getId();
+        }
+        assertEquals("saved 2\ndamaged 1\n", Files.readString(folder.resolve("SESSIONS.count")));
+        try (App app = new App(folder).startWithLibrary()) {
+            assertEquals("cart", app.session(whole).getAttribute("value"));
+            assertEquals("ada", app.session(damaged).getAttribute("login"));
+            assertNull(app.session(damaged).getAttribute("value"));
+        }
+    }
+
+    @Test
+    void noSessionsAreCountedAsZero() throws Exception {
+        new App(folder).startWithLibrary().close();
+        assertEquals("saved 0\ndamaged 0\n", Files.readString(folder.resolve("SESSIONS.count")));
+    }
+
+    @Test
+    void releaseThatTurnsSavingOffStillLoads() throws Exception {
+        saveSessionWith("cart");
+        try (App app = new App(folder)) {
+            app.properties.put("server.servlet.session.persistent", "false");
+            assertEquals("loaded 1\nlive 1\nexpired 0\n", app.startWithLibrary().read("report"));
+        }
+        assertNothingSaved();
+    }
+
+    @Test
+    void unreadableFileFailsOnlyAStartThatMustLoadIt() throws Exception {
+        Files.writeString(folder.resolve("SESSIONS.ser"), "no sessions");
+        try (App app = new App(folder).startWithLibrary()) {
+            assertTrue(app.read("report").startsWith("loaded 0\n"));
+        }
+        try (App app = new App(folder)) {
+            app.variables.put("SLOT_MUST_LOAD", "1");
+            Throwable failure = assertThrows(LifecycleException.class, app::startWithLibrary);
+            assertEquals("This release cannot load the saved sessions", NestedExceptionUtils.getRootCause(failure).getMessage());
+        }
+    }
+
+    private String saveSessionWith(Object value) throws Exception {
+        try (App app = new App(folder).startWithLibrary()) {
+            return app.sessionWith(value).getId();
+        }
+    }
+
+    private void assertNothingSaved() {
+        assertFalse(Files.exists(folder.resolve("SESSIONS.ser")));
+        assertFalse(Files.exists(folder.resolve("SESSIONS.count")));
+    }
+}

@@ -1,0 +1,59 @@
+package sessioncluster.library;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.web.server.WebServerFactory;
+import org.springframework.context.support.GenericApplicationContext;
+
+class SlotTest {
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void unknownVersionHidesTheSessionsInsteadOfFailing() throws Exception {
+        Slot slot = new Slot(Map.of("SLOT_REPORT", folder.resolve("report").toString()));
+        assertFalse(slot.attempt("watch Tomcat 99", () -> {
+            throw new NoSuchMethodError();
+        }));
+        assertEquals("hidden the library cannot watch Tomcat 99\n", Files.readString(folder.resolve("report")));
+    }
+
+    @Test
+    void hiddenSessionsDoNotCountAsLoaded() {
+        Slot slot = new Slot(Map.of("SLOT_MUST_LOAD", "2"));
+        slot.requireLoaded(2);
+        assertThrows(IllegalStateException.class, () -> slot.requireLoaded(1));
+        slot.report.hide("Shiro keeps the sessions");
+        assertThrows(IllegalStateException.class, () -> slot.requireLoaded(2));
+    }
+
+    @Test
+    void unknownWebServerHidesTheSessions() {
+        Slot slot = new Slot(Map.of());
+        new SpringHooks(slot, new GenericApplicationContext()).postProcessAfterInitialization(new Other(), "server");
+        assertEquals(Optional.of("the app uses SlotTest.Other"), slot.report.hidden());
+    }
+
+    @Test
+    void noBeanIsAdded() {
+        try (GenericApplicationContext with = new GenericApplicationContext();
+                GenericApplicationContext without = new GenericApplicationContext()) {
+            new Start().initialize(with);
+            with.refresh();
+            without.refresh();
+            assertEquals(without.getBeansOfType(Object.class).keySet(), with.getBeansOfType(Object.class).keySet());
+        }
+    }
+
+    private static final class Other implements WebServerFactory {
+    }
+}
