@@ -1,17 +1,20 @@
-"""pyinfra's internals that the kit replaces or relies on, because pyinfra has no hooks for them.
+"""All patches of pyinfra and paramiko, and the private parts of them that the kit uses.
 
-Written for pyinfra 3.10. test_pyinfra_internals.py fails if pyinfra changes them.
+Written for pyinfra 3.10. test_pyinfra_internals.py fails if pyinfra changes them, or if another
+module patches one of the two.
 """
 
 import importlib
 import sys
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cache, partial
 from inspect import Traceback
 from types import FrameType
 from typing import Any, NoReturn
 
+from paramiko import PKey, Transport
 from pyinfra.api import Host
+from pyinfra.api.command import PyinfraCommand
 from pyinfra.api.state import BaseStateCallback, State, StateStage
 
 Stage = Callable[[StateStage], None]
@@ -34,7 +37,10 @@ class RunCallbacks(_BaseCallbacks):  # type: ignore[misc]
 
 
 def replace_stages(state: State, replace: Callable[[Stage], Stage]) -> None:
-    """Replace the function that starts each stage of a run; `replace` gets the current one."""
+    """Replace the function that starts each stage of a run; `replace` gets the current one.
+
+    pyinfra has no callback for stages.
+    """
     replaced: Any = state
     replaced.set_stage = replace(state.set_stage)
 
@@ -65,10 +71,65 @@ def keep_failed_hosts(state: State) -> None:
 
 
 def replace_failing(state: State, fail: Callable[[Callable[[], None]], None]) -> None:
-    """Wrap the call that marks hosts as failed, and raises PyinfraError to end the run."""
+    """Wrap the call that marks hosts as failed, and raises PyinfraError to end the run.
+
+    That error doesn't say which hosts have failed, or why.
+    """
     replaced: Any = state
     fail_hosts = state.fail_hosts
     replaced.fail_hosts = lambda *hosts, **count: fail(partial(fail_hosts, *hosts, **count))
+
+
+def on_failed_hosts(state: State, stop: Callable[[State], bool]) -> None:
+    """Call `stop` after a step in which hosts failed; pyinfra would ask whether to continue."""
+    state.should_raise_failed_hosts = stop
+
+
+def limit_hosts(state: State, hosts: list[Host]) -> None:
+    """Connect and change only these hosts; pyinfra takes such a list only from --limit."""
+    state.limit_hosts = hosts
+
+
+def skip_steps(host: Host) -> None:
+    """Skip all steps of a host; pyinfra would evaluate each again, and find later changes."""
+    for each in host.state.ops[host].values():
+        each.command_generator = lambda: iter(())
+
+
+def commands_of(operation: Any, **arguments: Any) -> Iterable[str | PyinfraCommand]:
+    """Return an operation's commands; calling the operation would run them without the lock."""
+    commands: Iterable[str | PyinfraCommand] = operation._inner(**arguments)
+    return commands
+
+
+def wrap_shell_commands(connector: Any, wrap: Callable[..., Any]) -> None:
+    """Run a connector's commands through `wrap`, which first gets the connector's own method.
+
+    pyinfra would put sudo's password into the command, where process lists show it.
+    """
+    connector.run_shell_command = partial(wrap, connector.run_shell_command)
+
+
+def replace_connector(host: Host, connector: Any) -> None:
+    """Use another connection; pyinfra can't try a new one without closing the one that works."""
+    host.connector = connector
+
+
+def transport_of(host: Host) -> Transport:
+    """Return a host's SSH connection; pyinfra has no way to stream data or to forward a port."""
+    connector: Any = host.connector
+    transport: Transport = connector.client.get_transport()
+    return transport
+
+
+def send_files_by_scp(host: Host) -> None:
+    """Use scp for a host without SFTP; pyinfra chooses before the kit can ask the host."""
+    host.connector.data["ssh_file_transfer_protocol"] = "scp"
+
+
+def supply_private_key(state: State, file: str, key: PKey) -> None:
+    """Fill pyinfra's cache of keys, for a file that it can't read itself."""
+    state.private_keys[file] = key
 
 
 def replace_execution(execute: Callable[[Callable[[], Any], Host], Any]) -> None:
@@ -81,7 +142,10 @@ def replace_execution(execute: Callable[[Callable[[], Any], Host], Any]) -> None
 
 
 def accept_any_text() -> None:
-    """Replace what isn't UTF-8 in a host's output, and print any value of an inventory as JSON."""
+    """Replace what isn't UTF-8 in a host's output, and print any value of an inventory as JSON.
+
+    Otherwise paramiko and pyinfra end the run with a traceback.
+    """
     _module("paramiko.file").u = lambda line: line.decode(errors="replace")
     prints = _module("pyinfra_cli.prints")
     encode = prints.json_encode
@@ -104,6 +168,7 @@ def set_default_ssh_configuration() -> None:
 
 
 def replace_password_prompt(refuse: Callable[[str], NoReturn]) -> None:
+    """Replace the question for sudo's password, which pyinfra asks even if nobody can answer."""
     _module("pyinfra.connectors.util").getpass = refuse
 
 
@@ -116,7 +181,8 @@ def replace_readers(
 ) -> None:
     """Replace how pyinfra reads inventories, group_data, --data and SSH's files.
 
-    `override_data` gets the items of --data as typed, and the options for the SSH login.
+    Its own readers ignore unknown files, turn texts into numbers, and fail on valid lines of SSH's
+    files. `override_data` gets the items of --data as typed, and the options for the SSH login.
     """
     command_line, inventory = _module("pyinfra_cli.cli"), _module("pyinfra_cli.inventory")
     client = _module("pyinfra.connectors.sshuserclient.client")

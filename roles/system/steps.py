@@ -10,6 +10,7 @@ from pyinfra.operations import apt
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
+from roles.engine.pyinfra_internals import commands_of
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import Commands, change, script_step, step, steps
 from roles.engine.steps.run import RoleRun
@@ -68,7 +69,8 @@ def install(run: SystemRun, packages: list[str], services: Collection[str]) -> C
     yield FunctionCommand(refresh, (run,), {})
     yield from steps(
         run,
-        apt.packages._inner(
+        commands_of(
+            apt.packages,
             packages=packages,
             no_recommends=True,
             # Another process may have started to use dpkg.

@@ -9,8 +9,8 @@ from pyinfra.api.state import State, StateStage
 from roles.app.java import choose_java, java_error
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
+from roles.engine.pyinfra_internals import send_files_by_scp, transport_of
 from roles.engine.scripts import script_file, script_text
-from roles.engine.ssh.transport import send_files_by_scp, transport_of
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.once import once
 from roles.firewall.plan import has_firewall, lockout_error

@@ -8,6 +8,7 @@ from pyinfra.api import Inventory
 from pyinfra.api.state import State
 
 from roles.engine.errors import RefusedError
+from roles.engine.pyinfra_internals import limit_hosts
 from session_cluster.startup.inputs import validate_cluster
 
 
@@ -39,13 +40,9 @@ def left_out(inventory: Inventory) -> list[str]:
 
 def exclude_hosts(state: State) -> None:
     """Exclude the hosts of `without` from connections and steps."""
-    # pyinfra skips hosts that aren't on this list, which it only has with --limit.
     if names := left_out(state.inventory):
-        state.limit_hosts = [
-            host
-            for host in state.inventory
-            if host.name not in names and state.is_host_in_limit(host)
-        ]
+        chosen = filter(state.is_host_in_limit, state.inventory)
+        limit_hosts(state, [host for host in chosen if host.name not in names])
 
 
 def select_hosts(state: State, limit: Sequence[str], needs_all: bool) -> None:

@@ -12,7 +12,7 @@ from time import monotonic
 import httpx
 
 from roles.engine.member import Member
-from roles.engine.ssh.transport import transport_of
+from roles.engine.pyinfra_internals import transport_of
 from session_cluster.cluster.journey import StartPage, may_have_session
 from session_cluster.cluster.secrets import journey_secrets
 from session_cluster.reports.record import record_of

@@ -9,6 +9,7 @@ from pyinfra.api.exceptions import PyinfraError
 from pyinfra.connectors.ssh_util import get_private_key
 
 from roles.engine.errors import RefusedError
+from roles.engine.pyinfra_internals import supply_private_key
 from roles.engine.ssh.login_keys import read_special_key
 from roles.engine.ssh.route import SSH_PORT, Route, Stop, read_route
 
@@ -136,9 +137,8 @@ def refuse_unusable_keys(state: State) -> None:
         if not key or not state.is_host_in_limit(host):
             continue
         try:
-            # pyinfra looks here before it reads a file.
             if key not in state.private_keys and (found := read_special_key(key, password)):
-                state.private_keys[key] = found
+                supply_private_key(state, key, found)
             get_private_key(state, key, password)
         except (PyinfraError, OSError, ValueError, EOFError) as error:
             raise RefusedError(

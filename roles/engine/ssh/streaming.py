@@ -10,9 +10,9 @@ from pyinfra.api.arguments import CONNECTOR_ARGUMENT_KEYS, pop_global_arguments
 from pyinfra.connectors.util import make_unix_command
 
 from roles.agent.limits import BUSY_TIMEOUT
+from roles.engine.pyinfra_internals import transport_of
 from roles.engine.scripts import script_text
 from roles.engine.ssh.sudo import CONTROL, as_root, sudo_password
-from roles.engine.ssh.transport import transport_of
 
 # How long a host may be silent, in seconds, for example while it writes a snapshot.
 SILENCE = 2 * BUSY_TIMEOUT

@@ -14,7 +14,12 @@ from pyinfra.api.exceptions import ConnectError
 from pyinfra.connectors.util import CommandOutput, make_unix_command
 
 from roles.engine.errors import RefusedError
-from roles.engine.pyinfra_internals import RunCallbacks, replace_password_prompt
+from roles.engine.pyinfra_internals import (
+    RunCallbacks,
+    replace_connector,
+    replace_password_prompt,
+    wrap_shell_commands,
+)
 from roles.engine.scripts import SudoAsksError
 from roles.engine.text_files import is_one_line
 
@@ -90,12 +95,12 @@ class SudoPasswords(RunCallbacks):
 
 
 def pass_sudo_password(connector: Any, password: str | None) -> None:
-    connector.run_shell_command = partial(_run, connector.run_shell_command, password)
+    wrap_shell_commands(connector, partial(_run, password))
 
 
 def _run(
-    run_shell_command: Any,
     configured: str | None,
+    run_shell_command: Any,
     command: StringCommand,
     print_output: bool = False,
     print_input: bool = False,
@@ -138,5 +143,5 @@ def reconnect(host: Host) -> str | None:
         return str(error)
     pass_sudo_password(connector, sudo_password(host.name, host.data.dict()))
     host.connector_data.setdefault(BEFORE, []).append(before)
-    host.connector = connector
+    replace_connector(host, connector)
     return None

@@ -6,7 +6,6 @@ import socket
 from typing import Any
 
 from paramiko import Channel, ProxyCommand, Transport
-from pyinfra.api import Host
 
 Connection = socket.socket | Channel | ProxyCommand
 
@@ -45,15 +44,3 @@ def prompt_transport(connection: Connection, **options: Any) -> Transport:
     if isinstance(connection, ProxyCommand):
         connection = EndingCommand(connection)
     return Transport(connection, **options)
-
-
-def send_files_by_scp(host: Host) -> None:
-    """Use scp for a host whose sshd has no SFTP."""
-    host.connector.data["ssh_file_transfer_protocol"] = "scp"
-
-
-def transport_of(host: Host) -> Transport:
-    """Return a host's SSH connection, to open more channels."""
-    client: Any = host.connector
-    transport: Transport = client.client.get_transport()
-    return transport

@@ -15,6 +15,7 @@ from pyinfra.api.command import FunctionCommand, PyinfraCommand, StringCommand
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
+from roles.engine.pyinfra_internals import commands_of
 from roles.engine.scripts import ScriptResult, run_script
 from roles.engine.ssh.sudo import reconnect
 from roles.engine.steps.lock import LOST
@@ -156,7 +157,7 @@ def under_lock(
     run.
     """
     if is_due():
-        yield from steps(run, prepare._inner(**arguments))
+        yield from steps(run, commands_of(prepare, **arguments))
 
 
 def trial_place(change_name: str) -> str:

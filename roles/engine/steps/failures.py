@@ -15,6 +15,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_internals import (
     before_connecting,
     keep_failed_hosts,
+    on_failed_hosts,
     set_default_ssh_configuration,
 )
 from roles.engine.ssh.advice import (
@@ -79,7 +80,7 @@ def _watch_connections(
         # Only runs without the kit's scripts may ask questions, and only on a terminal.
         if validate or not can_ask():
             # Without -y, pyinfra has replaced it by a question since config.py ran.
-            state.should_raise_failed_hosts = stop_run
+            on_failed_hosts(state, stop_run)
             refuse_password_prompts()
         passwords = SudoPasswords(_sudo_passwords(state))
         for watcher in (ConnectionErrors(), passwords, *watchers):
@@ -113,7 +114,7 @@ def stop_at_failures(state: State, validate: Validate | None = None) -> None:
     `validate` checks the inventory before any host is connected. Raises RefusedError if a host has
     already failed.
     """
-    state.should_raise_failed_hosts = stop_run
+    on_failed_hosts(state, stop_run)
     if not state.initialised:
         _watch_connections(state, validate, NoHostReached())
     elif state.failed_hosts:

@@ -8,7 +8,7 @@ from pyinfra.api.state import State, StateStage
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.pyinfra_internals import RunCallbacks
+from roles.engine.pyinfra_internals import RunCallbacks, on_failed_hosts, skip_steps
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.failures import stop_run
 from roles.engine.steps.holding import Holding
@@ -50,12 +50,6 @@ class DueSteps:
             return True
 
 
-def skip_steps(of: Host) -> None:
-    """Skip all steps of a host, even if something has changed there since it was read."""
-    for each in of.state.ops[of].values():
-        each.command_generator = lambda: iter(())
-
-
 class ReleaseOnFailure(RunCallbacks):
     """Releases the lock of a run that fails.
 
@@ -95,7 +89,7 @@ def _holding_of(run: LockedRun) -> Holding:
     holding = Holding(run)
     release = ReleaseOnFailure(holding)
     run.inventory.state.add_callback_handler(release)
-    run.inventory.state.should_raise_failed_hosts = release.stop
+    on_failed_hosts(run.inventory.state, release.stop)
     return holding
 
 

@@ -1,15 +1,18 @@
 """pyinfra's internals that the kit relies on are still as expected."""
 
+import ast
 import inspect
 import json
 import subprocess
 import sys
 from importlib.metadata import version
+from pathlib import Path
 
 import pytest
 from pyinfra.api.state import BaseStateCallback
 
 from roles.engine import pyinfra_internals
+from roles.engine.folders import KIT, PACKAGES
 from roles.engine.pyinfra_internals import RunCallbacks
 
 # Functions that the kit replaces or calls, with their parameters.
@@ -79,3 +82,50 @@ def test_callback_has_the_expected_parameters(callback: str) -> None:
 def test_module_docstring_names_the_installed_pyinfra_version() -> None:
     major_and_minor = ".".join(version("pyinfra").split(".")[:2])
     assert f"Written for pyinfra {major_and_minor}." in str(pyinfra_internals.__doc__)
+
+
+# The names that the kit gives to pyinfra's objects.
+OBJECTS = {"state", "host", "connector", "inventory"}
+# These are meant to be written to.
+OPEN_TO_USERS = {"config", "connector_data"}
+
+
+def patches_in(source):
+    """Yield the assignments to pyinfra's or paramiko's objects, and uses of their private parts."""
+    nodes = list(ast.walk(ast.parse(source)))
+    imported = {
+        (alias.asname or alias.name).partition(".")[0]
+        for node in nodes
+        if isinstance(node, ast.Import | ast.ImportFrom)
+        for alias in node.names
+        if (getattr(node, "module", None) or alias.name).startswith(("pyinfra", "paramiko"))
+    }
+    for node in nodes:
+        if not isinstance(node, ast.Attribute | ast.Subscript):
+            continue
+        text = ast.unparse(node)
+        names = text.partition("[")[0].split(".")
+        is_theirs = names[0] in imported or not OBJECTS.isdisjoint(names[:-1])
+        is_written = isinstance(node.ctx, ast.Store) and OPEN_TO_USERS.isdisjoint(names)
+        is_private = names[-1].startswith("_") and not names[-1].endswith("__")
+        if is_theirs and (is_written or is_private):
+            yield text
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "run.inventory.state.fail_hosts = stop",
+        "host.connector.data['ssh_port'] = 22",
+        "import paramiko.file\nparamiko.file.u = str",
+        "from pyinfra.operations import apt\napt.packages._inner()",
+    ],
+)
+def test_patch_is_recognized(source):
+    assert len(list(patches_in(source))) == 1
+
+
+def test_no_other_module_patches_pyinfra_or_paramiko():
+    files = {*KIT.glob("*.py"), *(file for folder in PACKAGES for file in folder.rglob("*.py"))}
+    others = files - {Path(pyinfra_internals.__file__)}
+    assert {(file, text) for file in others for text in patches_in(file.read_text())} == set()
