@@ -1,20 +1,26 @@
-"""Test slot.xml and a slot's variables with real versions of Spring Boot and real web servers."""
+"""Test the Java library with real versions of Spring Boot and real web servers."""
 
+import subprocess
 from shutil import copy
 from zipfile import ZipFile
 
+import httpx
 import pytest
 
 from lab.topology import PROJECT
-from tests.apps.local_slot import SLOT_ID, LocalSlot
+from tests.apps.local_app import local_app
+from tests.apps.local_slot import LOADER, SLOT_ID, LocalSlot
 from tests.apps.old_boot import notes
 from tests.lab.mirror import JAR as MIRROR
+from tests.lab.releases import as_war
+from tests.lab.rig import JAR_BOOT3
 
 pytestmark = pytest.mark.thorough
 EXTRA, EXTRA_CLASS = "kit.extra.Extra", "BOOT-INF/classes/kit/extra/Extra.class"
 DEFAULT_BEANS = "[list] {map=1}"
-NESTED_SOURCES = {"spring": {"main": {"sources": [EXTRA]}}}
 PERSISTENT = "server.servlet.session.persistent"
+SHIRO = PROJECT / "tests/apps/logins/target/logins.jar"
+OWN_SHIRO_SESSIONS = {"shiro.userNativeSessionManager": True}
 
 
 @pytest.fixture
@@ -23,59 +29,120 @@ def slot(tmp_path):
 
 
 def app(folder, boot, properties=""):
-    """Return an app for Boot 2.7 or 4 that has the class Extra, and these properties."""
-    jar = notes(folder, "2.7")
-    if boot == "4":
-        with (
-            ZipFile(jar) as old,
-            ZipFile(jar := copy(PROJECT / MIRROR, folder / "4.jar"), "a") as new,
-        ):
+    """Return an app for a version of Boot that has the class Extra, and these properties."""
+    if boot in ("2.7", "3.1"):
+        jar = notes(folder, boot)
+    else:
+        jar = copy(PROJECT / {"3.5": JAR_BOOT3, "4": MIRROR}[boot], folder / f"{boot}.jar")
+        with ZipFile(notes(folder, "2.7")) as old, ZipFile(jar, "a") as new:
             new.writestr(EXTRA_CLASS, old.read(EXTRA_CLASS))
     with ZipFile(jar, "a") as archive:
         archive.writestr("BOOT-INF/classes/application.properties", properties)
     return jar
 
 
-@pytest.mark.parametrize("boot", ["2.7", "4"])
-def test_app_keeps_its_own_sources_default_beans_and_sessions(slot, tmp_path, boot):
-    jar = app(tmp_path, boot, f"spring.main.sources={EXTRA}\n{PERSISTENT}=false")
-    with slot.running(jar, spring_properties={"shop": {"cart": {"persistent": True}}}) as client:
+def counts(loaded, live, unsaveable):
+    return f"loaded {loaded}", f"live {live}", "expired 0", f"unsaveable {unsaveable}"
+
+
+@pytest.mark.parametrize("boot", ["2.7", "3.1", "3.5", "4"])
+def test_session_of_a_jar_goes_on_in_a_war(slot, tmp_path, boot):
+    jar, war = app(tmp_path, boot, f"spring.main.sources={EXTRA}"), tmp_path / "app.war"
+    as_war(war, jar=jar)
+    with slot.running(jar) as client:
+        assert client.get("/extra").text == DEFAULT_BEANS
+        session = client.cookies["JSESSIONID"]
+        assert session.endswith(f".{SLOT_ID}")
+        slot.await_report(*counts(loaded=0, live=1, unsaveable=1))
+    assert slot.count == ["saved 1", "damaged 1"]
+    slot.hand_over()
+    with slot.running(war, must_load=1) as client:
+        slot.await_report(*counts(loaded=1, live=1, unsaveable=0))
+        assert client.get("/extra").text == DEFAULT_BEANS
+        assert client.cookies["JSESSIONID"] == session
+    assert "session-cluster: cannot" not in slot.log
+
+
+def test_unpacked_jar_keeps_sessions_whatever_the_app_says_about_saving(slot, tmp_path):
+    """A JAR's `false` is meant for development, and each slot has its own folder."""
+    jar = app(tmp_path, "4", f"{PERSISTENT}=false")
+    extract = ["-Djarmode=tools", "-jar", jar, "extract", "--destination", tmp_path / "unpacked"]
+    subprocess.run(["java", *extract], check=True)
+    unpacked = tmp_path / "unpacked" / jar.name
+    with slot.running(
+        jar,
+        unpacked=unpacked,
+    ) as client:
         client.post("/", data={"text": "my cart"})
-        assert client.cookies["JSESSIONID"].endswith(SLOT_ID)
-        slot.await_report("0 1 0 0 true")
+    assert slot.count == ["saved 1", "damaged 0"]
     slot.hand_over()
     own = {PERSISTENT: True, "server.servlet.session.store-dir": str(tmp_path)}
-    options = f"-Dspring.main.sources={EXTRA}"
-    with slot.running(jar, must_load=1, spring_properties=own, app_java_opts=options) as client:
+    with slot.running(jar, must_load=1, unpacked=unpacked, spring_properties=own) as client:
         assert "my cart" in client.get("/").text
-        assert client.get("/extra").text == DEFAULT_BEANS
-        slot.await_report("1 1 0 1 true")
-    assert (slot.sessions / "SESSIONS.ser").exists()
+    assert slot.count == ["saved 1", "damaged 0"]
+
+
+def test_actuators_own_port_is_no_second_web_server(slot, tmp_path):
+    with slot.running(app(tmp_path, "4"), app_java_opts="-Dmanagement.server.port=0") as client:
+        slot.await_line("Started Mirror")
+        client.post("/", data={"text": "my cart"})
+        slot.await_report(*counts(loaded=0, live=1, unsaveable=0))
+    assert slot.log.count("Tomcat started on port") == 2
+    assert slot.count == ["saved 1", "damaged 0"]
 
 
 def test_release_that_turns_saving_off_loads_what_was_saved_and_says_so(slot, tmp_path):
     jar = app(tmp_path, "2.7")
-    with slot.running(jar, spring_properties={"shop.domain.sources": "a"}) as client:
+    with slot.running(jar) as client:
         client.post("/", data={"text": "my cart"})
-        slot.await_report("0 1 0 0 true")
     slot.hand_over()
     with slot.running(jar, app_environment={"SERVER_SERVLET_SESSION_PERSISTENT": "off"}) as client:
         assert "my cart" in client.get("/").text
-        slot.await_report("1 1 0 0 false")
+        slot.await_report("loaded 1", "live 1", "expired 0")
     assert not any(slot.sessions.iterdir())
 
 
-def test_revision_of_an_earlier_kit_keeps_its_own_sources(slot, tmp_path):
-    with slot.running(
-        app(tmp_path, "2.7"), is_stored=True, spring_properties=NESTED_SOURCES
-    ) as client:
-        assert client.get("/extra").text == DEFAULT_BEANS
+def test_shiro_keeps_a_login_in_tomcats_session_but_hides_its_own(slot):
+    with slot.running(SHIRO) as client:
+        client.post("/")
+    slot.hand_over()
+    with slot.running(SHIRO, must_load=1) as client:
+        assert client.get("/").text == "User: ada"
+    slot.hand_over()
+    with (
+        pytest.raises(AssertionError, match="This release cannot load the saved"),
+        slot.running(SHIRO, must_load=1, spring_properties=OWN_SHIRO_SESSIONS),
+    ):
+        pass
+    with slot.running(SHIRO, spring_properties=OWN_SHIRO_SESSIONS) as client:
+        client.post("/")
+        assert client.get("/").text == "User: ada"
+        slot.await_report("hidden Shiro keeps the sessions")
+    assert "sessions is unknown, because Shiro keeps the sessions" in slot.log
+    assert not (slot.sessions / "SESSIONS.count").exists()
 
 
-def test_damaged_sessions_do_not_keep_the_app_from_starting(slot, tmp_path):
-    (slot.sessions / "next.ser").write_text("no sessions")
-    with slot.running(app(tmp_path, "2.7")):
-        slot.await_report("0 0 0 0 true")
+def test_sessions_in_a_database_are_hidden(slot, tmp_path):
+    with slot.running(notes(tmp_path, "3.1", "jdbc")):
+        slot.await_report("hidden Spring Session keeps the sessions")
+
+
+def test_idle_event_stream_does_not_delay_the_shutdown_in_any_profile(tmp_path):
+    variables = {"JDK_JAVA_OPTIONS": LOADER, "SPRING_LIFECYCLE_TIMEOUTPERSHUTDOWNPHASE": "60s"}
+    with httpx.Client(timeout=60) as client:
+        with local_app(tmp_path, MIRROR, environment=variables) as url:
+            request = client.build_request("GET", f"{url}/events?count=2&seconds=600")
+            stream = client.send(request, stream=True)
+        assert stream.read() == b"data:event 1\n\n"
+    log = (tmp_path / "app.log").read_text()
+    assert "Graceful shutdown complete" in log and "session-cluster:" not in log
+
+
+def test_app_starts_if_the_loader_finds_no_library(tmp_path):
+    loader = copy(LOADER.split(":")[1], tmp_path)
+    variables = {"JDK_JAVA_OPTIONS": f"-javaagent:{loader}"}
+    with local_app(tmp_path, notes(tmp_path, "2.7"), environment=variables):
+        assert "session-cluster: cannot load library.jar" in (tmp_path / "app.log").read_text()
 
 
 def test_undertow_loads_no_sessions_even_if_the_app_saves_them(slot, tmp_path):
@@ -84,15 +151,18 @@ def test_undertow_loads_no_sessions_even_if_the_app_saves_them(slot, tmp_path):
     with slot.running(jar, spring_properties=own) as client:
         client.post("/", data={"text": "logged in"})
         assert "logged in" in client.get("/").text
-    assert "Undertow started" in slot.log and any(slot.sessions.iterdir())
+        slot.await_report("hidden the app uses UndertowServletWebServerFactory")
+    assert any(slot.sessions.iterdir())
     with slot.running(jar, spring_properties=own) as client:
         assert client.get("/").text == "Note: null"
 
 
 def test_jetty_saves_nothing_and_logs_no_stack_trace(slot, tmp_path):
-    with slot.running(notes(tmp_path, "2.7", "jetty"), spring_properties=NESTED_SOURCES) as client:
+    sources = {"spring": {"main": {"sources": [EXTRA]}}}
+    with slot.running(notes(tmp_path, "2.7", "jetty"), spring_properties=sources) as client:
         assert client.get("/extra").text == DEFAULT_BEANS
-    assert "Jetty started" in slot.log and "Exception" not in slot.log
+        slot.await_report("hidden the app uses JettyServletWebServerFactory")
+    assert "Exception" not in slot.log
     assert not any(slot.sessions.iterdir())
 
 

@@ -57,9 +57,9 @@ def light_with_fault(file: Path, fault: str) -> str:
     return f"app_jar={file}"
 
 
-def as_war(file: Path, page: str, properties: str) -> str:
-    """Write the sample app as a WAR, with a page next to its classes and further properties."""
-    with ZipFile(PROJECT / JAR_BOOT4) as old, ZipFile(file, "w") as new:
+def as_war(file: Path, page: str = "", properties: str = "", jar: str | Path = JAR_BOOT4) -> str:
+    """Write an app as a WAR, with a page next to its classes and further properties."""
+    with ZipFile(PROJECT / jar) as old, ZipFile(file, "w") as new:
         for item in old.infolist():
             content = old.read(item)
             if item.filename in (MANIFEST, *INDEXES):
