@@ -21,10 +21,10 @@ from pyinfra import config, logger, state
 from roles.engine.pyinfra_internals import accept_any_text, before_connecting, cache_calculations
 from roles.engine.steps.failures import (
     keep_unreached_hosts,
-    report_interruption,
     skip_unreached_hosts,
     stop_at_failures,
 )
+from roles.engine.steps.interruption import handle_interruptions
 from session_cluster.output.quiet_run import is_for_people, replace_output
 from session_cluster.output.shell_run import report_failures
 from session_cluster.retire.steps import retirement_of
@@ -62,7 +62,7 @@ elif only_retires():
 else:
     stop_at_failures(state, validate=validate_cluster if runs_kit_script() else None)
 before_connecting(state, partial(select_hosts, state, limit(), needs_all_hosts()))
-report_interruption(state, RUN_AGAIN if runs_kit_script() else "")
+handle_interruptions(state, RUN_AGAIN if runs_kit_script() else "")
 if is_quiet() and only_reads():
     logger.addFilter(is_for_people)
 elif is_quiet():

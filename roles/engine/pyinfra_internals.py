@@ -56,6 +56,18 @@ def before_connecting(state: State, act: Callable[[], None]) -> None:
     replace_stages(state, lambda set_stage: partial(begin, set_stage))
 
 
+def before_disconnecting(act: Callable[[], None]) -> None:
+    """Call a function however a run ends; pyinfra's callback comes after the disconnect."""
+    command_line = _module("pyinfra_cli.cli")
+    disconnect = command_line.disconnect_all
+
+    def end(state: State) -> None:
+        act()
+        disconnect(state)
+
+    command_line.disconnect_all = end
+
+
 def keep_failed_hosts(state: State) -> None:
     """Keep unreachable hosts in the run.
 

@@ -6,7 +6,7 @@ from itertools import count
 
 import pytest
 
-from tests.lab.interrupting import deploying, started_deploy
+from tests.lab.interrupting import converge, deploying, started_deploy
 from tests.lab.rig import APP, JAVA_OPTS, Rig
 from tests.lab.settled import Settled
 
@@ -86,6 +86,17 @@ def test_lock_of_another_machine_is_valid_until_its_lease_expires(hosts: Rig) ->
     assert locked_hosts(hosts) == []
     outcomes = {str(line["outcome"]) for line in audit_log(hosts, "lb1")[-3:]}
     assert {"abandoned", "succeeded"} <= outcomes
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM], ids=["ctrl-c", "cancelled"])
+def test_interrupted_deploy_releases_the_lock(hosts: Rig, number: int) -> None:
+    java_opts = new_java_opts()
+    with started_deploy(hosts, java_opts, until=FIRST_TURN) as deploy:
+        deploy.send(number)
+    assert deploy.process.returncode == 128 + number
+    assert locked_hosts(hosts) == []
+    assert audit_log(hosts, "lb1")[-1]["outcome"] == "failed: interrupted"
+    converge(hosts, java_opts)
 
 
 def test_unlock_frees_lock_and_its_deploy_changes_nothing_more(hosts: Rig) -> None:

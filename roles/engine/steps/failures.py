@@ -1,15 +1,12 @@
-"""Messages for unreachable hosts, failed and interrupted runs."""
+"""Messages for unreachable hosts and failed runs."""
 
 import logging
-import signal
 import sys
 from collections.abc import Callable, Iterable
-from types import FrameType
 
-from gevent import get_hub, getcurrent
 from pyinfra import logger
 from pyinfra.api import Host, Inventory
-from pyinfra.api.state import BaseStateCallback, State, StateStage
+from pyinfra.api.state import BaseStateCallback, State
 
 from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_internals import (
@@ -28,7 +25,6 @@ from roles.engine.ssh.sudo import SudoPasswords, refuse_password_prompts, sudo_p
 
 # Raises RefusedError for an inventory that can't be deployed.
 Validate = Callable[[Inventory], object]
-INTERRUPTED = 130
 
 
 class NoHostReached(BaseStateCallback):
@@ -133,21 +129,3 @@ def keep_unreached_hosts(state: State, validate: Validate) -> None:
 def skip_unreached_hosts(state: State) -> None:
     """Prepare the connections of a run that reports its failed hosts itself."""
     _watch_connections(state, None)
-
-
-def report_interruption(state: State, advice: str = "") -> None:
-    """Exit with an error after an interruption; pyinfra's own handler exits with 0."""
-
-    def interrupted(number: int, frame: FrameType | None) -> None:
-        begun = state.initialised and state.current_stage == StateStage.Execute
-        print(f"\nInterrupted. {advice if begun else ''}".rstrip(" "), file=sys.stderr)
-        if state.initialised:
-            # pyinfra disconnects in this pool, whose greenlets may all be waiting.
-            state.pool.kill(block=False)
-        hub = get_hub()
-        if hub.parent is None or getcurrent() in (hub, hub.parent):
-            sys.exit(INTERRUPTED)
-        # An exception in a host's own greenlet is lost if its cleanup waits for something.
-        hub.loop.run_callback(hub.parent.throw, SystemExit(INTERRUPTED))
-
-    signal.signal(signal.SIGINT, interrupted)

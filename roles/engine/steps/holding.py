@@ -2,6 +2,7 @@
 
 import json
 from collections.abc import Callable
+from functools import partial
 
 import gevent
 from pyinfra.api import Host, State
@@ -10,6 +11,7 @@ from roles.agent.limits import LEASE_SECONDS, RENEW_SECONDS
 from roles.engine.member import Member
 from roles.engine.paths import EnginePaths
 from roles.engine.scripts import ScriptResult, run_script
+from roles.engine.steps.interruption import INTERRUPTED, at_interruption
 from roles.engine.steps.lock import (
     HELD,
     LOST,
@@ -79,6 +81,7 @@ class Holding:
         self.lock: Lock = new_lock(run.description, run.lease.id)
         self._taken: list[Member] = []
         self._released = False
+        self._releasing: list[gevent.Greenlet[..., ScriptResult]] = []
 
     def take(self, member: Member, abandoned: str) -> ScriptResult:
         """Take a host's lock, even if the dead run `abandoned` still has it."""
@@ -105,14 +108,27 @@ class Holding:
             if rollout_ended and self.run.work in ("deploy", "rollback")
             else ""
         )
-        jobs = [
-            gevent.spawn(self._script, member, LockAction.RELEASE, entry, ended=ended)
-            for member in self._taken
-        ]
-        gevent.joinall(jobs, timeout=SCRIPT_TIMEOUT)
+        self._release_all(entry, ended)
         if self._taken or not failure:
             for handle in self.run.at_end:
                 handle(Outcome(self.lock, failure, has_worked=bool(entry)))
+
+    def give_up(self) -> None:
+        """Release an interrupted run's locks: the hosts then end a restart without waiting for it.
+
+        The markers of updated servers stay, for the next run.
+        """
+        if self._taken and not self._released:
+            self._released = True
+            self._release_all(self._entry(INTERRUPTED), ended="")
+        gevent.joinall(self._releasing)
+
+    def _release_all(self, entry: str, ended: str) -> None:
+        self._releasing = [
+            gevent.spawn(self._script, member, LockAction.RELEASE, entry, ended=ended)
+            for member in self._taken
+        ]
+        gevent.joinall(self._releasing, timeout=SCRIPT_TIMEOUT)
 
     def _renew(self, member: Member) -> None:
         # One greenlet per host, so that an unresponsive host doesn't delay the others.
@@ -160,11 +176,18 @@ def under_own_lock(
     lock = new_lock(f"{what} of {paths.app_name}")
     taken = lock_script(host, paths, lock, LockAction.TAKE, abandoned=_abandoned(host, paths))
     if not taken.succeeded:
-        held = read_lock(next(iter(taken.lines), "").removeprefix(HELD))
-        return ScriptResult(False, [refusal(held)] if held else taken.lines, refused=True)
+        other = read_lock(next(iter(taken.lines), "").removeprefix(HELD))
+        return ScriptResult(False, [refusal(other)] if other else taken.lines, refused=True)
+    held = [lock]
+
+    def release(failure: str | None) -> None:
+        if held:
+            entry = audit_entry(held.pop(), what, failure)
+            lock_script(host, paths, lock, LockAction.RELEASE, entry)
+
+    at_interruption(partial(release, INTERRUPTED))
     result = work(lock)
-    failure = None if result.succeeded else " / ".join(result.lines)
-    lock_script(host, paths, lock, LockAction.RELEASE, audit_entry(lock, what, failure))
+    release(None if result.succeeded else " / ".join(result.lines))
     return result
 
 

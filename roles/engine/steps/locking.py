@@ -12,6 +12,7 @@ from roles.engine.pyinfra_internals import RunCallbacks, on_failed_hosts, skip_s
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.failures import stop_run
 from roles.engine.steps.holding import Holding
+from roles.engine.steps.interruption import at_interruption
 from roles.engine.steps.lock import ABANDONED, HELD, read_lock, refusal
 from roles.engine.steps.once import once
 from roles.engine.steps.run import LockedRun
@@ -87,6 +88,7 @@ class ReleaseOnFailure(RunCallbacks):
 @cache
 def _holding_of(run: LockedRun) -> Holding:
     holding = Holding(run)
+    at_interruption(holding.give_up)
     release = ReleaseOnFailure(holding)
     run.inventory.state.add_callback_handler(release)
     on_failed_hosts(run.inventory.state, release.stop)

@@ -1,5 +1,6 @@
 """A run's lock while hosts respond, stop responding or report that it is lost."""
 
+import json
 from collections import Counter
 from collections.abc import Iterator, Mapping
 
@@ -25,7 +26,7 @@ class Holder:
 
     def __init__(self, run: LockedRun, patch: pytest.MonkeyPatch) -> None:
         self.run, self.requests = run, Counter[tuple[str, str]]()
-        self.answer = ScriptResult(True, [])
+        self.answer, self.last = ScriptResult(True, []), {}
         patch.setattr(holding, "RENEW_SECONDS", 0.01)
         patch.setattr(holding, "run_script", self._run_script)
         self.holding = Holding(run)
@@ -37,6 +38,7 @@ class Holder:
     ) -> ScriptResult:
         action = variables["action"]
         self.requests[host.name, action] += 1
+        self.last[action] = variables
         if host.name == UNRESPONSIVE and action != "take":
             Event().wait()
         return self.answer
@@ -87,6 +89,17 @@ def test_release_gives_up_on_an_unresponsive_host_after_a_timeout(
     with gevent.Timeout(20):
         holder.holding.release(holder.run.inventory.state, "app1: start")
     assert holder.count("release") == [1, 1, 1] and holder.requests[UNRESPONSIVE, "release"] == 1
+
+
+def test_interrupted_run_releases_its_locks_and_keeps_the_markers(holder):
+    ends = []
+    holder.run.at_end.append(ends.append)
+    giving_up = gevent.spawn(holder.holding.give_up)
+    wait_until(lambda: holder.count("release") == [1, 1, 1])
+    giving_up.kill()
+    release = holder.last["release"]
+    assert json.loads(release["entry"])["outcome"] == "failed: interrupted"
+    assert release["ended"] == "" and ends == []
 
 
 def test_expired_lease_is_valid_again_after_a_renewal(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -20,6 +20,7 @@ INTERNALS = {
     "pyinfra_cli.cli:_set_override_data": (
         *("data", "ssh_user", "ssh_key", "ssh_key_password", "ssh_port", "ssh_password"),
     ),
+    "pyinfra_cli.cli:disconnect_all": ("state",),
     "pyinfra_cli.prints:json_encode": ("obj",),
     "paramiko.file:u": ("s", "encoding"),
     "pyinfra.connectors.ssh:execute_command_with_sudo_retry": (
