@@ -1,5 +1,6 @@
 """Decides whether a server can run a second JVM next to the one that serves."""
 
+from roles.app.heap import heap_mb
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.cluster.settings import Settings
 
@@ -28,7 +29,7 @@ def objections(settings: Settings, facts: HostFacts, store: str) -> tuple[str, s
     if facts.writes_log_file:
         return "", "the app writes a log file, which two instances would share"
     # While the old JVM drains, the new one grows as large, and either may grow further.
-    needed += max(0, active.mb - start) + facts.memory_mb * settings.app_heap_percent // 100
+    needed += max(0, active.mb - start) + heap_mb(settings, facts.memory_mb)
     drains = {active.store, store} != {"clustered"}
     return "", shortage.format(needed) if drains and available < needed else ""
 

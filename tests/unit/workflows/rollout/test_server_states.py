@@ -67,6 +67,27 @@ def test_second_jvm_needs_memory_for_as_long_as_both_run(
     assert list(runner_of(run, goal_of(run)).plan.methods) == [method]
 
 
+@pytest.mark.parametrize(
+    ("options", "variable", "heap"),
+    [
+        ("", "", 2000),
+        ("-Xmx3G", "", 3072),
+        ("-Xmx3g -XX:MaxHeapSize=1572864k -XX:MaxRAMPercentage=90", "", 1536),
+        ("-XX:MaxRAMPercentage=62.5 -Dnote=-Xmx9g", "", 2500),
+        ("", "-Xmx1073741824", 1024),
+        ("-Xmx700m", "-Xmx3g", 700),
+        ("", "-XX:MaxRAMPercentage=90", 2000),
+    ],
+)
+def test_memory_for_a_second_jvm_follows_the_heap_options(hosts, options, variable, heap):
+    sizes = ["memory_mb 4000", "available_mb 500", "blue_mb 200", "blue_start_mb 200"]
+    hosts.all_facts["app1"] = [*sizes, *FRESH_HOST.splitlines(), *RUNNING]
+    own = {"app_java_opts": options, "app_environment": {"JAVA_TOOL_OPTIONS": variable}}
+    run = hosts.run(session_profile="sticky", without="app2", **own)
+    server = runner_of(run, goal_of(run)).site.servers[0]
+    assert server.drawback.startswith(f"{250 + 128 + heap} MB of memory are needed")
+
+
 def test_host_of_a_newer_format_is_refused(hosts):
     hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "host_format 4", "kit_version 9.0"]
     run = hosts.run()

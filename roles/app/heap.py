@@ -1,0 +1,26 @@
+"""The largest heap that the JVM's options allow."""
+
+import re
+
+from roles.app.configuration import JVM_VARIABLES
+from roles.app.settings import AppSettings
+
+SIZE = re.compile(r"(?:-Xmx|-XX:MaxHeapSize=)([0-9]+)([kKmMgGtT]?)")
+PERCENTAGE = re.compile(r"-XX:MaxRAMPercentage=([0-9]+(?:\.[0-9]*)?)")
+BYTES = {"": 1, "k": 2**10, "m": 2**20, "g": 2**30, "t": 2**40}
+
+
+def _last(pattern: re.Pattern[str], *options: str) -> re.Match[str] | None:
+    words = (word.strip("'\"") for word in reversed(" ".join(options).split()))
+    return next(filter(None, map(pattern.fullmatch, words)), None)
+
+
+def heap_mb(settings: AppSettings, memory_mb: int) -> int:
+    """Return the heap's limit on a host. As in the JVM, a size wins over any percentage."""
+    environment = {**settings.app_environment, **settings.env_file_variables}
+    from_variables = (environment.get(name, "") for name in JVM_VARIABLES)
+    if size := _last(SIZE, *from_variables, settings.app_java_opts):
+        return int(size[1]) * BYTES[size[2].lower()] // BYTES["m"]
+    # The JVM reads those variables before the unit's own percentage.
+    own = _last(PERCENTAGE, settings.app_java_opts)
+    return int(memory_mb * (float(own[1]) if own else settings.app_heap_percent) / 100)
