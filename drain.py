@@ -16,6 +16,7 @@ run, member = begin("drain")
 locking.take(run, member)
 rollout.print_new_plan(run, member)
 hosts.check_host(run, member)
+hosts.install_python(run, member)
 if member in run.cluster.lb:
     front.prepare(run, member)
 rollout.apply(run, member)

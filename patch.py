@@ -14,6 +14,7 @@ run, member = begin("patch")
 
 locking.take(run, member)
 hosts.check_host(run, member)
+hosts.install_python(run, member)
 if member in run.cluster.lb:
     front.prepare(run, member)
 rollout.prepare(run, member)

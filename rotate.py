@@ -16,6 +16,7 @@ run, member = begin("rotation")
 locking.take(run, member)
 rollout.print_new_plan(run, member)
 hosts.check(run, member)
+hosts.install_python(run, member)
 
 if member in run.cluster.lb:
     front.prepare(run, member)

@@ -21,6 +21,13 @@ NO_STOP_SECONDS = 5 * STOP_SECONDS
 # Requests aren't held for longer than this, so older saved sessions may have ended since.
 SAVED_SESSIONS_SECONDS = 15 * 60
 
+# The hold service looks at the backends this often: while requests wait, and while none does.
+HOLD_LOOK_SECONDS, HOLD_REST_SECONDS = 0.05, 0.5
+# It releases this many with each look: Tomcat's queue has room for 100 new connections.
+RELEASED_AT_ONCE = 25
+# Its limit for a connection to a backend, and its pause after one that got no answer.
+PROBE_SECONDS, UNREACHABLE_SECONDS = 0.3, 2
+
 # A slot is unhealthy if it has crashed this often within this time.
 MANY_CRASHES, CRASH_SECONDS = 2, 600
 # With less available memory, a host stops its second JVM.

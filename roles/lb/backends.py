@@ -13,7 +13,7 @@ ADOPTED = "adopted"
 
 @dataclass(frozen=True)
 class Backend:
-    """A line of nginx's upstream file, which hold.pl reads too."""
+    """A line of nginx's upstream file, which the hold service reads too."""
 
     # Visitors have it in their cookies. It changes when the slot gets a new session store.
     id: str

@@ -1,11 +1,11 @@
 """Renders all files of a load balancer."""
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
-from roles.agent.limits import SILENCE_SECONDS
+from roles.engine.agent import PYTHON, program
 from roles.engine.installed_files import checksum
 from roles.engine.member import Member
-from roles.engine.templates import TEMPLATES, render
+from roles.engine.templates import render
 from roles.lb.nginx_features import HostNginx
 from roles.lb.paths import LbPaths, nginx_default_file
 from roles.lb.settings import LbSettings
@@ -24,7 +24,8 @@ def lb_paths(settings: LbSettings) -> list[str]:
     paths = settings.paths
     pages = [f"{paths.error_pages}/{status}.html" for status in ERROR_PAGES]
     defaults = [nginx_default_file(port) for port in _managed_ports(settings)]
-    services = [LbPaths.nginx_unit_options, paths.hold_unit_file, paths.hold_script]
+    hold = [paths.hold_unit_file, paths.hold_script, paths.earlier_hold_script]
+    services = [LbPaths.nginx_unit_options, *hold]
     own = [paths.own_site_file, paths.socket_unit_options]
     return [paths.upstream_file, paths.site_file, *pages, *defaults, *services, *own]
 
@@ -59,17 +60,17 @@ def lb_files(
         *pages,
         *defaults,
         render("nginx/systemd/system/nginx.service.d/session-cluster.conf"),
-        render(
-            "nginx/systemd/system/hold.service.j2",
-            **settings.paths.variables,
-            silence_seconds=SILENCE_SECONDS,
-            start_seconds=settings.readiness_timeout,
-        ),
-        (TEMPLATES / "nginx/hold.pl").read_text(encoding="utf-8"),
+        render("nginx/systemd/system/hold.service.j2", **settings.paths.variables, python=PYTHON),
+        hold_program(settings.paths.variables, settings.readiness_timeout),
+        None,
         own.text if own else None,
         render(socket_options, **settings.paths.variables) if own else None,
     ]
     return dict(zip(lb_paths(settings), texts, strict=True))
+
+
+def hold_program(paths: Mapping[str, str], readiness_timeout: int) -> str:
+    return program(["services.hold"], {**paths, "readiness_timeout": str(readiness_timeout)})
 
 
 def lb_fingerprint(texts: Iterable[str | None], nginx: HostNginx) -> str:

@@ -8,7 +8,7 @@ from roles.system.entries import Entries, has_run, unmarked
 
 
 def _files(paths: LbPaths) -> list[str]:
-    return [paths.site_file, paths.upstream_file, paths.hold_script]
+    return [paths.site_file, paths.upstream_file, paths.hold_script, paths.earlier_hold_script]
 
 
 def named_files(paths: LbPaths) -> list[str]:

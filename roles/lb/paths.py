@@ -24,7 +24,9 @@ class LbPaths(CertificatePaths):
     error_pages = AppPath("/usr/share/{app}/errors")
     # The service that holds requests while their slot restarts.
     hold_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-hold.service")
-    hold_script = AppPath("/usr/share/{app}/hold.pl")
+    hold_script = AppPath("/usr/share/{app}/hold.py")
+    earlier_hold_script = AppPath("/usr/share/{app}/hold.pl")
+    hold_pid_file = AppPath("/run/session-cluster-{app}-hold/pid")
     hold_socket = AppPath("/run/session-cluster-{app}-hold/socket")
     access_log = AppPath("/var/log/nginx/{app}.access.json.log")
     error_log = AppPath("/var/log/nginx/{app}.error.log")

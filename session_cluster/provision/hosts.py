@@ -7,6 +7,7 @@ from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State, StateStage
 
 from roles.app.java import choose_java, java_error
+from roles.engine.agent import PYTHON_PACKAGE
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import send_files_by_scp, transport_of
@@ -122,6 +123,13 @@ def install_packages(run: Run, member: Member) -> Commands:
         )
         # Later steps depend on installed versions, such as nginx's, and Java may only be known now.
         yield FunctionCommand(_read_facts_again, (run, member), {})
+
+
+@step("Install Python")
+def install_python(run: Run, member: Member) -> Commands:
+    """For commands that install no other package: hosts of earlier kits may lack it."""
+    if PYTHON_PACKAGE in packages(run.cluster, member, run.facts(member).packages):
+        yield from system.install(run, [PYTHON_PACKAGE], ())
 
 
 def inventory_name(run: Run) -> str:

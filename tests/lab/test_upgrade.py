@@ -7,6 +7,7 @@ import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
+from shlex import join
 
 import pytest
 
@@ -20,7 +21,7 @@ from tests.apps.library_releases import library
 from tests.lab import releases
 from tests.lab.databases import empty_database, install_databases
 from tests.lab.regulars import regulars
-from tests.lab.rig import APP, CLOUD, JAVA_OPTS, WORKER, Rig
+from tests.lab.rig import APP, CLOUD, JAVA_OPTS, WORKER, Rig, wait_until
 
 # Only real JVMs show that sessions survive Tomcat's restart. Format 1 can't run light app servers.
 ONE_VM = {"counts": {"app": 1}}
@@ -112,6 +113,40 @@ def test_upgrade_keeps_a_draining_slot_and_its_revision(site, tmp_path, commit, 
         assert before["draining"]["process"] in processes or announced, output
         site.run(PROJECT, "rollback.py", f"release={first['app1']}", profile)
         assert rig.releases() == first
+
+
+# Connects to the hold service, and asks its question only when the file /run/ask exists.
+LATE_QUESTION = """import os, socket, sys, time
+asking = socket.socket(socket.AF_UNIX)
+asking.connect(sys.argv[1])
+answer = open("/run/answer", "wb", 0)
+while not os.path.exists("/run/ask"):
+    time.sleep(0.1)
+asking.send(b"GET /any HTTP/1.0\\r\\n\\r\\n")
+answer.write(asking.recv(100))
+"""
+
+
+@pytest.mark.parametrize("hosts", [{"counts": {"app": 1}, "light": True}], ids=["264c74bc"])
+def test_upgrade_lets_the_earlier_hold_service_finish(site, tmp_path):
+    rig, paths, release = site.rig, Paths(APP), site.release("1.jar")
+    site.run(export("264c74bc", tmp_path / "older"), "deploy.py", release, STICKY)
+    rig.run("app1", join(["systemd-run", "python3", "-c", LATE_QUESTION, paths.hold_socket]))
+    wait_until(lambda: rig.run("app1", "find /run -maxdepth 1 -name answer"))
+    site.run(PROJECT, "deploy.py", release, STICKY, NO_WATCH)
+    rig.run("app1", f"touch /run/ask && test ! -e {paths.earlier_hold_script}")
+    wait_until(lambda: "X-Backend: 10." in rig.run("app1", "cat /run/answer"), 20)
+    unit = Path(paths.hold_unit_file).name
+    processes = f"ps -eo unit:99,pid,comm | awk '$1 == \"{unit}\" {{ print $2, $3 }}'"
+    main = rig.run("app1", f"systemctl show -p MainPID --value {unit}").strip()
+    wait_until(lambda: rig.run("app1", processes).split() == [main, "python3"], 20)
+    # This version's own reload, and a start.
+    for action in ("reload", "restart"):
+        rig.run("app1", f"systemctl {action} {unit}")
+        wait_until(lambda: len(rig.run("app1", processes).split()) == 2, 20)
+        assert rig.run("app1", f"systemctl show -p NRestarts --value {unit}").strip() == "0"
+        asked = f"curl -si --unix-socket {paths.hold_socket} http://hold/any"
+        assert "X-Backend: 10." in rig.run("app1", asked)
 
 
 @pytest.mark.parametrize("hosts", [LIGHT], ids=["ed41728-sticky"])

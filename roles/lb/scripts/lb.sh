@@ -114,8 +114,11 @@ if [ "$(systemctl show -p NeedDaemonReload --value nginx)" = yes ]; then
 fi
 hold_unit=${hold_unit_file##*/}
 if [ "$hold_before" != "$(cat "$hold_unit_file" "$hold_script")" ] || ! systemctl is-active --quiet "$hold_unit"; then
+    # This reads the units too.
+    units_read=yes
     systemctl enable --quiet "$hold_unit"
-    systemctl restart "$hold_unit"
+    # A restart would drop the requests that it holds.
+    systemctl reload-or-restart "$hold_unit"
 fi
 # Until the reload has succeeded, it is uncertain which files nginx has loaded.
 rm -f "$state/lb"

@@ -59,7 +59,7 @@ remove_lb() {
     rm -f "$socket_unit_options"
     systemctl daemon-reload
     systemctl disable --quiet --now "${hold_unit_file##*/}" 2>/dev/null || true
-    rm -rf "$error_pages" "$static_releases" "$hold_unit_file" "$hold_script"
+    rm -rf "$error_pages" "$static_releases" "$hold_unit_file" "$hold_script" "$earlier_hold_script"
     rmdir "$(dirname "$error_pages")" 2>/dev/null || true
     leave_acme
 }

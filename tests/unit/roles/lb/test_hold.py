@@ -1,15 +1,17 @@
-"""Real nginx and hold.pl: requests find their slot, and wait while it restarts."""
+"""Real nginx and the hold service: requests find their slot, and wait while it restarts."""
 
 import socket
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from dataclasses import replace
 
 import pytest
 
-from roles.engine.templates import TEMPLATES
+from lab.topology import PROJECT
 from roles.lb.backends import Backend
 from roles.lb.upstream import ProxiedApp, render_upstream
+from tests.unit.doubles.hold_service import hold_service, is_running, questions
 from tests.unit.doubles.loopback_nginx import reload_nginx, wait_until
 from tests.unit.doubles.loopback_site import edge, visitor
 
@@ -19,14 +21,25 @@ BLUE, GREEN = "b" * 10, "c" * 10
 @pytest.fixture
 def site(tmp_path, request):
     (tmp_path / "lock").write_text('{"id": "run"}')
-    files = [tmp_path / name for name in ("hold", "upstream.conf", "lock")]
     with (
         edge(tmp_path, readiness_timeout=getattr(request, "param", 60)) as site,
-        subprocess.Popen(["perl", TEMPLATES / "nginx/hold.pl", *files, "600", "60"]) as holder,
+        hold_service(tmp_path),
     ):
-        wait_until(files[0].exists)
         yield site
-        holder.terminate()
+
+
+@contextmanager
+def released_service(folder):
+    """Run the hold service of 264c74bc."""
+    show = ["git", "show", "264c74bc:templates/nginx/hold.pl"]
+    (folder / "hold.pl").write_bytes(subprocess.check_output(show, cwd=PROJECT))
+    files = [folder / name for name in ("hold.pl", "hold", "upstream.conf", "lock")]
+    with subprocess.Popen(["perl", *files, "600", "60"]) as process:
+        try:
+            wait_until(files[1].exists)
+            yield process.pid
+        finally:
+            process.terminate()
 
 
 def route(site, blue=None, green=None):
@@ -47,11 +60,6 @@ def post(site, cookie=f"JSESSIONID=1.{BLUE}", **headers):
         return client.post("/", content=b"body", headers={"Cookie": cookie, **headers}, timeout=60)
 
 
-def is_waiting(site):
-    with open("/proc/net/unix") as sockets:
-        return sockets.read().count(f"{site.folder}/hold") > 1
-
-
 def test_session_cookie_alone_finds_a_draining_slot(site):
     route(site, {"state": "draining"}, {})
     assert post(site).json()["server"] == "app1"
@@ -66,7 +74,7 @@ def test_held_request_is_sent_once_when_the_hold_ends(site, end):
     route(site, {"held_by": "run"}, {})
     with ThreadPoolExecutor() as pool:
         held = pool.submit(post, site)
-        wait_until(lambda: is_waiting(site))
+        wait_until(lambda: questions(site.folder))
         assert post(site, "").json()["server"] == "app2" and not site.apps[0].begun
         if end == "reload":
             route(site, {}, {})
@@ -74,6 +82,23 @@ def test_held_request_is_sent_once_when_the_hold_ends(site, end):
             (site.folder / "lock").unlink()
     assert (held.result().json()["server"], held.result().json()["body"]) == ("app1", 4)
     assert site.log(2)[-1]["upstream_status"] == "200"
+
+
+@pytest.mark.parametrize("earlier_service", [released_service, hold_service])
+def test_replaced_service_answers_what_it_holds_and_then_ends(tmp_path, earlier_service):
+    (tmp_path / "lock").write_text('{"id": "run"}')
+    with edge(tmp_path) as site, earlier_service(tmp_path) as earlier, ThreadPoolExecutor() as pool:
+        route(site, {"held_by": "run"}, {})
+        held = [pool.submit(post, site)]
+        wait_until(lambda: questions(tmp_path))
+        with hold_service(tmp_path, earlier):
+            held.append(pool.submit(post, site))
+            # Both hold on for some seconds after the run's death.
+            (tmp_path / "lock").unlink()
+            wait_until(lambda: questions(tmp_path) == 2)
+            assert [each.result().json()["server"] for each in held] == ["app1", "app1"]
+            wait_until(lambda: not is_running(earlier))
+        assert site.begun("POST /") == 2
 
 
 @pytest.mark.parametrize("site", [1], indirect=True)

@@ -6,7 +6,7 @@ import pytest
 from pyinfra.api.command import PyinfraCommand
 
 from session_cluster.cluster.packages import packages
-from session_cluster.provision.hosts import install_packages
+from session_cluster.provision.hosts import install_packages, install_python
 from session_cluster.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import cluster
@@ -48,6 +48,16 @@ def test_facts_of_host_with_all_packages_are_read_only_once(
     found = run.facts(server)
     assert install(run, server.name, monkeypatch) == []
     assert run.facts(server) is found
+
+
+@pytest.mark.parametrize(
+    ("group", "found", "installs"),
+    [("lb", "nginx", True), ("lb", "python3", False), ("redis", "nginx", False)],
+)
+def test_other_commands_install_python_where_it_is_missing(hosts, run, group, found, installs):
+    member = getattr(run.cluster, group)[0]
+    hosts.all_facts[member.name] = [*FRESH_HOST.splitlines(), f"package {found} installed"]
+    assert bool(next(install_python._inner(run=run, member=member), None)) == installs
 
 
 @pytest.mark.parametrize(("group", "unit"), [("redis", "redis-server"), ("lb", "nginx")])

@@ -1,0 +1,45 @@
+"""Decides where a request goes."""
+
+from collections.abc import Collection, Sequence
+from typing import NamedTuple
+
+from roles.agent.hold.backends import Backend
+from roles.agent.hold.holds import Moment
+
+# The answer that leaves the choice to nginx.
+ANY = ""
+
+
+class Question(NamedTuple):
+    """The ID of a visitor's slot, and whether nginx has failed to connect there."""
+
+    slot: str
+    has_failed: bool = False
+
+
+def address_for(
+    question: Question, backends: Sequence[Backend], held: Collection[Backend], moment: Moment
+) -> str | None:
+    """Return a request's address, or None while it must wait. Of equal backends, the first wins."""
+    own = _own(question.slot, backends, moment.now)
+    if own and own not in held and (not question.has_failed or moment.is_open(own.address)):
+        return own.address
+    active = [each for each in backends if each.state == "active"]
+    for choice in (_with_session(own, backends), active):
+        for each in choice:
+            if each not in held and each.state != "out" and moment.is_open(each.address):
+                return each.address
+        if any(each in held for each in choice):
+            return None
+    return ANY
+
+
+def _own(slot: str, backends: Sequence[Backend], now: int) -> Backend | None:
+    present = (each for each in backends if each.state != "removed" or now <= each.until)
+    return next((each for each in present if each.id == slot), None)
+
+
+def _with_session(own: Backend | None, backends: Sequence[Backend]) -> list[Backend]:
+    if own and own.store == "clustered":
+        return [each for each in backends if each.store == "clustered"]
+    return [own] if own else []

@@ -1,0 +1,67 @@
+"""Decides which backends are restarting, so that their requests must wait."""
+
+from collections.abc import Callable, Iterable, Mapping
+from typing import NamedTuple
+
+from roles.agent.hold.backends import Backend, IsOpen
+from roles.agent.limits import STOP_SECONDS
+
+
+class Hold(NamedTuple):
+    """A backend's restart. `has_stopped` means that its old process was seen to be gone."""
+
+    since: int
+    has_stopped: bool = False
+    is_over: bool = False
+
+
+class Moment(NamedTuple):
+    """What a load balancer can find out; `is_alive` takes the ID of a run."""
+
+    now: int
+    is_open: IsOpen
+    is_alive: Callable[[str], bool]
+
+
+Holds = Mapping[Backend, Hold]
+
+
+def next_holds(
+    backends: Iterable[Backend], holds: Holds, moment: Moment, start_seconds: int
+) -> Holds:
+    """Return the holds after another look. `start_seconds` is the limit for a slot's start."""
+    found = {}
+    for each in backends:
+        if each.held_by:
+            found[each] = _for_run(each, holds.get(each), moment, start_seconds)
+        elif each.state == "draining" and 0 < each.until <= moment.now:
+            found[each] = _after_linger(each, holds.get(each), moment, start_seconds)
+    return found
+
+
+def held(holds: Holds) -> set[Backend]:
+    return {backend for backend, hold in holds.items() if not hold.is_over}
+
+
+def _for_run(backend: Backend, hold: Hold | None, moment: Moment, start_seconds: int) -> Hold:
+    if hold is None or moment.is_alive(backend.held_by):
+        return Hold(moment.now)
+    # After the run's death, the app server replaces its unchecked candidate.
+    if moment.now < hold.since + STOP_SECONDS:
+        return hold
+    return _until_started(backend, hold, moment, start_seconds)
+
+
+def _after_linger(backend: Backend, hold: Hold | None, moment: Moment, start_seconds: int) -> Hold:
+    """A slot that still runs at the end of `linger` restarts with the active revision."""
+    is_due = moment.now < backend.until + STOP_SECONDS
+    if hold is None:
+        return Hold(moment.now, is_over=not (is_due and moment.is_open(backend.address)))
+    if is_due and not hold.is_over and not hold.has_stopped:
+        return hold._replace(has_stopped=not moment.is_open(backend.address))
+    return _until_started(backend, hold, moment, start_seconds)
+
+
+def _until_started(backend: Backend, hold: Hold, moment: Moment, start_seconds: int) -> Hold:
+    is_late = moment.now > hold.since + 2 * start_seconds
+    return hold._replace(is_over=hold.is_over or is_late or moment.is_open(backend.address))

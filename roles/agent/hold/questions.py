@@ -1,0 +1,110 @@
+"""Takes nginx's questions at a Unix socket, and answers them.
+
+nginx asks with GET /ID, or /ID/failed if it could not connect there, and gets the address in a
+header. It sends nothing of the visitor's request.
+"""
+
+import os
+import re
+import selectors
+import socket
+from collections.abc import Callable
+from contextlib import suppress
+
+from roles.agent.hold.choosing import Question
+from roles.agent.limits import HOLD_LOOK_SECONDS, HOLD_REST_SECONDS, RELEASED_AT_ONCE
+from roles.agent.machine.clock import Clock
+
+REQUEST = re.compile(rb"(?:GET /)?(\w*)(/failed)?")
+BACKLOG = LONGEST_REQUEST = 4096
+
+
+class Questions:
+    """The connections from nginx, from the oldest to the newest."""
+
+    def __init__(self, listener: socket.socket, clock: Clock) -> None:
+        self._listener, self._clock = listener, clock
+        self._selector = selectors.DefaultSelector()
+        self._selector.register(listener, selectors.EVENT_READ, listener)
+        self._received: dict[socket.socket, bytes] = {}
+        self._new: dict[socket.socket, Question] = {}
+        self._waiting: dict[socket.socket, Question] = {}
+        self._last_release = 0.0
+
+    def are_open(self) -> bool:
+        return bool(self._received)
+
+    def receive(self) -> None:
+        """Wait for news from nginx, but not beyond the time for the next look at the backends."""
+        seconds = HOLD_LOOK_SECONDS if self._waiting else HOLD_REST_SECONDS
+        for key, _ in self._selector.select(seconds):
+            if key.data is self._listener:
+                self._accept()
+            else:
+                self._read(key.data)
+
+    def answer(self, address_for: Callable[[Question], str | None]) -> None:
+        """Answer those that have an address. Those that had to wait leave in small groups."""
+        now = self._clock.now()
+        # The clock may be set back.
+        if abs(now - self._last_release) >= HOLD_LOOK_SECONDS:
+            self._last_release = now
+            self._release(address_for)
+        for connection, question in list(self._new.items()):
+            if (address := address_for(question)) is None:
+                self._waiting[connection] = self._new.pop(connection)
+            else:
+                self._send(connection, address)
+
+    def _release(self, address_for: Callable[[Question], str | None]) -> None:
+        addresses = {question: address_for(question) for question in set(self._waiting.values())}
+        free = [
+            (connection, address)
+            for connection, question in self._waiting.items()
+            if (address := addresses[question]) is not None
+        ]
+        for connection, address in free[:RELEASED_AT_ONCE]:
+            self._send(connection, address)
+
+    def _accept(self) -> None:
+        # Until none is left, or this process has no more files.
+        with suppress(OSError):
+            while True:
+                connection, _ = self._listener.accept()
+                connection.setblocking(False)
+                self._received[connection] = b""
+                self._selector.register(connection, selectors.EVENT_READ, connection)
+
+    def _read(self, connection: socket.socket) -> None:
+        news = b""
+        with suppress(OSError):
+            news = connection.recv(LONGEST_REQUEST)
+        request = self._received[connection] = self._received[connection] + news
+        if not news or len(request) > LONGEST_REQUEST:
+            self._hang_up(connection)
+        elif request.endswith(b"\r\n\r\n") and (found := REQUEST.match(request)):
+            self._new[connection] = Question(found[1].decode(), bool(found[2]))
+
+    def _send(self, connection: socket.socket, address: str) -> None:
+        with suppress(OSError):
+            connection.send(f"HTTP/1.0 204 No Content\r\nX-Backend: {address}\r\n\r\n".encode())
+        self._hang_up(connection)
+
+    def _hang_up(self, connection: socket.socket) -> None:
+        for each in (self._received, self._new, self._waiting):
+            each.pop(connection, None)
+        self._selector.unregister(connection)
+        connection.close()
+
+
+def listen(path: str) -> socket.socket:
+    """Take a socket's path over, without a moment in which nobody listens there."""
+    listener, new = socket.socket(socket.AF_UNIX), f"{path}.new"
+    with suppress(FileNotFoundError):
+        os.unlink(new)
+    listener.bind(new)
+    listener.listen(BACKLOG)
+    listener.setblocking(False)
+    os.chmod(new, 0o666)
+    os.replace(new, path)
+    return listener

@@ -1,0 +1,112 @@
+"""The hold service's decisions, with a given clock and given probes."""
+
+import socket
+from contextlib import ExitStack
+from types import SimpleNamespace
+
+import pytest
+
+from roles.agent.hold.backends import Backend, backends_in
+from roles.agent.hold.choosing import ANY, Question, address_for
+from roles.agent.hold.holds import Moment, held, next_holds
+from roles.agent.hold.questions import Questions, listen
+from roles.agent.limits import RELEASED_AT_ONCE, STOP_SECONDS
+from roles.lb import backends as written
+
+START = 20
+
+
+def backend(name, store="sticky", state="active", until=0, held_by=""):
+    return Backend(name, name, store, state, until, held_by)
+
+
+def held_seconds(slot, closed=(), alive=(), first=0):
+    """Return the seconds in which a slot is held, if it is `closed` and its run `alive` in some."""
+    holds, found = {}, []
+    for now in range(first, 100):
+        moment = Moment(now, lambda _, now=now: now not in closed, lambda _, now=now: now in alive)
+        holds = next_holds([slot], holds, moment, START)
+        found += [now] if held(holds) else []
+    return found
+
+
+@pytest.mark.parametrize("held_by", ["", "run"])
+def test_reads_the_lines_that_a_run_writes(held_by):
+    fields = ("id", "[::1]:8080", "sticky", "draining", 5, held_by)
+    assert backends_in(f"# Backend: {written.Backend(*fields)}\n# Servers\n") == [fields]
+
+
+@pytest.mark.parametrize(
+    ("closed", "end"),
+    [((), 9 + STOP_SECONDS), (range(12, 30), 30), (range(100), 10 + 2 * START)],
+    ids=["stays open", "restarts", "never starts"],
+)
+def test_hold_of_a_dead_run_ends_when_the_slot_is_back(closed, end):
+    assert held_seconds(backend("a", held_by="run"), closed, range(10)) == list(range(end))
+
+
+@pytest.mark.parametrize(
+    ("closed", "seconds"),
+    [
+        ((), range(10, 10 + STOP_SECONDS)),
+        ((11, 12, 50), range(10, 13)),
+        (range(12, 30), range(10, 30)),
+        (range(12, 100), range(10, 11 + 2 * START)),
+        (range(5, 100), ()),
+    ],
+    ids=["stays open", "restarts at once", "restarts", "never starts", "had stopped"],
+)
+def test_draining_slot_is_held_for_its_restart_at_the_end_of_linger(closed, seconds):
+    assert held_seconds(backend("a", state="draining", until=10), closed) == list(seconds)
+
+
+def test_end_of_linger_that_is_long_past_holds_nothing():
+    assert not held_seconds(backend("a", state="draining", until=10), range(60), first=50)
+
+
+@pytest.mark.parametrize(
+    ("question", "store", "restarting", "closed", "address"),
+    [
+        (Question("a"), "sticky", "", "a", "a"),
+        (Question("a", has_failed=True), "sticky", "", "", "a"),
+        (Question("a", has_failed=True), "sticky", "", "a", "b"),
+        (Question("a"), "sticky", "a", "", None),
+        (Question("a"), "clustered", "a", "", "b"),
+        (Question("a"), "clustered", "a", "b", None),
+        (Question("unknown"), "sticky", "a", "", "b"),
+        (Question("unknown"), "sticky", "ab", "", None),
+        (Question("unknown"), "sticky", "", "ab", ANY),
+    ],
+)
+def test_request_goes_where_its_session_is(question, store, restarting, closed, address):
+    backends = [backend("out", store, "out"), backend("a", store), backend("b", store)]
+    moment = Moment(0, lambda name: name not in closed, lambda _: True)
+    holding = [each for each in backends if each.id in restarting]
+    assert address_for(question, backends, holding, moment) == address
+
+
+def test_waiting_requests_leave_in_groups_and_others_at_once(tmp_path):
+    clock = SimpleNamespace(now=lambda: 1)
+    with ExitStack() as stack:
+        questions = Questions(stack.enter_context(listen(f"{tmp_path}/hold")), clock)
+
+        def ask(address):
+            asking = [socket.socket(socket.AF_UNIX) for _ in range(RELEASED_AT_ONCE + 1)]
+            for each in map(stack.enter_context, asking):
+                each.connect(f"{tmp_path}/hold")
+                each.sendall(b"GET /a HTTP/1.1\r\n\r\n")
+                each.setblocking(False)
+            questions.receive()
+            questions.receive()
+            questions.answer(lambda _: address)
+            return asking
+
+        first = ask(None)
+        clock.now = lambda: 2
+        later = ask("there")
+        assert all(b"X-Backend: there" in each.recv(99) for each in [*first[:-1], *later])
+        with pytest.raises(BlockingIOError):
+            first[-1].recv(99)
+        clock.now = lambda: 3
+        questions.answer(lambda _: "there")
+        assert first[-1].recv(99) and not questions.are_open()
