@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.ObjectOutputStream;
+import java.io.Serializable;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,6 +42,7 @@ class SavedSessionsTest {
         String whole;
         try (App app = new App(folder).startWithLibrary()) {
             HttpSession session = app.sessionWith(new ArrayList<>(List.of(new Object())));
+            session.setAttribute("failing", new Failing());
             session.setAttribute("login", "ada");
             damaged = session.getId();
             whole = app.sessionWith("cart").getId();
@@ -90,5 +93,14 @@ class SavedSessionsTest {
     private void assertNothingSaved() {
         assertFalse(Files.exists(folder.resolve("SESSIONS.ser")));
         assertFalse(Files.exists(folder.resolve("SESSIONS.count")));
+    }
+
+    /** Tomcat would give up its whole file for this. */
+    private static final class Failing implements Serializable {
+        private static final long serialVersionUID = 1;
+
+        private void writeObject(ObjectOutputStream stream) {
+            throw new IllegalStateException("closed");
+        }
     }
 }
