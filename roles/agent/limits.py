@@ -28,6 +28,8 @@ RELEASED_AT_ONCE = 25
 # Its limit for a connection to a backend, and its pause after one that got no answer.
 PROBE_SECONDS, UNREACHABLE_SECONDS = 0.3, 2
 
+# A load balancer's health counts the errors of this time.
+RECENT_ERRORS_SECONDS = 300
 # A slot is unhealthy if it has crashed this often within this time.
 MANY_CRASHES, CRASH_SECONDS = 2, 600
 # With less available memory, a host stops its second JVM.

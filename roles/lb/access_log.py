@@ -10,8 +10,6 @@ from roles.engine.member import Member
 from roles.engine.steps.run import Hosts
 
 READ_SECONDS = 15
-# nginx's status for a request that the visitor gave up.
-ABANDONED = 499
 # Earlier kits logged this page instead of a request that no server has answered.
 UNKNOWN_PAGE = "GET /_errors/502.html"
 
@@ -45,7 +43,7 @@ class Requests:
 
 
 def parse_log(lines: list[str], now: float) -> tuple[list[Requests], str]:
-    """Return the requests and the next position from the output of read_log.sh."""
+    """Return the requests and the next position from the output of the query read_log."""
     found = facts_in(lines)
     # In whole seconds, so a small difference is only the delay of the answer.
     skew = now - int(found["now"][0])

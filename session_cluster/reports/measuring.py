@@ -6,8 +6,9 @@ from dataclasses import dataclass
 
 from gevent import Timeout, spawn
 
+from roles.agent.access_log.requests import ABANDONED
 from roles.engine.member import Member
-from roles.lb.access_log import ABANDONED, AccessLog, Requests
+from roles.lb.access_log import AccessLog, Requests
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.reports.record import record_of
 from session_cluster.run.run import Run

@@ -5,7 +5,8 @@ from collections.abc import Iterable, Sequence
 from math import ceil
 from typing import Any
 
-from roles.lb.access_log import ABANDONED, Requests
+from roles.agent.access_log.requests import ABANDONED
+from roles.lb.access_log import Requests
 
 MOST_BARS, MOST_PAGES = 120, 10
 # Stands for the release of requests that no app server has answered.

@@ -15,10 +15,10 @@ from session_cluster.cluster.packages import known_packages
 from session_cluster.cluster.paths import Paths
 
 FACTS_TIMEOUT = 60
-# Tries to open an IPv6 socket: the kernel may lack IPv6, or a filter may forbid it. perl-base is on
-# every Debian and Ubuntu. The numbers are PF_INET6 and SOCK_STREAM; the module with their names
-# takes longer to load than everything else.
-OPENS_IPV6_SOCKET = "perl -e 'socket(my $s, 10, 1, 0) or exit 1'"
+# Tries to open an IPv6 socket: the kernel may lack IPv6, or a filter may forbid it. bash is on
+# every Debian and Ubuntu, and starts faster than Python. It sends nothing; its connect may fail.
+TRY_IPV6_SOCKET = "LC_ALL=C bash --norc -c ': </dev/udp/::1/9' 2>&1"
+OPENS_IPV6_SOCKET = f"! {TRY_IPV6_SOCKET} | grep -q ': socket: '"
 # facts.sh replaces this name to find other apps' files.
 ANOTHER = Paths("ANOTHER")
 # Actuator's number of sessions in a server's memory, if the app exposes its metrics.

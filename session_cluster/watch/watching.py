@@ -8,8 +8,9 @@ import gevent
 from gevent.pool import Group
 from pyinfra import logger
 
+from roles.agent.access_log.requests import ABANDONED
 from roles.agent.limits import MANY_CRASHES
-from roles.lb.access_log import ABANDONED, AccessLog, Requests
+from roles.lb.access_log import AccessLog, Requests
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.reports.record import record_of
 from session_cluster.run.run import Run

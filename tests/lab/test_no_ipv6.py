@@ -1,11 +1,10 @@
 """Deploys to hosts whose kernel has no IPv6, and their verification."""
 
 from collections.abc import Iterator
-from errno import EAFNOSUPPORT
 
 import pytest
 
-from session_cluster.run.gathering import OPENS_IPV6_SOCKET
+from session_cluster.run.gathering import OPENS_IPV6_SOCKET, TRY_IPV6_SOCKET
 from session_cluster.verify.target import Target
 from tests.lab.rig import Rig
 
@@ -19,7 +18,6 @@ ADD_FILTER = (
     "systemctl daemon-reload && systemctl restart ssh"
 )
 REMOVE_FILTER = f"rm -f {FILTER} && systemctl daemon-reload && systemctl restart ssh"
-PRINT_ERROR_NUMBER = OPENS_IPV6_SOCKET.replace("exit 1", "print $!+0")
 # Restarts the app.
 OTHER_OPTIONS = "app_java_opts=-Dnothing=else"
 
@@ -42,8 +40,9 @@ def without_ipv6(cluster: Rig) -> Iterator[Rig]:
 
 def test_deploy_and_verification_work_without_ipv6(without_ipv6: Rig, target: Target) -> None:
     for member in target.cluster.members:
-        error = target.host(member).run(PRINT_ERROR_NUMBER).stdout
-        assert error == str(EAFNOSUPPORT), f"{member.name}: {error}"
+        error = target.host(member).run(TRY_IPV6_SOCKET).stdout
+        assert "Address family not supported" in error, f"{member.name}: {error}"
+        assert not target.host(member).run(OPENS_IPV6_SOCKET).succeeded
     without_ipv6.run("redis1", "systemctl restart redis-server")
     without_ipv6.deploy_well(OTHER_OPTIONS)
     without_ipv6.run("lb1", "systemctl restart nginx")

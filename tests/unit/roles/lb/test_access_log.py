@@ -1,12 +1,12 @@
-"""The scripts that read the access log: for a run, and for the health of a load balancer."""
+"""The queries that read the access log: for a run, and for the health of a load balancer."""
 
-import os
 import subprocess
 from time import time
 
 import pytest
 
-from roles.engine.scripts import script_part, script_text
+from roles.agent.queries.read_log import CHUNK
+from roles.engine.scripts import script_text
 from roles.lb.access_log import parse_log
 from tests.unit.doubles.access_logs import line
 
@@ -14,7 +14,7 @@ from tests.unit.doubles.access_logs import line
 def read(log, position="0 0", back=0, now=None, since=0):
     variables = {"access_log": str(log), "position": position, "back": str(back)}
     variables["since"] = str(since)
-    output = subprocess.check_output(["sh", "-c", script_text("read_log", variables)], text=True)
+    output = subprocess.check_output(["sh"], input=script_text("read_log", variables), text=True)
     return parse_log(output.splitlines(), now or time())
 
 
@@ -78,6 +78,12 @@ def test_health_checks_websockets_and_damaged_lines_distort_nothing(tmp_path):
     assert statuses(found) == [200] * 3 and max(each.longest_seconds for each in found) == 2.5
 
 
+def test_lines_across_chunks_are_read_whole(tmp_path):
+    count = 2 * CHUNK // len(line())
+    (tmp_path / "log").write_text(line() * count + line(9).replace(":9,", ":009,"))
+    assert statuses(read(tmp_path / "log")[0]) == [200] * (count + 1)
+
+
 def test_requests_before_a_cutover_are_left_out(tmp_path):
     (tmp_path / "log").write_text(line(500, at=time() - 90) + line(200, at=time() - 30))
     assert statuses(read(tmp_path / "log", since=int(time()) - 60)[0]) == [200]
@@ -107,11 +113,11 @@ def test_times_follow_this_machines_clock(tmp_path):
 def test_recent_errors_are_a_symptom(tmp_path, parts, symptoms):
     (tmp_path / "log").write_text("".join(line(*each) for each in parts))
     (tmp_path / "site").touch()
-    script = f"{script_part('lb/scripts/parts/health.sh')}\nprint_recent_errors"
     places = {"access_log": tmp_path / "log", "state": tmp_path, "site_file": tmp_path / "site"}
+    script = script_text("recent_errors", {name: str(path) for name, path in places.items()})
 
     def found():
-        output = subprocess.check_output(["sh", "-c", script], env=os.environ | places, text=True)
+        output = subprocess.check_output(["sh"], input=script, text=True)
         return output.replace("symptom degraded lb ", "").strip().replace("\n", "|")
 
     assert found() == symptoms

@@ -33,8 +33,8 @@ def test_host_has_ipv6_if_it_can_open_ipv6_socket(host: FolderHost) -> None:
     except OSError:
         opened = False
     assert host.facts().ipv6 is opened
-    no_such_family = OPENS_IPV6_SOCKET.replace("10,", "12345,")
-    assert host.facts(opens_ipv6_socket=no_such_family).ipv6 is False
+    no_socket = OPENS_IPV6_SOCKET.replace("': <", "'ulimit -n 3; : <")
+    assert host.facts(opens_ipv6_socket=no_socket).ipv6 is False
 
 
 def test_missing_folder_has_free_space_of_root_folder(host: FolderHost) -> None:

@@ -20,7 +20,6 @@ READ_ONLY = {
     "entries",
     "asks_nginx",
     "look_at_slot",
-    "read_log",
     "files",
     "find_classes",
     "give",

@@ -3,16 +3,18 @@
 import re
 from collections.abc import Mapping
 from functools import cache
+from importlib import import_module
 from pathlib import Path
 
 import pytest
 from pyinfra.context import ctx_host
 
+from roles.agent.entry import filled, inputs_of
 from roles.app import steps as app
 from roles.app.migrations.migration import Migration
 from roles.baseline import steps as baseline
 from roles.engine.folders import PACKAGES
-from roles.engine.scripts import AROUND_ENTRY, PART, script_text
+from roles.engine.scripts import AGENT_CALL, AROUND_ENTRY, PART, script_text
 from roles.engine.steps import changes, holding, waiting
 from roles.engine.steps.lock import LockAction, new_lock
 from roles.firewall import steps as firewall
@@ -51,8 +53,8 @@ USED_NAME = re.compile(r"\$\{?([a-z][a-z0-9_]*)")
 ASSIGNED_NAME = re.compile(
     r"\b([a-z][a-z0-9_]*)=|\bfor (\w+) in\b|\bread (?:-r )?([\w ]+)|\bmapfile [^<]*?(\w+) <"
 )
-# awk and Perl have variables of their own.
-AWK = re.compile(r"""(?:awk |parse_request=|"\$parse_request")'[^']*'""")
+# awk has variables of its own.
+AWK = re.compile(r"awk '[^']*'")
 COMMENT = re.compile(r"(?:^| )# .*$", re.MULTILINE)
 FUNCTION = re.compile(r"^(\w+)\(\) (?:\{ [^\n]* \}$|[{(]$.*?^[})]$)", re.MULTILINE | re.DOTALL)
 
@@ -142,7 +144,11 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
 
 
 def test_every_script_gets_the_variables_that_it_uses(passed: dict[str, Mapping[str, str]]) -> None:
-    assert sorted(passed) == NAMES
+    assert set(NAMES) <= set(passed)
+    for script, variables in passed.items():
+        for entry in AGENT_CALL.findall(script_text(script, {})):
+            for kind in inputs_of(import_module(f"roles.agent.{entry}").main):
+                filled(kind, variables)
     for script in NAMES:
         assigned = ASSIGNED_NAME.findall(script_text(script, {}))
         own = {name for names in assigned for group in names for name in group.split()}

@@ -1,0 +1,1 @@
+"""Reads what visitors got from a load balancer's access log."""

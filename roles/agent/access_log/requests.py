@@ -1,0 +1,81 @@
+"""Parses the lines of the access log. nginx escapes quotes, so visitors can't forge a field."""
+
+import re
+from collections.abc import Iterable, Iterator
+from datetime import datetime
+from typing import NamedTuple
+
+# No JSON parser: nginx writes any bytes, and a status such as 009.
+TEXT = rb'"([^"\\]*(?:\\.[^"\\]*)*)"'
+FIELD = re.compile(
+    rb'"(visitor_request_id|client|method|uri|status|seconds|upstream)":(?:%b|(\d+(?:\.\d+)?))'
+    % TEXT
+)
+TIME = re.compile(rb'\{"time":"(\d{4}-[\d-]{5}T[\d:]{8}[+-][\d:]{5})"')
+ESCAPE = re.compile(rb"\\u00([0-9A-Fa-f]{2})|\\(.)")
+QUERY = re.compile(rb"[?;]")
+ID = re.compile(rb"(?<=/)(\d+|(?=[^/]*\d)[\w.=+-]{16,})(?=/|$)")
+UNSAFE = re.compile(rb"[^!-$&-~]")
+LONGEST_WORD = 200
+HEALTH_CHECK = b"session-cluster-health"
+# nginx's statuses for a WebSocket, and for a request that the visitor gave up.
+WEBSOCKET, ABANDONED = 101, 499
+NOTHING = "-"
+
+
+class Request(NamedTuple):
+    """A line of the log. Its texts are percent-encoded words, or NOTHING."""
+
+    time: datetime
+    client: str
+    method: str
+    # Without the query and the parameters; `group` also has a * for each ID.
+    path: str
+    group: str
+    status: int
+    seconds: float
+    # The last one that was tried, which has answered.
+    upstream: str
+    was_retried: bool
+
+
+def requests_after(since: float, lines: Iterable[bytes]) -> Iterator[Request]:
+    """Yield the requests after a Unix time, without damaged lines and the kit's health checks."""
+    for line in lines:
+        try:
+            request = _parse(line)
+        except ValueError:
+            continue
+        if request and request.time.timestamp() > since:
+            yield request
+
+
+def _parse(line: bytes) -> Request | None:
+    time = TIME.match(line)
+    fields = {name: text or number for name, text, number in FIELD.findall(line)}
+    if not time or fields.get(b"visitor_request_id") == HEALTH_CHECK:
+        return None
+    status = int(fields.get(b"status", b""))
+    path = QUERY.split(_unescaped(fields.get(b"uri", b"")), maxsplit=1)[0]
+    earlier, _, upstream = fields.get(b"upstream", b"").rpartition(b" ")
+    return Request(
+        time=datetime.fromisoformat(time[1].decode()),
+        client=_word(_unescaped(fields.get(b"client", b""))),
+        method=_word(_unescaped(fields.get(b"method", b""))),
+        path=_word(path),
+        group=_word(ID.sub(b"*", path)),
+        status=status,
+        # A WebSocket has not waited.
+        seconds=0 if status == WEBSOCKET else float(fields.get(b"seconds", 0)),
+        upstream=_word(upstream),
+        was_retried=bool(earlier),
+    )
+
+
+def _unescaped(text: bytes) -> bytes:
+    return ESCAPE.sub(lambda found: found[2] or bytes([int(found[1], 16)]), text)
+
+
+def _word(text: bytes) -> str:
+    encoded = UNSAFE.sub(lambda found: b"%%%02X" % found[0][0], text[:LONGEST_WORD])
+    return encoded.decode() or NOTHING
