@@ -30,6 +30,8 @@ class ProxiedApp:
     has_swapped: bool = False
     # Actuator's paths, which visitors must not reach.
     actuators: Collection[str] = ()
+    # The app's properties give the session cookie a Max-Age.
+    has_lasting_cookie: bool = False
 
 
 def is_upstream(app_name: str, name: str) -> bool:
@@ -71,6 +73,9 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         has_adopted=bool(adopted),
         oldest=adopted or [_oldest(backends, server) for server in servers],
         memory_cookie=cookie or SESSION_COOKIE,
+        # The names of nginx's variables have no other characters.
+        can_read_cookie=bool(re.fullmatch(r"\w*", cookie or "", re.ASCII)),
+        has_lasting_cookie=app.has_lasting_cookie,
         redis_cookie=cookie or SPRING_COOKIE,
         has_two_cookies=app.has_swapped and not cookie,
         cookie_path=app.path,

@@ -55,6 +55,7 @@ class Router:
             settings.actuator.site,
             configured_cookie_value(settings, "name"),
             has_swapped=len(stores) > 1,
+            has_lasting_cookie=(configured_cookie_value(settings, "max-age") or "-")[0] != "-",
             actuators={path for url in urls if (path := path_on_site_port(url))},
         )
 

@@ -18,7 +18,7 @@ PART = b"word" * 16_384
 class EdgeApp(ThreadingHTTPServer):
     """An app that counts requests when they begin; paths that start with `lacks` get a 404.
 
-    It sets the cookie that a request names in X-Set-Cookie.
+    It sets the cookies that a request names in X-Set-Cookie.
 
     A test sets `let_go` to complete the delayed responses. The app sets `held_up` if a client reads
     a large response too slowly.
@@ -72,6 +72,7 @@ class _Handler(BaseHTTPRequestHandler):
         else:
             received: dict[str, Any] = {name: self.headers.get_all(name) for name in self.headers}
             received |= {"server": self.server.name, "body": len(body)}
+            received["from_port"] = self.client_address[1]
             self._respond(200, json.dumps(received).encode(), {"Content-Type": "application/json"})
 
     def __getattr__(self, name: str) -> Callable[[], None]:
@@ -82,7 +83,7 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _respond(self, status: int, body: bytes, headers: dict[str, str] | None = None) -> None:
         self.send_response(status)
-        if cookie := self.headers["X-Set-Cookie"]:
+        for cookie in self.headers.get_all("X-Set-Cookie", ()):
             self.send_header("Set-Cookie", cookie)
         for name, value in ({"Content-Length": str(len(body))} | (headers or {})).items():
             self.send_header(name, value)

@@ -8,7 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from roles.lb.backends import Backend
+from roles.lb.upstream import ProxiedApp, render_upstream
 from tests.unit.doubles import loopback_site
+from tests.unit.doubles.loopback_nginx import reload_nginx
 from tests.unit.doubles.loopback_site import Edge, edge
 
 COOKIE = "image_studio_server"
@@ -148,3 +151,49 @@ def test_cookie_comes_with_the_session_and_has_its_attributes(tmp_path):
         response = client.get("/status/401", headers=session)
     cookie = SimpleCookie(response.headers.get_list("Set-Cookie")[-1])[COOKIE]
     assert (cookie["samesite"], cookie["max-age"], cookie["secure"]) == ("None", "600", True)
+
+
+def affinity_cookie(site, cookies, **headers):
+    """Return the affinity cookie of a response in which the app sets these."""
+    asked = [*headers.items(), *(("X-Set-Cookie", each) for each in cookies)]
+    with loopback_site.visitor(site) as client:
+        response = client.get("/", headers=asked)
+    return SimpleCookie(response.headers.get_list("Set-Cookie")[-1])[COOKIE]
+
+
+EXPIRES = "Expires=Thu, 01 Jan 2099 00:00:00 GMT"
+
+
+@pytest.mark.parametrize(
+    ("cookies", "attributes"),
+    [
+        (["JSESSIONID=1; Path=/", "other=; Max-Age=0; SameSite=None"], ("Lax", "")),
+        (["JSESSIONID=1", "other=1; Max-Age=5"], ("Lax", "")),
+        (["other=; Max-Age=0; SameSite=None", "JSESSIONID=1; Path=/"], ("Lax", "")),
+        (["OLD_JSESSIONID=1; Max-Age=5"], ("Lax", "")),
+        (["JSESSIONID=deleteMe; Max-Age=0", "JSESSIONID=1; Path=/"], ("Lax", "")),
+        ([f"JSESSIONID=1; {EXPIRES}; Max-Age=9; SameSite=None", "a=; Max-Age=0"], ("None", "9")),
+    ],
+)
+def test_other_cookies_lend_no_attributes(tmp_path, cookies, attributes):
+    with edge(tmp_path, balancing="cookie") as site:
+        cookie = affinity_cookie(site, cookies)
+    assert (cookie["samesite"], cookie["max-age"]) == attributes
+
+
+def test_cookie_lasts_and_travels_like_a_session_cookie_that_comes_second(tmp_path):
+    with edge(tmp_path, balancing="cookie", trusted_proxies=["127.0.0.0/8"]) as site:
+        backends = [Backend("b" * 10, f"127.0.0.1:{site.apps[0].server_port}", "sticky")]
+        upstream = render_upstream(site.settings, backends, ProxiedApp(has_lasting_cookie=True))
+        (tmp_path / "upstream.conf").write_text(upstream)
+        reload_nginx(tmp_path)
+        cookies = ["XSRF-TOKEN=1; Path=/", "JSESSIONID=1; Max-Age=600; Secure; SameSite=None"]
+        cookie = affinity_cookie(site, cookies, **{"X-Forwarded-Proto": "https"})
+    assert cookie["samesite"] == "None" and int(cookie["max-age"]) >= 600
+
+
+def test_cookie_is_renewed_with_a_session_that_begins_later(tmp_path):
+    with edge(tmp_path, balancing="cookie") as site:
+        first = affinity_cookie(site, ["XSRF-TOKEN=1"])
+        later = affinity_cookie(site, ["JSESSIONID=1; Max-Age=9"], Cookie=f"{COOKIE}={first.value}")
+    assert (later.value, later["max-age"]) == (first.value, "9")

@@ -77,3 +77,12 @@ def test_access_log_lists_all_servers_that_nginx_tried(tmp_path: Path) -> None:
         tried = [entry["upstream"] for entry in site.log(4)]
         assert all(entry.endswith(alive) for entry in tried)
         assert any(" : " in entry for entry in tried)
+
+
+def test_only_requests_that_change_nothing_share_a_connection(tmp_path):
+    with edge(tmp_path, down=("app2",)) as site, visitor(site) as client:
+        ports = {
+            method: {client.request(method, "/").json()["from_port"] for _ in range(3)}
+            for method in ("GET", "POST")
+        }
+    assert (len(ports["GET"]), len(ports["POST"] - ports["GET"])) == (1, 3)

@@ -82,7 +82,7 @@ def test_unsafe_methods_use_upstream_without_keepalive(balancing: Balancing) -> 
     kept, once = found.blocks["upstream my-site"], found.blocks["upstream my-site-once"]
     assert once.all("server") == kept.all("server")
     assert once.all("ip_hash") == kept.all("ip_hash")
-    assert not once.all("keepalive")
+    assert not once.all("keepalive") and once.one("keepalive_requests") == ["1"]
     chosen = found.blocks["map $request_method $my_site_upstream"]
     among = "$my_site_balanced"
     assert chosen.one("default") == [f"{among}-once"]

@@ -53,6 +53,11 @@ WAIVERS = (
         "without open_file_cache",
         "a CA sends a few requests in two months, and a cache would hide a new challenge",
     ),
+    Waiver(
+        "low_keepalive_requests",
+        "at least 1000",
+        "upstreams that must not keep connections say so in the way that all versions accept",
+    ),
     Waiver("nginx_cves", "CVE-2026-9256", "a bug in `rewrite`, which the kit's files don't use"),
     Waiver(
         "nginx_cves",
