@@ -214,11 +214,13 @@ def cache_calculations() -> None:
     """Avoid repeated calculations, which took most of a run with many hosts.
 
     To order the steps, pyinfra reads the source around each line that calls them. It also resolves
-    the types of its own arguments each time.
+    the types of its own arguments each time, and searches all installed packages for connectors.
     """
     util, arguments = _module("pyinfra.api.util"), _module("pyinfra.api.arguments")
     util.stack, util.getframeinfo = _stack, _caller
     arguments.all_global_arguments = cache(arguments.all_global_arguments)
+    connectors = _module("pyinfra.api.connectors")
+    connectors.entry_points = cache(connectors.entry_points)
 
 
 def _stack() -> list[tuple[FrameType]]:

@@ -34,10 +34,14 @@ def _check(redis: RedisRun, member: Member, earlier_visits: int = 0) -> ScriptRe
 
     The first call checks all hosts at the same time.
     """
-    for each in redis.group.members:
-        _start_check(redis, each, redis.run.stage, 0)
+    _start_checks(redis)
     result: ScriptResult = _start_check(redis, member, redis.run.stage, earlier_visits).get()
     return result
+
+
+def _start_checks(redis: RedisRun) -> None:
+    for each in redis.group.members:
+        _start_check(redis, each, redis.run.stage, 0)
 
 
 @cache
@@ -105,6 +109,8 @@ def configure(redis: RedisRun, member: Member, position: int) -> Commands:
 
 def apply(redis: RedisRun, member: Member) -> None:
     """Set up Redis on the hosts of the group redis, one after the other."""
+    # The hosts answer while this machine makes the plan.
+    _start_checks(redis)
     renew_passwords(redis, member)
     under_lock(
         name="Allow Redis to fork when memory is low",

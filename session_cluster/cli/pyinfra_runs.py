@@ -9,6 +9,7 @@ from typing import Any
 import click
 
 from roles.engine.folders import KIT
+from session_cluster.cli.loading import load_pyinfra
 from session_cluster.startup.refusals import showing_refusals
 
 # Takes a host that has left its inventory.
@@ -16,7 +17,7 @@ RETIRES = "retire"
 
 
 def run_pyinfra(arguments: Sequence[str], program: str = "pyinfra") -> None:
-    # It patches Python's standard library, so only commands that need it load it.
+    load_pyinfra()
     from pyinfra_cli.main import main
 
     sys.argv = [program, "--config", str(KIT / "config.py"), *arguments]
@@ -55,6 +56,7 @@ def _checked(command: str, arguments: Sequence[str]) -> list[str]:
 
 def _parsed(arguments: Sequence[str]) -> Mapping[str, Any]:
     """Return those of pyinfra's arguments and options that are given."""
+    load_pyinfra()
     from pyinfra_cli.cli import cli
 
     try:

@@ -64,7 +64,7 @@ Taken = Annotated[str, StringConstraints(pattern=r"^[a-z][a-z0-9_]*$")]
 class Step(BaseModel):
     """One request of a visitor and what it expects; docs/journey.md explains every field."""
 
-    model_config = ConfigDict(frozen=True, extra="forbid", strict=True)
+    model_config = ConfigDict(frozen=True, extra="forbid", strict=True, defer_build=True)
 
     method: Literal["GET", "POST", "PUT", "PATCH", "DELETE"]
     path: Path

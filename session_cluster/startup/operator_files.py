@@ -73,8 +73,9 @@ def settings_of(names: dict[str, Any]) -> dict[str, Any]:
 
 def _is_helper(name: str) -> bool:
     """Return whether a name is private to the file, and not a misspelt key of pyinfra's."""
-    near = get_close_matches(name, PYINFRA_KEYS, cutoff=0.8)
-    return name.startswith("__") or (name.startswith("_") and not near)
+    if not name.startswith("_"):
+        return False
+    return name.startswith("__") or not get_close_matches(name, PYINFRA_KEYS, cutoff=0.8)
 
 
 def _error(

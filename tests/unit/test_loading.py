@@ -25,3 +25,22 @@ def test_native_windows_is_sent_to_wsl() -> None:
     command = [sys.executable, "-c", script]
     result = subprocess.run(command, capture_output=True, text=True, check=False)
     assert result.returncode == 1 and "WSL" in result.stderr and result.stderr.count("\n") == 1
+
+
+LOADED = """
+import sys
+from session_cluster.cli.loading import load_pyinfra
+
+load_pyinfra()
+from gevent import monkey
+from paramiko import config
+
+print(monkey.is_module_patched("socket"), "invoke" in sys.modules)
+print(config.invoke.run.__module__)
+"""
+
+
+def test_command_imports_invoke_only_when_paramiko_uses_it() -> None:
+    command = [sys.executable, "-c", LOADED]
+    result = subprocess.run(command, cwd=PROJECT, capture_output=True, text=True, check=True)
+    assert result.stdout.split() == ["True", "False", "invoke"] and not result.stderr

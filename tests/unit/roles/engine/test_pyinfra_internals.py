@@ -35,6 +35,7 @@ INTERNALS = {
     "pyinfra.api.util:stack": ("context",),
     "pyinfra.api.util:getframeinfo": ("frame", "context"),
     "pyinfra.api.arguments:all_global_arguments": (),
+    "pyinfra.api.connectors:entry_points": ("params",),
     "pyinfra.api.state:State.set_stage": ("self", "stage"),
     "pyinfra.api.state:State.fail_hosts": ("self", "hosts_to_fail", "activated_count"),
 }
