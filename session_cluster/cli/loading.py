@@ -4,17 +4,7 @@ import gc
 import sys
 from functools import cache
 from importlib import import_module
-from types import ModuleType
 from typing import Any
-
-
-class OnFirstUse(ModuleType):
-    """Stands in for a module, and imports it when one of its names is used."""
-
-    def __getattr__(self, name: str) -> Any:
-        if name.startswith("__"):
-            raise AttributeError(name)
-        return getattr(import_module(self.__name__), name)
 
 
 @cache
@@ -25,9 +15,9 @@ def load_pyinfra() -> None:
     # gevent reads the plug-ins of all installed packages again for each module that it patches.
     installed = cache(entry_points)
     metadata.entry_points = lambda **chosen: installed().select(**chosen)
-    # paramiko needs it only for `Match exec` in SSH's configuration.
-    stand_in = OnFirstUse("invoke")
-    sys.modules.setdefault("invoke", stand_in)
+    # paramiko imports it if it can, for one function that pyinfra then replaces by its own.
+    modules: Any = sys.modules
+    modules.setdefault("invoke", None)
     # Imports leave hardly any garbage to search for.
     gc.disable()
     try:
@@ -36,5 +26,5 @@ def load_pyinfra() -> None:
         gc.freeze()
         gc.enable()
         metadata.entry_points = entry_points
-        if sys.modules["invoke"] is stand_in:
-            del sys.modules["invoke"]
+        if modules["invoke"] is None:
+            del modules["invoke"]

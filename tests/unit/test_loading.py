@@ -36,11 +36,11 @@ from gevent import monkey
 from paramiko import config
 
 print(monkey.is_module_patched("socket"), "invoke" in sys.modules)
-print(config.invoke.run.__module__)
+print(config.invoke.run.__module__.partition(".")[0])
 """
 
 
-def test_command_imports_invoke_only_when_paramiko_uses_it() -> None:
+def test_command_does_not_import_invoke_which_pyinfra_replaces() -> None:
     command = [sys.executable, "-c", LOADED]
     result = subprocess.run(command, cwd=PROJECT, capture_output=True, text=True, check=True)
-    assert result.stdout.split() == ["True", "False", "invoke"] and not result.stderr
+    assert result.stdout.split() == ["True", "False", "pyinfra"] and not result.stderr
