@@ -25,6 +25,8 @@ SAVED_SESSIONS_SECONDS = 15 * 60
 HOLD_LOOK_SECONDS, HOLD_REST_SECONDS = 0.05, 0.5
 # It releases this many with each look: Tomcat's queue has room for 100 new connections.
 RELEASED_AT_ONCE = 25
+# It waits this long for a backend to take them, before it releases more.
+QUEUE_SECONDS = 5
 # Its limit for a connection to a backend, and its pause after one that got no answer.
 PROBE_SECONDS, UNREACHABLE_SECONDS = 0.3, 2
 

@@ -25,3 +25,8 @@ def backends_in(upstream: str) -> list[Backend]:
         Backend(identity, address, store, state, int(until), held_by)
         for identity, address, store, state, until, held_by in LINE.findall(upstream)
     ]
+
+
+def host_and_port(address: str) -> tuple[str, int]:
+    host, _, port = address.rpartition(":")
+    return host.strip("[]"), int(port)

@@ -2,6 +2,7 @@
 
 import socket
 
+from roles.agent.hold.backends import host_and_port
 from roles.agent.limits import PROBE_SECONDS, UNREACHABLE_SECONDS
 from roles.agent.machine.clock import Clock
 
@@ -16,9 +17,8 @@ class Probes:
     def is_open(self, address: str) -> bool:
         if self._clock.now() < self._unreachable_until.get(address, 0):
             return False
-        host, _, port = address.rpartition(":")
         try:
-            socket.create_connection((host.strip("[]"), int(port)), PROBE_SECONDS).close()
+            socket.create_connection(host_and_port(address), PROBE_SECONDS).close()
         except ConnectionRefusedError:
             return False
         except OSError:

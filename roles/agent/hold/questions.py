@@ -12,6 +12,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from roles.agent.hold.choosing import Question
+from roles.agent.hold.queues import Queues
 from roles.agent.limits import HOLD_LOOK_SECONDS, HOLD_REST_SECONDS, RELEASED_AT_ONCE
 from roles.agent.machine.clock import Clock
 
@@ -29,7 +30,7 @@ class Questions:
         self._received: dict[socket.socket, bytes] = {}
         self._new: dict[socket.socket, Question] = {}
         self._waiting: dict[socket.socket, Question] = {}
-        self._last_release = 0.0
+        self._queues, self._last_release = Queues(clock), 0.0
 
     def are_open(self) -> bool:
         return bool(self._received)
@@ -58,10 +59,11 @@ class Questions:
 
     def _release(self, address_for: Callable[[Question], str | None]) -> None:
         addresses = {question: address_for(question) for question in set(self._waiting.values())}
+        with_room = self._queues.with_room({a for a in addresses.values() if a is not None})
         free = [
             (connection, address)
             for connection, question in self._waiting.items()
-            if (address := addresses[question]) is not None
+            if (address := addresses[question]) in with_room
         ]
         for connection, address in free[:RELEASED_AT_ONCE]:
             self._send(connection, address)

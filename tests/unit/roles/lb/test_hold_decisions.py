@@ -10,8 +10,10 @@ from roles.agent.hold.backends import Backend, backends_in
 from roles.agent.hold.choosing import ANY, Question, address_for
 from roles.agent.hold.holds import Moment, held, next_holds
 from roles.agent.hold.questions import Questions, listen
-from roles.agent.limits import RELEASED_AT_ONCE, STOP_SECONDS
+from roles.agent.hold.queues import Queues
+from roles.agent.limits import QUEUE_SECONDS, RELEASED_AT_ONCE, STOP_SECONDS
 from roles.lb import backends as written
+from tests.unit.doubles.loopback_nginx import unused_port, wait_until
 
 START = 20
 
@@ -103,10 +105,27 @@ def test_waiting_requests_leave_in_groups_and_others_at_once(tmp_path):
 
         first = ask(None)
         clock.now = lambda: 2
-        later = ask("there")
-        assert all(b"X-Backend: there" in each.recv(99) for each in [*first[:-1], *later])
+        later = ask(ANY)
+        assert all(b"X-Backend:" in each.recv(99) for each in [*first[:-1], *later])
         with pytest.raises(BlockingIOError):
             first[-1].recv(99)
         clock.now = lambda: 3
-        questions.answer(lambda _: "there")
+        questions.answer(lambda _: ANY)
         assert first[-1].recv(99) and not questions.are_open()
+
+
+def test_next_group_waits_until_the_backend_has_emptied_its_queue():
+    clock = SimpleNamespace(now=lambda: 0)
+    queues = Queues(clock)
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        there = {f"127.0.0.1:{server.getsockname()[1]}"}
+        assert queues.with_room(there) and not queues.with_room(there)
+        with server.accept()[0] as mark:
+            assert mark.recv(1) == b""
+        wait_until(lambda: queues.with_room(there))
+        assert not queues.with_room(there)
+        clock.now = lambda: QUEUE_SECONDS + 1
+        assert queues.with_room(there) and queues.with_room(there)
+    closed = {f"127.0.0.1:{unused_port()}"}
+    assert queues.with_room(closed) and queues.with_room(closed)
+    queues.with_room(set())
