@@ -64,9 +64,9 @@ def _slot_paths(paths: Paths) -> list[str]:
     drop_ins = [paths.slot_options, paths.unit_options, f"{unit}.d/00-release.conf"]
     return [
         *(_folder(systemd), systemd, *map(_folder, drop_ins), *drop_ins),
-        *(unit, f"{paths.slot_unit_file('')}.d", paths.supervisor_unit_file, paths.slot_beans),
+        *(unit, f"{paths.slot_unit_file('')}.d", paths.supervisor_unit_file, paths.sum_unit_file),
         *(f"{paths.configuration}/blue{end}" for end in (".env", ".yml", "-slot.env")),
-        paths.slot_defaults,
+        *(_folder(paths.loader_jar), paths.loader_jar, paths.library_jar),
         _slot_record(paths),
     ]
 

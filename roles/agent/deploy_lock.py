@@ -1,11 +1,12 @@
-"""For services: whether a run is still alive, and whether one of its steps is at work."""
+"""The locks on a host: of a run, of each of its steps, and of changes to nginx."""
 
 import fcntl
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from roles.agent.limits import SILENCE_SECONDS
+from roles.agent.errors import FailedError
+from roles.agent.limits import BUSY_TIMEOUT, SILENCE_SECONDS
 from roles.agent.machine.machine import Machine
 
 
@@ -23,9 +24,27 @@ def is_alive(machine: Machine, lock_file: str, run: str) -> bool:
 @contextmanager
 def between_steps(state: str) -> Iterator[bool]:
     """Keep the steps of runs waiting; yields False instead if one of them is at work."""
-    descriptor = os.open(f"{state}/step", os.O_RDONLY | os.O_CREAT, 0o644)
-    try:
+    with _opened(f"{state}/step") as descriptor:
         yield _try_to_lock(descriptor)
+
+
+@contextmanager
+def changing_nginx(machine: Machine, nginx_state: str) -> Iterator[None]:
+    """Wait until the runs of other apps leave nginx alone, and keep them waiting."""
+    with _opened(f"{nginx_state}/step") as descriptor:
+        if not machine.clock.wait_for(lambda: _try_to_lock(descriptor), BUSY_TIMEOUT):
+            raise FailedError(
+                f"another app's run is still changing nginx on this host after {BUSY_TIMEOUT} s"
+            )
+        yield
+
+
+@contextmanager
+def _opened(path: str) -> Iterator[int]:
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    descriptor = os.open(path, os.O_RDONLY | os.O_CREAT, 0o644)
+    try:
+        yield descriptor
     finally:
         os.close(descriptor)
 

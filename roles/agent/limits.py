@@ -20,6 +20,8 @@ EARLIEST_RESTART, LATEST_RESTART = 1, STOP_SECONDS // 2
 NO_STOP_SECONDS = 5 * STOP_SECONDS
 # Requests aren't held for longer than this, so older saved sessions may have ended since.
 SAVED_SESSIONS_SECONDS = 15 * 60
+# An adopted app gets as long for its stop as systemd gives a unit by default.
+OLD_STOP_SECONDS = 90
 
 # The hold service looks at the backends this often: while requests wait, and while none does.
 HOLD_LOOK_SECONDS, HOLD_REST_SECONDS = 0.05, 0.5

@@ -1,12 +1,10 @@
 """The app's environment variables, which include Spring's properties for the session profile."""
 
-import json
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from roles.app.actuator import LOOPBACK
 from roles.app.artifact import Artifact
-from roles.app.configuration import Configuration
 from roles.app.dependencies import boot_is_before, keeps_own_sessions
 from roles.app.jar_properties import active_properties, effective, list_elements
 from roles.app.proxies import internal_proxies
@@ -17,7 +15,6 @@ from roles.app.spring import (
     SESSION_AUTO_CONFIGURATIONS,
     SHUTDOWN_PHASE,
     SHUTDOWN_SECONDS,
-    application_json,
     boot2_variables,
     canonical,
     configured_names,
@@ -30,7 +27,6 @@ from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, MOST_REQUEST_HEADERS
 COOKIE = "server.servlet.session.cookie"
 INTERNAL_PROXIES = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES"
 EXCLUDE = "SPRING_AUTOCONFIGURE_EXCLUDE"
-SOURCES = "spring.main.sources"
 # The kit's properties that must stay hidden.
 SECRET = {"spring.data.redis.password", "spring.data.redis.url"}
 # Set for several Redis hosts. Operators can't set any property with this prefix.
@@ -115,22 +111,6 @@ def app_environment(
     # The environment would override the operator's properties, so it leaves out their defaults.
     defaults = {name: value for name, value in defaults.items() if canonical(name) not in names}
     return environment | defaults | settings.app_environment | excluded
-
-
-def own_sources(
-    settings: AppSettings, secrets: Mapping[str, str], artifact: Artifact
-) -> dict[str, str]:
-    """Return the variable that adds slot.xml to an app's own sources, if it has any.
-
-    Spring doesn't merge lists, and this variable outranks all places where they can be set. Only a
-    slot with sessions in memory sets SLOT_SOURCES.
-    """
-    if not (sources := Configuration(artifact, settings, secrets).values(SOURCES)):
-        return {}
-    given = application_json({**settings.app_environment, **secrets})
-    merged = {name: value for name, value in given.items() if name != SOURCES}
-    merged[SOURCES] = ",".join(sources) + "${SLOT_SOURCES:}"
-    return {"SPRING_APPLICATION_JSON": json.dumps(merged)}
 
 
 def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import cast
 
-from roles.app.paths import SLOTS
+from roles.agent.slots.names import SLOTS, State
 from roles.engine.facts import Found, all_of, by_name, fact, facts, flag, number, read_facts, text
 from roles.site import Profile
 from roles.system.facts import SystemFacts
@@ -33,8 +33,7 @@ class SlotFacts:
     """A slot's record, and what runs there."""
 
     name: str = text("")
-    # "empty", "active" or "draining".
-    state: str = text("empty")
+    state: State = text("empty")
     revision: str = text("")
     release: str = text("")
     store: str = text("")
@@ -131,7 +130,7 @@ class AppFacts(SystemFacts):
     session_namespace: str | None = text()
     sets_up_redis: bool = flag()
 
-    def slot(self, state: str) -> SlotFacts:
+    def slot(self, state: State) -> SlotFacts:
         """Return the active or the draining slot; an empty one if there is none."""
         return next((each for each in self.slots if each.state == state), SlotFacts())
 

@@ -1,21 +1,22 @@
 """An app server's environment, properties and units, and the files that its slots share."""
 
 from collections.abc import Mapping
+from pathlib import Path
 
 import yaml
 
-from roles.agent.limits import LEAST_MB, SILENCE_SECONDS
 from roles.app.artifact import Artifact
-from roles.app.environment import Peers, app_environment, own_sources
+from roles.app.environment import Peers, app_environment
 from roles.app.own_files import files_sum, read_app_files
 from roles.app.paths import AppPaths
 from roles.app.settings import AppSettings
 from roles.app.spring import shutdown_seconds, stop_seconds
+from roles.engine.agent import PYTHON, program
 from roles.engine.installed_files import checksum
 from roles.engine.member import Member
-from roles.engine.scripts import script_text
-from roles.engine.templates import TEMPLATES, render
+from roles.engine.templates import render
 
+LIBRARY = Path(__file__).parent / "library"
 # Sandbox options for the app and for the code that release.sh runs.
 COMMON_SANDBOX = (
     "NoNewPrivileges=yes",
@@ -67,14 +68,13 @@ def render_environment(
 ) -> str:
     """Return the environment file. Its comments make app_files and `static` part of a revision."""
     environment = app_environment(settings, member, peers, artifact)
-    sources = own_sources(settings, secrets, artifact) if artifact else {}
     return render(
         "app/etc/app.env.j2",
         session_profile=settings.session_profile,
         **settings.actuator.urls,
         files=files_sum(read_app_files(settings.app_files)),
         static=static,
-        environment={**environment, **secrets, **sources},
+        environment={**environment, **secrets},
     )
 
 
@@ -117,11 +117,6 @@ def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str
     )
 
 
-def app_fingerprint(environment: str, properties: str, unit: str, release: str) -> str:
-    """Return the checksum of all that an app server runs from; facts.sh computes the same."""
-    return checksum(" ".join([*map(checksum, (environment, properties, unit)), release]))
-
-
 def revision_name(release: str, environment: str, properties: str, unit: str) -> str:
     """Return the name of a release with its settings, which is the same on every server."""
     settings = checksum("\0".join([environment, properties, unit]))
@@ -137,26 +132,26 @@ def slot_variables(settings: AppSettings, url_address: str) -> dict[str, str]:
     }
 
 
-def shared_files(settings: AppSettings, url_address: str) -> dict[str, str]:
-    """Return each file's text by its path, in the order of their checksum in facts.sh."""
+def shared_files(settings: AppSettings, url_address: str) -> dict[str, bytes]:
+    """Return the content of each of the `shared_paths`."""
     paths = settings.paths
-    limits = {
+    variables = {
+        **paths.variables,
+        **slot_variables(settings, url_address),
         "session_seconds": str(settings.session_timeout_seconds),
-        "silence_seconds": str(SILENCE_SECONDS),
-        "least_mb": str(LEAST_MB),
     }
 
-    def unit(template: str) -> str:
-        return render(f"app/systemd/system/{template}.j2", **paths.variables)
+    def unit(template: str) -> bytes:
+        name = f"app/systemd/system/{template}.j2"
+        return render(name, **paths.variables, python=PYTHON).encode()
 
     return {
         paths.unit_file: unit("app.service"),
         paths.unit_options: unit("app.service.d/zz-log.conf"),
         paths.slot_options: unit("app@.service.d/00-slot.conf"),
-        paths.slot_beans: (TEMPLATES / "app/etc/slot.xml").read_text(encoding="utf-8"),
-        paths.slot_defaults: render("app/etc/slot.properties.j2", **paths.variables),
+        paths.sum_unit_file: unit("sum@.service"),
         paths.supervisor_unit_file: unit("supervisor.service"),
-        paths.supervisor_script: script_text(
-            "supervisor", paths.variables | slot_variables(settings, url_address) | limits
-        ),
+        paths.supervisor_program: program(["services.supervisor"], variables).encode(),
+        paths.loader_jar: (LIBRARY / "loader.jar").read_bytes(),
+        paths.library_jar: (LIBRARY / "library.jar").read_bytes(),
     }

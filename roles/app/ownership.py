@@ -3,8 +3,9 @@
 from collections.abc import Iterator
 from posixpath import basename, dirname
 
+from roles.agent.slots.names import SLOTS
 from roles.app.facts import AppFacts
-from roles.app.paths import SLOTS, AppPaths
+from roles.app.paths import AppPaths
 from roles.system.entries import Entries, has_run, unmarked
 
 SHELL = "/usr/sbin/nologin"
@@ -22,7 +23,7 @@ RELEASE_MARK = "java.options"
 
 def _files(paths: AppPaths) -> list[str]:
     files = [paths.unit_file, *map(paths.slot_unit_file, SLOTS), paths.environment_file]
-    files += [paths.properties_file, paths.slot_beans, paths.slot_defaults]
+    files += [paths.properties_file, *paths.earlier_shared_paths.split()]
     return [*files, paths.follower_script_file]
 
 

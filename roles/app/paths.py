@@ -1,9 +1,8 @@
 """Paths on an app server."""
 
+from roles.agent.slots.names import SLOTS
 from roles.engine.paths import AppPath
 from roles.site import SitePaths
-
-SLOTS = ("blue", "green")
 
 
 class AppPaths(SitePaths):
@@ -34,18 +33,33 @@ class AppPaths(SitePaths):
     app_temporary = AppPath("/var/cache/session-cluster/{app}")
     saved_sessions = AppPath("/var/lib/session-cluster-sessions/{app}")
     slot_runtime = AppPath("/run/session-cluster-{app}")
-    # scripts/parts/slots.sh describes its files.
+    # roles/agent/slots/slot.py describes its files.
     slots = AppPath("/var/lib/session-cluster/{app}/slots")
-    slot_beans = AppPath("/etc/{app}/slot.xml")
-    slot_defaults = AppPath("/etc/{app}/slot.properties")
+    # The Java library (library/README.md).
+    loader_jar = AppPath("/usr/local/lib/session-cluster-{app}/loader.jar")
+    library_jar = AppPath("/usr/local/lib/session-cluster-{app}/library.jar")
     # Not in /etc, where the app's own drop-ins are.
     slot_options = AppPath("/usr/local/lib/systemd/system/{app}@.service.d/00-slot.conf")
     unit_options = AppPath("/usr/local/lib/systemd/system/{app}.service.d/zz-log.conf")
     supervisor_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-slots.service")
-    supervisor_script = AppPath("/var/lib/session-cluster/{app}/supervisor.sh")
+    supervisor_program = AppPath("/var/lib/session-cluster/{app}/supervisor.py")
+    # The unit that notes which files a slot has started from.
+    sum_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-sum@.service")
+    # What earlier kits have installed for both slots.
+    earlier_shared_paths = AppPath(
+        "/etc/{app}/slot.xml /etc/{app}/slot.properties "
+        "/var/lib/session-cluster/{app}/supervisor.sh"
+    )
     # The revision that last passed every health check.
     healthy = AppPath("/var/lib/session-cluster/{app}/healthy")
     sysctl_of_apps = "/etc/sysctl.d/60-session-cluster-app.conf"
+
+    @property
+    def shared_paths(self) -> str:
+        """The files that both slots use."""
+        units = (self.unit_file, self.unit_options, self.slot_options, self.sum_unit_file)
+        supervisor = (self.supervisor_unit_file, self.supervisor_program)
+        return " ".join([*units, *supervisor, self.loader_jar, self.library_jar])
 
     def slot_unit(self, slot: str) -> str:
         return self.slot_units.replace("*", slot)

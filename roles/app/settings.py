@@ -5,6 +5,7 @@ from typing import Annotated, Any
 
 from pydantic import BeforeValidator, StringConstraints, ValidationInfo, field_validator
 
+from roles.agent.slots.names import second_port_of
 from roles.app.actuator import Actuator, ReadinessPath, find_actuator
 from roles.app.documents import Document
 from roles.app.folders import checked_folder
@@ -37,11 +38,6 @@ FileName = Annotated[
         pattern=r"^[A-Za-z0-9_][A-Za-z0-9._+@-]*(/[A-Za-z0-9_][A-Za-z0-9._+@-]*)*$", max_length=200
     ),
 ]
-
-
-def second_port_of(port: int) -> int:
-    """Return the port that the other slot uses instead; actuator.sh calculates the same."""
-    return port + 10_000 if port < 22_768 else port - 10_000
 
 
 class AppSettings(SiteSettings):

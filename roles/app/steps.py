@@ -7,19 +7,20 @@ from shlex import quote
 from pyinfra.api import operation
 from pyinfra.operations import files, server
 
+from roles.agent.slots.candidate import file_lines
+from roles.agent.slots.fingerprint import shared_sum
+from roles.agent.slots.names import SLOTS
 from roles.app.artifact import Artifact
 from roles.app.delta import delta
 from roles.app.facts import AppFacts
 from roles.app.files import shared_files, unpacking_sandbox
 from roles.app.java import java_path
 from roles.app.ownership import SHELL
-from roles.app.paths import SLOTS, AppPaths
+from roles.app.paths import AppPaths
 from roles.app.settings import AppSettings
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical
 from roles.engine.installed_files import (
     InstalledFile,
-    checksum,
-    encoded,
     environment,
     plain,
     properties,
@@ -61,10 +62,9 @@ def shorten_tcp_timeout(run: AppRun, member: Member) -> Commands:
 @step("Set up the two slots")
 def install_slots(run: AppRun, member: Member) -> Commands:
     """Install the files that the slots share; a JVM of an earlier kit moves into one."""
-    texts = shared_files(run.settings, member.url_address)
-    if run.facts(member).shared_by_slots != checksum(*texts.values()):
-        variables = {"texts": encoded(texts), "url_address": member.url_address}
-        yield script_step(run, "install_slots", variables)
+    shared = shared_files(run.settings, member.url_address)
+    if run.facts(member).shared_by_slots != shared_sum(shared):
+        yield script_step(run, "install_slots", {"texts": file_lines(shared)})
 
 
 def incoming_file(run: AppRun, kind: str) -> str:

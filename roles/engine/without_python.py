@@ -91,3 +91,7 @@ class _Files(Files):
 
     def link_target(self, path: str) -> str:
         return self._commands.output("readlink", path)
+
+    def has_link_into(self, folder: str, other: str) -> bool:
+        options = ("-maxdepth", "1", "-lname", f"{other}/*", "-print", "-quit")
+        return bool(self._commands.output("find", f"{folder}/", *options))

@@ -1,5 +1,6 @@
 """The app's environment variables for Redis: address, login and time-outs."""
 
+from roles.agent.slots.environment import CONFIGURE_ACTIONS
 from roles.redis.access import redis_places
 from roles.redis.group import RedisGroup
 from roles.redis.sentinel_files import failover_timeout_ms
@@ -13,12 +14,6 @@ TRUSTED = f"SPRING_SSL_BUNDLE_PEM_{BUNDLE.upper()}_TRUSTSTORE_CERTIFICATE"
 # some JVMs never do: large sessions would arrive more slowly than visitors request them.
 CIPHERS = f"SPRING_SSL_BUNDLE_PEM_{BUNDLE.upper()}_OPTIONS_CIPHERS"
 QUICK_CIPHER = "TLS_CHACHA20_POLY1305_SHA256"
-# If "none", the app doesn't configure Redis for Spring Session's indexed repository, for which the
-# kit's Redis is already configured. Spring Boot 3.x reads the first name, 4.x the second.
-CONFIGURE_ACTIONS = (
-    "SPRING_SESSION_REDIS_CONFIGUREACTION",
-    "SPRING_SESSION_DATA_REDIS_CONFIGUREACTION",
-)
 # In milliseconds: for a response, for a connection to a single Redis host, and to one of several;
 # group_data/app.py explains them.
 TIMEOUT = 2500

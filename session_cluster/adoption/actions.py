@@ -1,33 +1,27 @@
-"""Carries out the actions of an adoption on the hosts, with scripts/adoption.sh."""
+"""Carries out the actions of an adoption on the hosts, with roles/agent/steps/adoption.py."""
 
 from collections.abc import Iterable
 
 from gevent.pool import Group
 
-from roles.agent.limits import BUSY_TIMEOUT, SILENCE_SECONDS
+from roles.agent.limits import BUSY_TIMEOUT, OLD_STOP_SECONDS
+from roles.engine.agent import PYTHON, program
 from roles.engine.errors import RefusedError
 from roles.engine.facts import facts_in
 from roles.engine.member import Member
-from roles.engine.scripts import script_text
 from roles.engine.steps.changes import change
 from roles.engine.templates import render
 from session_cluster.cluster.old_apps import old_ports
 from session_cluster.reports.record import record_of
 from session_cluster.run.run import Run
 
-# As long as systemd gives a unit by default.
-STOP_SECONDS = 90
-
 
 def adoption_variables(run: Run, member: Member, action: str) -> dict[str, str]:
     settings = run.settings
     limits = {
-        "busy_timeout": BUSY_TIMEOUT,
         "drain_timeout": settings.drain_timeout,
         "readiness_timeout": settings.readiness_timeout,
         "session_seconds": settings.session_timeout_seconds,
-        "silence_seconds": SILENCE_SECONDS,
-        "stop_seconds": STOP_SECONDS,
         "lb_count": len(run.cluster.lb),
     }
     shared = {**run.paths.variables, **{name: str(value) for name, value in limits.items()}}
@@ -35,8 +29,10 @@ def adoption_variables(run: Run, member: Member, action: str) -> dict[str, str]:
         **shared,
         "action": action,
         "old_ports": " ".join(map(str, old_ports(run.cluster, member))),
-        "guard_script": script_text("adoption", {**shared, "action": "guard"}),
-        "guard_unit_text": render("adoption/systemd/system/guard.service.j2", **shared),
+        "guard_program": program(["services.guard"], shared),
+        "guard_unit_text": render(
+            "adoption/systemd/system/guard.service.j2", **shared, python=PYTHON
+        ),
     }
 
 
@@ -44,7 +40,7 @@ def act(run: Run, action: str, members: Iterable[Member]) -> None:
     """Run an action on several hosts at once; raises RefusedError if it fails on one."""
     settings = run.settings
     timeout = (
-        2 * (BUSY_TIMEOUT + STOP_SECONDS + settings.drain_timeout) + settings.readiness_timeout
+        2 * (BUSY_TIMEOUT + OLD_STOP_SECONDS + settings.drain_timeout) + settings.readiness_timeout
     )
 
     def on(member: Member) -> str | None:

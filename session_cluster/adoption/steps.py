@@ -4,10 +4,10 @@ from collections.abc import Iterator
 
 from pyinfra.api.state import StateStage
 
-from roles.agent.limits import BUSY_TIMEOUT
+from roles.agent.limits import BUSY_TIMEOUT, OLD_STOP_SECONDS
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, script_step, step
-from session_cluster.adoption.actions import STOP_SECONDS, adoption_variables
+from session_cluster.adoption.actions import adoption_variables
 from session_cluster.adoption.state import (
     ends_draining,
     is_done,
@@ -31,7 +31,7 @@ def end_old_app(run: Run, member: Member) -> Commands:
     if not drains and facts.old_draining and run.stage == StateStage.Execute:
         record_of(run).lost_sessions.append(None)
     variables = adoption_variables(run, member, "drain_old" if drains else "stop_old")
-    yield script_step(run, "adoption", variables, BUSY_TIMEOUT + 2 * STOP_SECONDS)
+    yield script_step(run, "adoption", variables, BUSY_TIMEOUT + 2 * OLD_STOP_SECONDS)
 
 
 def announced_old_apps(run: Run) -> Iterator[str]:

@@ -6,8 +6,8 @@ from os.path import expanduser
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from roles.agent.slots.names import second_port_of
 from roles.app.artifact import Artifact, read_artifact
-from roles.app.settings import second_port_of
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from roles.engine.member import Member

@@ -18,7 +18,7 @@ EVENTS = {
     re.compile(f"ChangeSet {LIQUIBASE} ran successfully"): RAN,
     re.compile(f"ChangeSet {LIQUIBASE} encountered an exception"): FAILED,
 }
-# For grep on the host, which sends no other lines.
+# For the host, which sends no other lines.
 LINES = (
     "Migrati(ng|on of) schema |Successfully applied [0-9]|Running Changeset: "
     "|ChangeSet .* (ran successfully|encountered an exception)"

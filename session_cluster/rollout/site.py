@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Literal
 
+from roles.agent.slots.names import State
 from roles.lb.backends import Backend
 
 # A time that is set when its step runs, because the steps before it may take minutes.
@@ -20,7 +21,7 @@ class Slot:
 
     server: str
     name: str
-    state: str = "empty"
+    state: State = "empty"
     # Empty if its files have changed.
     revision: str = ""
     store: str = ""

@@ -1,12 +1,12 @@
 """Runs the script that changes a slot, with all that it must know."""
 
 import os
-from base64 import b64encode
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from roles.agent.limits import BUSY_TIMEOUT, MOST_REVISIONS
+from roles.agent.limits import BUSY_TIMEOUT
+from roles.agent.slots.candidate import file_lines
 from roles.app.environment import render_lines
 from roles.app.files import slot_variables
 from roles.app.migrations.migration import Migration
@@ -59,7 +59,6 @@ class SlotScript:
             "release": self.decision.release,
             "process": str(process),
             "keep_releases": str(settings.keep_releases),
-            "most_revisions": str(MOST_REVISIONS),
             "can_drain": "yes" * can_drain,
             "seconds": str(seconds),
             "migration_lines": LINES,
@@ -76,12 +75,10 @@ class SlotScript:
         return [self.decision.redis_password() or "", *exported, *secrets_in_files(settings)]
 
     def _files(self, member: Member) -> dict[str, str]:
-        own_files = read_app_files(self.cluster.settings.app_files).items()
-        lines = (f"{name} {b64encode(data).decode()}\n" for name, data in own_files)
         return {
             **self.decision.app_files(member),
             "migrations": render_list(self.migrations()),
-            "file_lines": "".join(lines),
+            "file_lines": file_lines(read_app_files(self.cluster.settings.app_files)),
         }
 
     def _redis_variables(self) -> dict[str, str]:

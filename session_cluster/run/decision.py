@@ -5,15 +5,10 @@ from typing import cast
 
 from pyinfra.api.state import StateStage
 
+from roles.agent.slots.fingerprint import app_fingerprint
 from roles.app.artifact import Artifact
 from roles.app.facts import Revision, SlotFacts
-from roles.app.files import (
-    app_fingerprint,
-    render_environment,
-    render_properties,
-    render_unit,
-    revision_name,
-)
+from roles.app.files import render_environment, render_properties, render_unit, revision_name
 from roles.app.java import java_path
 from roles.app.revisions import ORIGINAL, revision_to_go_back_to, revision_to_stay_with
 from roles.engine.member import Member

@@ -6,6 +6,7 @@ from typing import Literal
 from gevent import Timeout
 from pyinfra.api import Inventory
 
+from roles.agent.slots.environment import CONFIGURE_ACTIONS
 from roles.app.artifact import read_artifact
 from roles.app.spring import configured_values
 from roles.certificates.supplied import check_certificate
@@ -15,7 +16,6 @@ from roles.engine.steps.lock import FoundLock
 from roles.engine.steps.run import RoleRun
 from roles.engine.version import HOST_FORMAT
 from roles.lb.static_files import read_static_folder
-from roles.redis.app_environment import CONFIGURE_ACTIONS
 from roles.redis.preflight import renewal_error
 from roles.redis.run import RedisRun
 from roles.redis.settings import supplied_password

@@ -3,8 +3,8 @@
 import shlex
 import time
 
+from roles.agent.slots.names import second_port_of
 from roles.app.java import DEFAULT_PACKAGE
-from roles.app.settings import second_port_of
 from roles.engine.member import Member
 from roles.engine.scripts import script_part
 from session_cluster.cluster.cluster import Cluster

@@ -25,6 +25,9 @@ class Clock:
                 return True
             if self.now() >= deadline:
                 return False
-            # On a slow host, the checks would take CPU time from what they wait for.
-            took = self.now() - began
-            self.sleep(POLL_SECONDS + (3 * took if took >= 0.1 else 0))
+            self.rest(began)
+
+    def rest(self, check_began: float) -> None:
+        """Sleep until the next check. Slow checks would take CPU time from what they wait for."""
+        took = self.now() - check_began
+        self.sleep(POLL_SECONDS + (3 * took if took >= 0.1 else 0))

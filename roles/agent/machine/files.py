@@ -29,7 +29,7 @@ def as_bytes(text: str) -> bytes:
 
 
 class Files:
-    """The host's files. All reading goes through the first five methods."""
+    """The host's files. All reading goes through the first six methods."""
 
     def read(self, path: str, start: int = 0, limit: int = -1) -> bytes | None:
         with suppress(*MISSING), open(path, "rb") as file:
@@ -67,6 +67,11 @@ class Files:
         with suppress(OSError):
             return os.readlink(path)
         return ""
+
+    def has_link_into(self, folder: str, other: str) -> bool:
+        """Return whether a link in a folder points to something below another."""
+        targets = (self.link_target(f"{folder}/{name}") for name in self.names(folder))
+        return any(target.startswith(f"{other}/") for target in targets)
 
     def text(self, path: str) -> str:
         return as_text(self.read(path) or b"")

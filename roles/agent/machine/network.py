@@ -17,6 +17,11 @@ class Answer(NamedTuple):
     status: int
     location: str = ""
 
+    @property
+    def is_from_app(self) -> bool:
+        """Whether there was an answer, and no server error."""
+        return 0 < self.status < 500
+
 
 class Network:
     """The host's TCP ports."""
@@ -31,6 +36,10 @@ class Network:
         """Return the processes that listen at a port."""
         sockets = self._commands.output("ss", "-Hltnp", f"sport = :{port}")
         return [int(process) for process in re.findall(r"pid=(\d+),", sockets)]
+
+    def is_connected(self, port: int) -> bool:
+        """Return whether a client has a connection to a port."""
+        return bool(self._commands.output("ss", "-Htn", "state", "established", f"sport = :{port}"))
 
     def ask(self, url: str) -> Answer:
         """Send a GET, as a load balancer would."""

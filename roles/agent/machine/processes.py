@@ -1,5 +1,6 @@
-"""Reads the memory and the processes of the host."""
+"""Reads the host's memory, and reads and changes its processes."""
 
+import os
 import re
 from contextlib import suppress
 
@@ -25,6 +26,27 @@ class Processes:
     def environment(self, process: int) -> dict[str, str]:
         variables = self._files.text(f"/proc/{process}/environ").split("\0")
         return dict(each.split("=", 1) for each in variables if "=" in each)
+
+    def has_ended(self, process: int) -> bool:
+        status = self._files.text(f"/proc/{process}/status")
+        return not re.search(r"^State:\s*[^Z\s]", status, re.MULTILINE)
+
+    def has_open_file_in(self, process: int, folder: str) -> bool:
+        return self._files.has_link_into(f"/proc/{process}/fd", folder)
+
+    def send(self, process: int, signal: int) -> None:
+        with suppress(ProcessLookupError):
+            os.kill(process, signal)
+
+    def join_unit(self, process: int, unit: str, member: int) -> None:
+        """Move a process into the control groups that a member of a unit has."""
+        for line in self._files.text(f"/proc/{member}/cgroup").splitlines():
+            _, controllers, group = line.split(":", 2)
+            for root in (controllers.removeprefix("name="), "unified"):
+                members = f"/sys/fs/cgroup/{root}{group}/cgroup.procs"
+                if group.endswith(f"/{unit}") and self._files.exists(members):
+                    with open(members, "w") as file:
+                        file.write(str(process))
 
     def set_oom_score(self, process: int, score: int) -> None:
         """If memory runs out, the kernel ends the process with the higher score."""

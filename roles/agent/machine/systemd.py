@@ -15,6 +15,9 @@ class Systemd:
     def start(self, *units: str, timeout: float | None = None) -> bool:
         return self._commands.succeeds("systemctl", "start", *units, timeout=timeout)
 
+    def require_start(self, unit: str) -> None:
+        self._commands.require("systemctl", "start", unit)
+
     def stop(self, unit: str) -> None:
         """Stop a unit, if it exists; raises FailedError if it goes on running."""
         if not self._commands.succeeds("systemctl", "stop", unit) and self.is_active(unit):
@@ -31,6 +34,12 @@ class Systemd:
 
     def enable(self, unit: str) -> None:
         self._commands.require("systemctl", "enable", "--quiet", unit)
+
+    def disable(self, unit: str) -> None:
+        self._commands.require("systemctl", "disable", "--quiet", unit)
+
+    def is_enabled(self, unit: str) -> bool:
+        return self._commands.succeeds("systemctl", "is-enabled", "--quiet", unit)
 
     def reload(self) -> None:
         """Read all unit files again."""

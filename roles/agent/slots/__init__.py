@@ -1,1 +1,1 @@
-"""An app server's two slots, and the revisions that run in them."""
+"""The two slots of an app server; slot.py has their files, changes.py their transitions."""

@@ -1,1 +1,1 @@
-"""Entry points that change a host. They run one at a time, while the run holds the lock."""
+"""Entry points that change a host, under the deploy lock."""

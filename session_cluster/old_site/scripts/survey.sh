@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2034
 # Prints nginx's configuration and the running Java apps, except the kit's. Changes nothing. Each app's lines begin
 # with its process ID; values that may have line breaks are in base64.
-. adoption/scripts/parts/old_apps.sh
+. engine/scripts/parts/agent.sh
 
 encoded() { base64 -w 0; }
 
@@ -14,9 +14,6 @@ print_process() {
     echo "java $(readlink exe)"
     echo "user $(stat -c %U .)"
     echo "parent $(cat "/proc/$(awk '/^PPid:/ { print $2 }' status)/comm")"
-    unit=$(unit_of "$1")
-    echo "unit $unit"
-    [ -z "$unit" ] || systemctl cat "$unit" | sed -n 's/^[[:space:]]*\([A-Za-z]*\)[[:space:]]*=.*/unit_option \1/p'
     ss -Hltnp | awk -v process="pid=$1," 'index($0, process) { sub(/.*:/, "", $4); print "port", $4 }'
     ss -Htnp state established | awk -v process="pid=$1," 'index($0, process) { sub(/.*:/, "", $4); print "peer_port", $4 }'
     find fd -lname '/*' ! -lname '/dev/*' -perm -u+w -printf 'writes %l\n'
@@ -37,3 +34,4 @@ for name in /proc/[0-9]*/comm; do
     echo "process $process"
     (print_process "$process") | sed "s/^/$process:/"
 done
+ask_agent queries.old_units

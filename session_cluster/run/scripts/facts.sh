@@ -4,11 +4,8 @@
 . system/scripts/parts/entries.sh
 . system/scripts/parts/network.sh
 . lb/scripts/parts/nginx.sh
-. app/scripts/parts/revisions.sh
 . engine/scripts/parts/basics.sh
-. app/scripts/parts/actuator.sh
-. app/scripts/parts/slots.sh
-. app/scripts/parts/earlier_formats.sh
+. engine/scripts/parts/agent.sh
 . app/scripts/parts/java.sh
 . app/scripts/parts/facts.sh
 . lb/scripts/parts/facts.sh
@@ -22,9 +19,7 @@
 . redis/scripts/parts/redis_tls.sh
 . monitoring/scripts/parts/metrics.sh
 . lb/scripts/parts/health.sh
-. app/scripts/parts/health.sh
 . redis/scripts/parts/health.sh
-. adoption/scripts/parts/old_apps.sh
 
 print_room() {
     disks=
@@ -85,7 +80,8 @@ print_app_facts
 print_redis_facts
 print_sentinel_facts
 print_nginx
-print_adoption
+print_line adoption "$adopted/state"
+[ -z "$old_ports" ] || ask_agent queries.old_apps
 print_keepalived
 print_certificate
 print_shown

@@ -38,8 +38,9 @@ remove_app() {
     systemctl disable --quiet --now "$follower_unit" 2>/dev/null || true
     rm -f "$follower_unit_file" "$follower_script_file" "$unit_file" "$unit_file.new" \
         "$environment_file" "$environment_file.new" "$properties_file" "$properties_file.new" \
-        "$configuration/instance.env" "/run/$archive_unit.sh" "$slot_beans" "$supervisor_unit_file" \
-        "$slot_defaults" "$supervisor_script" "${unit_file%.service}@.service.d"
+        "$configuration/instance.env" "/run/$archive_unit.sh" "${unit_file%.service}@.service.d"
+    # shellcheck disable=SC2086
+    rm -f $shared_paths $earlier_shared_paths
     rm -rf "$slots" "${slot_options%/*}" "${unit_options%/*}"
     for slot in blue green; do
         rm -rf "${unit_file%.service}@$slot.service" "${unit_file%.service}@$slot.service.d" \
@@ -54,5 +55,5 @@ remove_app() {
         old-instance starting; do
         rm -rf "${state:?}/$kept"
     done
-    rmdir "$app_files_folder" "$configuration" "$home" 2>/dev/null || true
+    rmdir "$app_files_folder" "$configuration" "$home" "${loader_jar%/*}" 2>/dev/null || true
 }

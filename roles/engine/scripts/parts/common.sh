@@ -59,10 +59,3 @@ place_input() { # place_input FILE MODE: the same with standard input
         mv "$1.new" "$1"
     )
 }
-
-# Some versions of Rust's coreutils follow a link to a folder despite mv -T and ln -n.
-place_link() { # place_link LINK TARGET: replaces it atomically
-    rm -f "$1.new"
-    ln -s "$2" "$1.new"
-    perl -e 'rename $ARGV[0], $ARGV[1] or die "$ARGV[1]: $!\n"' "$1.new" "$1"
-}

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from roles.app.files import app_fingerprint
+from roles.agent.slots.fingerprint import app_fingerprint
 from roles.engine.errors import RefusedError
 from session_cluster.rollout.wiring import goal_of, runner_of
 from session_cluster.run.run import Run

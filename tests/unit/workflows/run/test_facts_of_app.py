@@ -7,8 +7,9 @@ from hashlib import sha256
 
 import pytest
 
+from roles.agent.slots.fingerprint import app_fingerprint
 from roles.app.artifact import JAR
-from roles.app.files import app_fingerprint, render_environment, render_properties, render_unit
+from roles.app.files import render_environment, render_properties, render_unit
 from roles.redis.access import redis_places
 from roles.redis.sentinel_files import follower_sum, render_follower
 from session_cluster.cluster.peers import app_peers

@@ -1,0 +1,1 @@
+"""The site that was set up by hand, while the kit takes its place."""

@@ -1,0 +1,79 @@
+"""Brings the old site back: for a run whose adoption has failed, and for the guard."""
+
+from typing import NamedTuple
+
+from roles.agent.adoption.old_apps import recorded_ports
+from roles.agent.adoption.old_changes import OldApp
+from roles.agent.deploy_lock import changing_nginx
+from roles.agent.errors import FailedError
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.changes import empty
+from roles.agent.slots.counts import count_sessions
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.slot import Slot, read_slots
+
+
+class Adoption(NamedTuple):
+    """An adoption's paths and limits."""
+
+    adopted: str
+    guard_unit: str
+    nginx_state: str
+    own_site_link: str
+    drain_timeout: int
+    readiness_timeout: int
+
+    @property
+    def state_file(self) -> str:
+        return f"{self.adopted}/state"
+
+
+def old_apps(machine: Machine, adoption: Adoption) -> list[OldApp]:
+    ports = recorded_ports(machine.files, adoption.adopted)
+    return [OldApp(machine, adoption.adopted, port) for port in ports]
+
+
+def start_old_apps(machine: Machine, layout: Layout, adoption: Adoption) -> None:
+    apps, seconds = old_apps(machine, adoption), adoption.readiness_timeout
+    for app in apps:
+        app.start(layout.app_name)
+    if not machine.clock.wait_for(lambda: all(app.listens() for app in apps), seconds):
+        raise FailedError(f"the old app does not listen {seconds} s after its start: see its log")
+
+
+def restore_nginx(machine: Machine, layout: Layout, adoption: Adoption) -> None:
+    """The kit's own server block stays, for requests that are under way; no new ones reach it."""
+    files, kept, link = machine.files, f"{adoption.adopted}/nginx", adoption.own_site_link
+    if not files.exists(kept) and not files.exists(link):
+        return
+    with changing_nginx(machine, adoption.nginx_state):
+        target = files.link_target(link)
+        files.remove(link)
+        paths = machine.commands.output("find", kept, "!", "-type", "d", "-printf", r"/%P\0")
+        missing = [each for each in paths.split("\0")[:-1] if not files.status(each, False)]
+        for path in missing:
+            machine.commands.require("cp", "-pP", f"{kept}{path}", path)
+        tested = machine.commands.run("nginx", "-tq")
+        if tested.code:
+            files.remove(*missing)
+            if target:
+                files.link(link, target)
+            report = tested.errors.decode(errors="replace").strip()
+            raise FailedError(f"nginx rejects the old site's files, so the kit's stay: {report}")
+        files.remove(f"{layout.state}/lb")
+        machine.commands.require("systemctl", "reload-or-restart", "nginx")
+        files.remove(kept)
+
+
+def stop_slots(machine: Machine, layout: Layout, adoption: Adoption) -> None:
+    if machine.files.exists(layout.slots):
+        for slot in read_slots(machine.files, layout):
+            _stop_after_requests(machine, slot, adoption.drain_timeout)
+
+
+def _stop_after_requests(machine: Machine, slot: Slot, seconds: int) -> None:
+    machine.clock.wait_for(lambda: not machine.network.is_connected(slot.record.port), seconds)
+    if slot.record.store == "sticky":
+        live = count_sessions(machine, slot).live
+        machine.say(f"sessions {'unknown' if live is None else live}")
+    empty(machine, slot)

@@ -1,0 +1,156 @@
+"""Prints what an app server runs, and the revisions that it has kept (roles/app/facts.py)."""
+
+import re
+from collections.abc import Iterator
+from os.path import basename
+from typing import NamedTuple
+
+from roles.agent.machine.files import Files
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.actuator import url_of
+from roles.agent.slots.counts import Counts, count_sessions
+from roles.agent.slots.earlier_formats import (
+    has_earlier_format,
+    installed_fingerprint,
+    instances,
+    runs_healthy_revision,
+)
+from roles.agent.slots.environment import (
+    CONFIGURE_ACTIONS,
+    comment_in,
+    redis_places,
+    store_in,
+    value_in,
+)
+from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
+from roles.agent.slots.installing import has_its_app_files
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.revisions import healthy_revision, read_list, visible_names
+from roles.agent.slots.slot import Slot, is_suspended, read_slots
+
+# Names and values. None and False aren't printed.
+Facts = Iterator[tuple[str, object]]
+
+
+class Asked(NamedTuple):
+    """Today's URLs of Actuator, and the files that both slots use."""
+
+    url_address: str
+    readiness: str
+    actuator: str
+    sessions_metric: str
+    shared_paths: str
+
+
+def main(machine: Machine, layout: Layout, asked: Asked) -> None:
+    for name, value in (*_slots(machine, layout, asked), *_revisions(machine.files, layout)):
+        if value is not None and value is not False:
+            machine.say(f"{name} {'yes' if value is True else value}")
+
+
+def _slots(machine: Machine, layout: Layout, asked: Asked) -> Facts:
+    files = machine.files
+    if has_earlier_format(files, layout):
+        for slot, process in instances(machine, layout):
+            is_fresh = slot.state != "active" or runs_healthy_revision(files, layout)
+            yield from _running(machine, slot, asked, process, is_fresh)
+        return
+    for slot in read_slots(files, layout):
+        yield f"{slot.name}_is_suspended", is_suspended(files, slot)
+        yield f"{slot.name}_candidate", files.line(slot.path("candidate/release"))
+        yield f"{slot.name}_lost", files.line(slot.path("lost"))
+        if slot.state != "empty":
+            process = machine.systemd.main_process(slot.unit)
+            yield from _running(machine, slot, asked, process, _is_fresh(files, slot))
+    if files.exists(layout.slots) and machine.systemd.is_enabled(layout.unit):
+        paths = asked.shared_paths.split()
+        yield "shared_by_slots", shared_sum({path: files.read(path) for path in paths})
+
+
+def _is_fresh(files: Files, slot: Slot) -> bool:
+    """Return whether a slot has started from its current files; systemd notes their checksum."""
+    current = sum_of(*map(files.text, (slot.environment, slot.properties, slot.unit_file)))
+    return files.line(slot.runtime(".sum")).startswith(current) and has_its_app_files(files, slot)
+
+
+def _running(machine: Machine, slot: Slot, asked: Asked, process: int, is_fresh: bool) -> Facts:
+    files, counts = machine.files, _counts(machine, slot, asked)
+    release, unit = files.line(f"{slot.files}/release"), files.text(slot.unit_file)
+    # A unit of format 2 needs no restart if its command is the same.
+    if "\nExecReload=" in unit:
+        unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
+    environment, properties = files.text(slot.environment), files.text(slot.properties)
+    own = {
+        **slot.record._asdict(),
+        "state": slot.state,
+        "release": release,
+        "process": process,
+        "mb": machine.processes.megabytes(process),
+        "is_fresh": is_fresh,
+        "fingerprint": app_fingerprint(environment, properties, unit, release),
+        "sessions": counts.live,
+        "unsaveable": counts.unsaveable,
+        "listens": machine.network.listens(slot.record.port),
+    }
+    yield from ((f"{slot.name}_{name}", value) for name, value in own.items())
+    if slot.state == "active":
+        yield from (("fresh", is_fresh), ("sessions_in_memory", counts.live))
+        yield from _active(machine, slot, asked, process)
+        yield from _settings(environment)
+
+
+def _counts(machine: Machine, slot: Slot, asked: Asked) -> Counts:
+    """For a JVM without a report, ask Actuator, if the app exposes its metrics."""
+    counts = count_sessions(machine, slot)
+    if counts.live is not None or counts.are_hidden or slot.record.store == "clustered":
+        return counts
+    url = url_of(machine.files, slot, "Actuator", asked.actuator, asked.url_address)
+    metric = machine.network.page_from_loopback(url + asked.sessions_metric)
+    values = re.findall(r'"value":(\d{1,10})', metric)
+    return Counts(live=int(values[-1]) if values else None)
+
+
+def _active(machine: Machine, slot: Slot, asked: Asked, process: int) -> Facts:
+    files, layout = machine.files, slot.layout
+    unit_file = layout.unit_file if slot.unit == layout.unit else slot.unit_file
+    yield "release", basename(files.link_target(layout.current))
+    yield "fingerprint", installed_fingerprint(files, layout, unit_file)
+    yield "active", "active" if process else None
+    yield "port", slot.record.port
+    url = url_of(files, slot, "Readiness", asked.readiness, asked.url_address)
+    yield "answered", machine.network.ask(url).status
+    secrets = map(files.status, (layout.environment_file, layout.properties_file))
+    yield "exposed", any(status and status.mode & 0o007 for status in secrets)
+    yield "writes_log_file", machine.processes.has_open_file_in(process, layout.app_logs)
+
+
+def _settings(environment: str) -> Facts:
+    places = redis_places(environment)
+    yield "sessions", store_in(environment)
+    yield "actuator", comment_in(environment, "Actuator")
+    yield "session_redis", " ".join(places)
+    yield "session_tls", value_in(environment, "SPRING_DATA_REDIS_SSL_ENABLED") == "true"
+    yield "session_namespace", value_in(environment, "SPRING_SESSION_REDIS_NAMESPACE")
+    yield "sets_up_redis", bool(places) and value_in(environment, CONFIGURE_ACTIONS[0]) != "none"
+
+
+def _revisions(files: Files, layout: Layout) -> Facts:
+    yield "healthy", files.line(f"{layout.healthy}/fingerprint")
+    yield "revision", healthy_revision(files, layout)
+    # In version 0.1.0, it is a folder.
+    previous = f"{layout.state}/previous"
+    yield "previous", None if files.names(previous) else files.line(previous)
+    yield "moved", files.exists(f"{layout.state}/moved")
+    for list_name in ("history", "rolled-back"):
+        yield from ((list_name, name) for name in read_list(files, layout, list_name))
+    for name in visible_names(files, layout.revisions):
+        folder = f"{layout.revisions}/{name}"
+        if not (fingerprint := files.line(f"{folder}/fingerprint")):
+            continue
+        release, environment = files.line(f"{folder}/release"), files.text(f"{folder}/environment")
+        store, actuator = store_in(environment), comment_in(environment, "Actuator")
+        yield "kept", f"{name} {release} {fingerprint} {store} {actuator}"
+        if static := comment_in(environment, "Static files"):
+            yield "static_of", f"{name} {static}"
+        if files.exists(f"{folder}/migrations"):
+            yield "with_migrations", name

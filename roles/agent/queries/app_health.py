@@ -1,0 +1,57 @@
+"""Tests each slot that has visitors; prints symptoms (session_cluster/cluster/symptoms.py)."""
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from roles.agent.limits import CRASH_SECONDS, MANY_CRASHES
+from roles.agent.machine.files import Files
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.actuator import url_of
+from roles.agent.slots.earlier_formats import has_earlier_format, instances
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.slot import Slot, is_standby, is_suspended, read_slots
+
+
+class Pages(NamedTuple):
+    """What is requested."""
+
+    url_address: str
+    readiness: str
+    health_page: str
+
+
+def main(machine: Machine, layout: Layout, pages: Pages) -> None:
+    slots = read_slots(machine.files, layout)
+    if has_earlier_format(machine.files, layout):
+        slots = [each.slot for each in instances(machine, layout)]
+    for slot in slots:
+        if _has_visitors(machine.files, slot):
+            for symptom in _symptoms(machine, slot, pages):
+                machine.say(f"symptom {symptom}")
+    if not any(slot.state == "active" for slot in slots):
+        machine.say("symptom down app not_ready_active")
+
+
+def _has_visitors(files: Files, slot: Slot) -> bool:
+    if slot.state != "draining":
+        return slot.state == "active"
+    # The supervisor restarts a draining slot at the end of `linger`.
+    return not is_standby(files, slot) and not is_suspended(files, slot)
+
+
+def _symptoms(machine: Machine, slot: Slot, pages: Pages) -> Iterator[str]:
+    # A GET may create a session, which would keep a draining slot alive.
+    degree, method = ("down", "GET") if slot.state == "active" else ("degraded", "OPTIONS")
+    url = url_of(machine.files, slot, "Readiness", pages.readiness, pages.url_address)
+    if machine.network.ask_from_loopback(url).status != 200:
+        yield f"{degree} app not_ready_{slot.state}"
+        return
+    page = f"http://{pages.url_address}:{slot.record.port}{pages.health_page}"
+    answer = machine.network.ask_from_loopback(page, method)
+    if not answer.is_from_app:
+        yield f"{degree} app slot_fails {slot.state} {answer.status:03}"
+    # Those of an earlier revision don't count.
+    release = machine.files.status(f"{slot.files}/release")
+    since = max(release.changed if release else 0, machine.clock.now() - CRASH_SECONDS)
+    if (crashes := machine.systemd.restarts(slot.unit, since)) >= MANY_CRASHES:
+        yield f"degraded app crashes {slot.state} {crashes}"

@@ -1,0 +1,31 @@
+"""Prints a slot's process and sessions, for the watch after a cutover."""
+
+from typing import NamedTuple
+
+from roles.agent.limits import CRASH_SECONDS
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.actuator import url_of
+from roles.agent.slots.counts import count_sessions
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.slot import read_slot
+
+
+class Look(NamedTuple):
+    """A `thorough` look adds recent crashes, and Actuator's health with the database and Redis."""
+
+    name: str
+    thorough: bool
+    url_address: str
+    actuator: str
+
+
+def main(machine: Machine, layout: Layout, look: Look) -> None:
+    slot = read_slot(machine.files, layout, look.name)
+    live = count_sessions(machine, slot).live if slot.record.store == "sticky" else 0
+    machine.say(f"process {machine.systemd.main_process(slot.unit)}")
+    machine.say(f"sessions {live}")
+    if look.thorough:
+        since = machine.clock.now() - CRASH_SECONDS
+        machine.say(f"crashes {machine.systemd.restarts(slot.unit, since)}")
+        url = url_of(machine.files, slot, "Actuator", look.actuator, look.url_address)
+        machine.say(f"health {machine.network.ask_from_loopback(f'{url}/health').status}")

@@ -1,0 +1,26 @@
+"""Prints the apps that were started by hand (session_cluster/cluster/old_apps.py)."""
+
+from typing import NamedTuple
+
+from roles.agent.adoption.old_apps import process_at, unit_of
+from roles.agent.machine.machine import Machine
+
+
+class Asked(NamedTuple):
+    """The adoption's folder, and the ports of the old apps."""
+
+    adopted: str
+    old_ports: str
+
+
+def main(machine: Machine, asked: Asked) -> None:
+    files = machine.files
+    for port in map(int, asked.old_ports.split()):
+        folder = f"{asked.adopted}/{port}"
+        if files.exists(f"{folder}/stopped"):
+            machine.say(f"old_stopped {port} {files.line(f'{folder}/mb')}")
+        elif process := process_at(machine, port):
+            if files.exists(f"{folder}/draining"):
+                machine.say(f"old_draining {port}")
+            megabytes = machine.processes.megabytes(process)
+            machine.say(f"old_app {port} {megabytes} {unit_of(machine, process)}")

@@ -1,0 +1,16 @@
+"""Prints the unit of each Java process and the names of its options, for survey.sh."""
+
+import re
+
+from roles.agent.adoption.old_apps import unit_of
+from roles.agent.machine.machine import Machine
+
+
+def main(machine: Machine) -> None:
+    found = machine.commands.output("sh", "-c", "grep -lsx java /proc/[0-9]*/comm")
+    for process in map(int, re.findall(r"\d+", found)):
+        if unit := unit_of(machine, process):
+            machine.say(f"{process}:unit {unit}")
+            text = machine.commands.output("systemctl", "cat", unit)
+            for option in re.findall(r"^\s*([A-Za-z]+)[ \t]*=", text, re.MULTILINE):
+                machine.say(f"{process}:unit_option {option}")

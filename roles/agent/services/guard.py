@@ -1,0 +1,71 @@
+"""Brings the old site back if the run of an adoption dies, and ends the old app's draining."""
+
+from typing import NamedTuple
+
+from roles.agent.adoption.old_changes import OldApp
+from roles.agent.adoption.way_back import (
+    Adoption,
+    old_apps,
+    restore_nginx,
+    start_old_apps,
+    stop_slots,
+)
+from roles.agent.deploy_lock import between_steps, is_alive
+from roles.agent.limits import SILENCE_SECONDS
+from roles.agent.machine.machine import Machine
+from roles.agent.machine.traffic import Traffic
+from roles.agent.slots.layout import Layout
+
+LOOK_SECONDS = 2
+
+
+class Site(NamedTuple):
+    """The kit's nginx file on a load balancer, their number, and how long a session lives."""
+
+    site_file: str
+    lb_count: int
+    session_seconds: int
+
+
+def main(machine: Machine, layout: Layout, adoption: Adoption, site: Site) -> None:
+    traffic = Traffic(machine.clock, counts_loopback=True)
+    while _run_on_trial(machine, adoption) or _draining(machine, adoption):
+        with between_steps(layout.state) as is_free:
+            run = _run_on_trial(machine, adoption)
+            if is_free and run and not is_alive(machine, layout.lock_file, run):
+                _go_back(machine, layout, adoption, site)
+            elif is_free:
+                for app in _draining(machine, adoption):
+                    _stop_if_idle(machine, app, traffic, site.session_seconds)
+        machine.clock.sleep(LOOK_SECONDS)
+    machine.systemd.disable(adoption.guard_unit)
+
+
+def _run_on_trial(machine: Machine, adoption: Adoption) -> str:
+    return machine.files.line(adoption.state_file).partition("trial ")[2]
+
+
+def _draining(machine: Machine, adoption: Adoption) -> list[OldApp]:
+    return [app for app in old_apps(machine, adoption) if app.has("draining")]
+
+
+def _go_back(machine: Machine, layout: Layout, adoption: Adoption, site: Site) -> None:
+    """A failure ends this service, and systemd starts it again."""
+    machine.say("the run has ended before it confirmed the adoption: the old site comes back")
+    # Without memory for both, the run has stopped the old app.
+    if any(app.has("stopped") for app in old_apps(machine, adoption)):
+        stop_slots(machine, layout, adoption)
+    start_old_apps(machine, layout, adoption)
+    restore_nginx(machine, layout, adoption)
+    # A load balancer on another host notices the end of the run by itself, perhaps later.
+    if site.lb_count != 1 or not machine.files.exists(site.site_file):
+        machine.clock.sleep(SILENCE_SECONDS)
+    stop_slots(machine, layout, adoption)
+    machine.files.remove(adoption.state_file)
+
+
+def _stop_if_idle(machine: Machine, app: OldApp, traffic: Traffic, seconds: int) -> None:
+    # nginx ends idle connections after a few seconds, so an open one has a request.
+    if traffic.idle_seconds(app.port) >= seconds and not machine.network.is_connected(app.port):
+        machine.say(f"the old app at port {app.port} has had no request for {seconds} s, and stops")
+        app.stop()

@@ -1,0 +1,39 @@
+"""Looks at both slots every second, and ends when nothing is left to watch."""
+
+from typing import NamedTuple
+
+from roles.agent.deploy_lock import between_steps
+from roles.agent.machine.machine import Machine
+from roles.agent.machine.traffic import Traffic
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.names import SLOTS
+from roles.agent.slots.readiness import Checks
+from roles.agent.slots.slot import read_slot
+from roles.agent.slots.supervising import Supervisor
+
+LOOK_SECONDS = 1
+
+
+class Sessions(NamedTuple):
+    """How long a session lives without a request."""
+
+    session_seconds: int
+
+
+def main(machine: Machine, layout: Layout, checks: Checks, sessions: Sessions) -> None:
+    # The kit's own requests come from loopback.
+    traffic = Traffic(machine.clock, counts_loopback=False)
+    supervisor = Supervisor(machine, checks, sessions.session_seconds, traffic.idle_seconds)
+    while look_at_slots(supervisor, layout):
+        machine.clock.sleep(LOOK_SECONDS)
+
+
+def look_at_slots(supervisor: Supervisor, layout: Layout) -> bool:
+    """Return whether they need another look."""
+    files, is_needed = supervisor.machine.files, False
+    for name in SLOTS:
+        supervisor.end_bad_candidate(read_slot(files, layout, name))
+        with between_steps(layout.state) as is_free:
+            # A step may have changed the slot meanwhile.
+            is_needed |= not is_free or supervisor.look_at(read_slot(files, layout, name))
+    return is_needed

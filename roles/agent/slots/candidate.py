@@ -1,0 +1,57 @@
+"""Writes the files of a slot's next revision: a new one, or one that the server has kept."""
+
+from binascii import a2b_base64, b2a_base64
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from roles.agent.machine.files import Files
+from roles.agent.slots.environment import with_redis_password, with_redis_place, without_redis_setup
+from roles.agent.slots.layout import Layout
+
+
+class NewRevision(NamedTuple):
+    """The files of a deploy; each of the `file_lines` is a name and a content in base64."""
+
+    release: str
+    environment: str
+    properties: str
+    unit_text: str
+    migrations: str
+    file_lines: str
+
+
+class RedisToday(NamedTuple):
+    """The password, and the lines of an environment that lead to Redis; both may be empty."""
+
+    redis_password: str
+    redis_place: str
+
+
+def file_lines(contents: Mapping[str, bytes]) -> str:
+    """Return files as one variable."""
+    return "".join(f"{name} {b2a_base64(data).decode()}" for name, data in contents.items())
+
+
+def decoded_files(lines: str) -> dict[str, bytes]:
+    pairs = (line.partition(" ") for line in lines.splitlines())
+    return {name: a2b_base64(content) for name, _, content in pairs}
+
+
+def write_new_revision(files: Files, folder: str, new: NewRevision) -> None:
+    files.write(f"{folder}/environment", new.environment)
+    files.write(f"{folder}/properties", new.properties)
+    files.write(f"{folder}/unit", new.unit_text)
+    files.write(f"{folder}/release", f"{new.release}\n")
+    if new.migrations:
+        files.write(f"{folder}/migrations", new.migrations)
+    for name, content in decoded_files(new.file_lines).items():
+        files.write(f"{folder}/files/{name}", content)
+
+
+def copy_kept_revision(
+    files: Files, layout: Layout, revision: str, folder: str, redis: RedisToday
+) -> None:
+    files.copy_folder(f"{layout.revisions}/{revision}", folder)
+    environment = with_redis_password(files.text(f"{folder}/environment"), redis.redis_password)
+    environment = with_redis_place(environment, layout.app_name, redis.redis_place)
+    files.write(f"{folder}/environment", without_redis_setup(environment))

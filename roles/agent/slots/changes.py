@@ -1,0 +1,123 @@
+"""The transitions of a slot, for runs and for the supervisor.
+
+suspend, begin_candidate, start, then accept    a restart with another revision
+revert                                          back to the checked one, after any of these
+activate                                        the cutover: the other slot drains
+empty                                           the end
+
+The unit reads two marks (00-slot.conf): while `.unchecked` exists, it starts only with `.start`.
+"""
+
+from roles.agent.machine.files import Files
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.environment import with_store_of
+from roles.agent.slots.installing import install_slot
+from roles.agent.slots.readiness import Checks, await_readiness
+from roles.agent.slots.saved_sessions import discard_saved, offer_saved, stop_and_save
+from roles.agent.slots.slot import Record, Slot, read_other, read_slot, with_record
+
+# If memory runs out, the kernel ends a slot with this score before the active one.
+FIRST_TO_END = 1000
+
+
+def suspend(machine: Machine, slot: Slot, owner: str) -> None:
+    """Stop a slot for a restart, and keep its sessions."""
+    machine.files.write(slot.path("suspended"), f"{owner}\n")
+    machine.files.remove(slot.path("saved"))
+    if slot.state != "empty":
+        stop_and_save(machine, slot)
+
+
+def copy_active_revision(files: Files, slot: Slot, folder: str) -> None:
+    """Copy it for a draining slot, which keeps its session store."""
+    files.copy_folder(f"{slot.layout.active_link}/checked", folder)
+    path, own = f"{folder}/environment", files.text(f"{slot.files}/environment")
+    files.write(path, with_store_of(files.text(path), own))
+
+
+def begin_candidate(files: Files, slot: Slot, folder: str, record: Record) -> Slot:
+    """Make the revision in a folder the candidate of a suspended slot."""
+    with_record(files, slot._replace(files=folder), record)
+    files.remove(slot.path("candidate"))
+    files.move(folder, slot.path("candidate"))
+    return read_slot(files, slot.layout, slot.name, "candidate")
+
+
+def start(machine: Machine, slot: Slot, checks: Checks, must_load: int = 0) -> str:
+    """Start a suspended slot once; return how that has failed, or ""."""
+    files = machine.files
+    install_slot(files, slot, must_load)
+    checked = read_slot(files, slot.layout, slot.name)
+    offer_saved(machine, slot, is_same_store=checked.record.id == slot.record.id)
+    machine.systemd.reload()
+    files.write(slot.runtime(".unchecked"), "")
+    files.write(slot.runtime(".start"), "")
+    has_started = machine.systemd.start(slot.unit, timeout=checks.start_timeout)
+    files.remove(slot.runtime(".start"))
+    if has_started:
+        return ""
+    return f"start: systemd did not start {slot.unit} within {checks.start_timeout} s"
+
+
+def set_oom_score(machine: Machine, slot: Slot, score: int) -> None:
+    machine.processes.set_oom_score(machine.systemd.main_process(slot.unit), score)
+
+
+def kill_candidate(machine: Machine, slot: Slot) -> None:
+    if machine.files.exists(slot.path("candidate")):
+        machine.systemd.kill(slot.unit)
+
+
+def accept(machine: Machine, slot: Slot) -> Slot:
+    """Make the candidate the checked revision."""
+    files = machine.files
+    candidate = read_slot(files, slot.layout, slot.name, "candidate")
+    if not candidate.record.start_mb:
+        used = machine.processes.megabytes(machine.systemd.main_process(slot.unit))
+        with_record(files, candidate, candidate.record._replace(start_mb=used))
+    files.remove(slot.path("checked"), slot.path("lost"))
+    files.move(slot.path("candidate"), slot.path("checked"))
+    _end_suspension(files, slot)
+    return read_slot(files, slot.layout, slot.name)
+
+
+def activate(machine: Machine, slot: Slot) -> Slot:
+    files, other = machine.files, read_other(machine.files, slot)
+    if other.state != "empty":
+        other = with_record(files, other, other.record._replace(until=0, is_past=False))
+        install_slot(files, other._replace(state="draining"))
+        set_oom_score(machine, other, FIRST_TO_END)
+    files.remove(slot.path("lost"), other.path("lost"))
+    files.link(slot.layout.active_link, slot.name)
+    slot = with_record(files, slot._replace(state="active"), slot.record._replace(until=0))
+    install_slot(files, slot)
+    set_oom_score(machine, slot, machine.systemd.number(slot.unit, "OOMScoreAdjust"))
+    return slot
+
+
+def revert(machine: Machine, slot: Slot, checks: Checks) -> str:
+    """Return to the checked revision, with the saved sessions; return how that failed, or ""."""
+    kill_candidate(machine, slot)
+    slot = read_slot(machine.files, slot.layout, slot.name)
+    if slot.state == "empty":
+        empty(machine, slot)
+        return ""
+    machine.systemd.stop(slot.unit)
+    machine.files.remove(slot.path("candidate"))
+    start(machine, slot, checks)
+    _end_suspension(machine.files, slot)
+    return await_readiness(machine, slot, checks)
+
+
+def empty(machine: Machine, slot: Slot) -> None:
+    machine.files.remove(slot.path("checked"), slot.path("saved"))
+    machine.systemd.stop(slot.unit)
+    machine.systemd.forget_failure(slot.unit)
+    _end_suspension(machine.files, slot)
+    machine.files.remove(slot.sessions_folder, slot.environment, slot.properties, slot.app_files)
+
+
+def _end_suspension(files: Files, slot: Slot) -> None:
+    discard_saved(files, slot)
+    marks = (slot.runtime(".unchecked"), slot.runtime(".start"))
+    files.remove(slot.path("candidate"), *marks, slot.path("suspended"))

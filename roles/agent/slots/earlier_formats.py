@@ -1,0 +1,84 @@
+"""Reads app servers of formats 1 and 2, whose one unit has a main JVM and perhaps an older one."""
+
+from os.path import basename
+from typing import NamedTuple
+
+from roles.agent.machine.files import Files
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.environment import store_in, value_in
+from roles.agent.slots.fingerprint import app_fingerprint, sum_of
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.names import SLOTS, State
+from roles.agent.slots.revisions import healthy_revision, visible_names
+from roles.agent.slots.slot import Record, Slot
+
+# On the command line of each JVM that the kit has started, since format 2.
+PORT_OPTION = "-Dsession-cluster.port="
+
+
+class Instance(NamedTuple):
+    """A JVM, and the slot that it would have."""
+
+    slot: Slot
+    process: int
+
+
+def has_earlier_format(files: Files, layout: Layout) -> bool:
+    return not files.exists(layout.active_link) and files.exists(f"{layout.healthy}/environment")
+
+
+def instances(machine: Machine, layout: Layout) -> list[Instance]:
+    """Return the JVMs; the active one comes last."""
+    files, main = machine.files, machine.systemd.main_process(layout.unit)
+    options = (each for each in machine.processes.arguments(main) if each.startswith(PORT_OPTION))
+    port = (
+        next(options, "").removeprefix(PORT_OPTION)
+        or value_in(files.text(f"{layout.configuration}/instance.env"), "SERVER_PORT")
+        or value_in(files.text(f"{layout.healthy}/environment"), "SERVER_PORT")
+    )
+    revision = healthy_revision(files, layout) or "healthy"
+    active = _as_slot(files, layout, "active", layout.healthy, Record(revision, port=int(port)))
+    return [*_older_instance(machine, layout, main), Instance(active, main)]
+
+
+def _older_instance(machine: Machine, layout: Layout, main: int) -> list[Instance]:
+    files = machine.files
+    words = files.text(f"{layout.state}/old-instance").split()
+    old = {name: value.strip("'\"") for name, _, value in (word.partition("=") for word in words)}
+    process, port, until = (int(old.get(f"old_{key}") or 0) for key in ("process", "port", "until"))
+    if process in (0, main) or process not in machine.network.listeners(port):
+        return []
+    matching = (
+        name
+        for name in visible_names(files, layout.revisions)
+        if files.line(f"{layout.revisions}/{name}/fingerprint") == old.get("old_fingerprint")
+    )
+    revision = next(matching, "") or files.line(f"{layout.state}/previous")
+    record, folder = Record(revision, port=port, until=until), f"{layout.revisions}/{revision}"
+    return [Instance(_as_slot(files, layout, "draining", folder, record), process)]
+
+
+def _as_slot(files: Files, layout: Layout, state: State, folder: str, record: Record) -> Slot:
+    environment = files.text(f"{folder}/environment")
+    first_port = value_in(files.text(f"{layout.healthy}/environment"), "SERVER_PORT")
+    is_second = str(record.port) != first_port
+    # The IDs are those in the visitors' affinity cookies.
+    identity = value_in(environment, "SERVER_ADDRESS") + f":{record.port}" * is_second
+    record = record._replace(store=store_in(environment), id=sum_of(identity)[:8])
+    installed = (f"{folder}/{name}" for name in ("unit", "environment", "properties"))
+    return Slot(layout, SLOTS[is_second], state, record, folder, layout.unit, *installed)
+
+
+def installed_fingerprint(files: Files, layout: Layout, unit_file: str) -> str:
+    """Return the fingerprint of the files at the paths that operators know."""
+    paths = (layout.environment_file, layout.properties_file, unit_file)
+    environment, properties, unit = map(files.text, paths)
+    release = basename(files.link_target(layout.current))
+    return app_fingerprint(environment, properties, unit, release)
+
+
+def runs_healthy_revision(files: Files, layout: Layout) -> bool:
+    """Return False if an interrupted run has restarted the app with an unchecked release."""
+    installed = installed_fingerprint(files, layout, layout.unit_file)
+    is_unchanged = installed == files.line(f"{layout.healthy}/fingerprint")
+    return is_unchanged or files.exists(f"{layout.state}/starting")

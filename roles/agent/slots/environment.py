@@ -1,0 +1,96 @@
+"""Reads and adapts the text of a revision's environment (templates/app/etc/app.env.j2)."""
+
+import re
+
+# If "none", the app doesn't configure Redis for Spring Session's indexed repository, for which the
+# kit's Redis is already configured. Spring Boot 3.x reads the first name, 4.x the second.
+CONFIGURE_ACTIONS = (
+    "SPRING_SESSION_REDIS_CONFIGUREACTION",
+    "SPRING_SESSION_DATA_REDIS_CONFIGUREACTION",
+)
+STORE = "Session profile: |^SPRING_AUTOCONFIGURE_EXCLUDE="
+ANY_REDIS = "^SPRING_[A-Z_]*(REDIS|SESSIONCLUSTER)"
+REDIS_HOSTS = "REDIS_(?:HOST|PORT|SENTINEL_[A-Z]*)"
+REDIS_PLACE = (
+    f"^SPRING_(DATA_{REDIS_HOSTS}|DATA_REDIS_SSL_[A-Z]*|SSL_BUNDLE_PEM_SESSIONCLUSTER_[A-Z_]*)="
+)
+
+
+def value_in(text: str, name: str) -> str:
+    """Return a variable's value with its escapes; "" if it isn't set."""
+    return _first(rf'^{name}="((?:[^"\\]|\\[\s\S])*)"$', text)
+
+
+def comment_in(text: str, name: str) -> str:
+    return _first(f"^# {name}: (.*)", text)
+
+
+def store_in(text: str) -> str:
+    return _first("^# .*Session profile: (.*)", text)
+
+
+def with_store_of(text: str, other: str) -> str:
+    """Return an environment with the session store of another."""
+    if store_in(text) == store_in(other):
+        return text
+    return "".join([*_with(f"{STORE}|{ANY_REDIS}", other), *_without(STORE, text)])
+
+
+def with_value(text: str, pattern: str, value: str) -> str:
+    """Replace the value of the variables whose names match."""
+    return re.sub(f"^({pattern})=.*", lambda line: f'{line[1]}="{value}"', text, flags=re.MULTILINE)
+
+
+def with_redis_password(text: str, password: str) -> str:
+    """Redis accepts only today's password."""
+    names = "SPRING_DATA_REDIS_(?:SENTINEL_)?PASSWORD"
+    return with_value(text, names, password) if password else text
+
+
+def with_redis_place(text: str, user: str, place: str) -> str:
+    """Set today's Redis hosts in an older environment: there may be more or fewer of them since."""
+    today = sorted(_lines(place))
+    is_kits = value_in(text, "SPRING_DATA_REDIS_USERNAME") == user
+    if not today or not is_kits or sorted(_with(REDIS_PLACE, text)) == today:
+        return text
+    text = "".join([*_without(REDIS_PLACE, text), *today])
+    if not value_in(text, "SPRING_REDIS_USERNAME").startswith("${"):
+        return text
+    # Spring Boot 2 reads variables that refer to these (roles/app/spring.py).
+    names = re.findall(f"^SPRING_DATA_({REDIS_HOSTS})=", "".join(today), re.MULTILINE)
+    references = (f'SPRING_{name}="${{SPRING_DATA_{name}}}"\n' for name in names)
+    return "".join([*_without(f"^SPRING_{REDIS_HOSTS}=", text), *references])
+
+
+def without_redis_setup(text: str) -> str:
+    """Keep Spring Session from reading Redis's configuration; only earlier kits permitted that."""
+    if not _with("^SPRING_SESSION_REDIS_NAMESPACE=", text):
+        return text
+    missing = (name for name in CONFIGURE_ACTIONS if not _with(f"^{name}=", text))
+    return "".join([*_lines(text), *(f'{name}="none"\n' for name in missing)])
+
+
+def redis_places(text: str) -> list[str]:
+    """Return Redis as ADDRESS:PORT, with an IPv6 address in brackets; several are Sentinels."""
+    places = value_in(text, "SPRING_DATA_REDIS_SENTINEL_NODES").replace(",", " ").split()
+    if address := value_in(text, "SPRING_DATA_REDIS_HOST"):
+        host = f"[{address}]" if ":" in address else address
+        places.append(f"{host}:{value_in(text, 'SPRING_DATA_REDIS_PORT')}")
+    return places
+
+
+def _first(pattern: str, text: str) -> str:
+    found = re.search(pattern, text, re.MULTILINE)
+    return found[1] if found else ""
+
+
+def _lines(text: str) -> list[str]:
+    return [f"{line}\n" for line in text.removesuffix("\n").split("\n")] if text else []
+
+
+def _with(pattern: str, text: str) -> list[str]:
+    return [line for line in _lines(text) if re.search(pattern, line)]
+
+
+def _without(pattern: str, text: str) -> list[str]:
+    return [line for line in _lines(text) if not re.search(pattern, line)]

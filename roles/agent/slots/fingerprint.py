@@ -1,0 +1,28 @@
+"""The checksum of all that an app server runs from, for the hosts and the control machine."""
+
+from collections.abc import Mapping
+from hashlib import sha256
+
+from roles.agent.machine.files import Files, as_bytes
+
+REVISION_FILES = ("environment", "properties", "unit")
+
+
+def sum_of(*texts: str) -> str:
+    return sha256(as_bytes("".join(texts))).hexdigest()
+
+
+def shared_sum(contents: Mapping[str, bytes | None]) -> str:
+    """Return the checksum of the files that both slots use, from their content by path."""
+    return sha256(b"".join(contents[path] or b"" for path in sorted(contents))).hexdigest()
+
+
+def app_fingerprint(environment: str, properties: str, unit: str, release: str) -> str:
+    return sum_of(" ".join([*map(sum_of, (environment, properties, unit)), release]))
+
+
+def write_fingerprint(files: Files, revision: str) -> None:
+    """Store it in a revision's folder."""
+    environment, properties, unit = (files.text(f"{revision}/{name}") for name in REVISION_FILES)
+    fingerprint = app_fingerprint(environment, properties, unit, files.line(f"{revision}/release"))
+    files.write(f"{revision}/fingerprint", f"{fingerprint}\n")

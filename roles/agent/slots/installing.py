@@ -1,0 +1,120 @@
+"""Installs a slot's revision where systemd and the app read it."""
+
+import re
+from os.path import dirname
+
+from roles.agent.machine.files import Files
+from roles.agent.slots.actuator import own_port
+from roles.agent.slots.environment import comment_in, value_in
+from roles.agent.slots.slot import Slot
+
+JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
+
+
+def install_slot(files: Files, slot: Slot, must_load: int = 0) -> None:
+    """The next start ends before it opens its port, unless it loads `must_load` sessions."""
+    layout, release = slot.layout, files.line(f"{slot.files}/release")
+    # The files of the active revision are at the paths that operators know.
+    if slot.state == "active" and slot.files == slot.path("checked"):
+        _install_settings(files, slot, layout.environment_file, layout.properties_file)
+        files.link(slot.environment, layout.environment_file)
+        files.link(slot.properties, layout.properties_file)
+        files.link(layout.current, f"{layout.releases}/{release}")
+    else:
+        _install_settings(files, slot, slot.environment, slot.properties)
+    install_variables(files, slot, must_load)
+    _install_unit(files, slot, release)
+    _install_app_files(files, slot)
+
+
+def install_variables(files: Files, slot: Slot, must_load: int = 0) -> None:
+    """Write the variables in which the two slots differ; they override the revision's."""
+    layout, record, environment = slot.layout, slot.record, files.text(slot.environment)
+    own_files = f"file:{layout.app_files_folder}/," if _has_app_files(files, slot) else ""
+    variables: dict[str, object] = {
+        "SERVER_PORT": record.port,
+        "SPRING_CONFIG_ADDITIONALLOCATION": f"{own_files}file:{slot.properties}",
+    }
+    if port := own_port(comment_in(environment, "Actuator"), environment, record.port):
+        variables["MANAGEMENT_SERVER_PORT"] = port
+    if record.store == "sticky":
+        own_options = value_in(environment, JAVA_OPTIONS) or _options_of_drop_ins(files, slot)
+        variables |= {
+            JAVA_OPTIONS: '"' + f"-javaagent:{layout.loader_jar} {own_options}".strip() + '"',
+            "SLOT_ID": record.id,
+            "SLOT_REPORT": slot.runtime("/sessions"),
+            "SLOT_MUST_LOAD": must_load,
+            "SERVER_SERVLET_SESSION_STOREDIR": slot.sessions_folder,
+        }
+    lines = "".join(f"{name}={value}\n" for name, value in variables.items())
+    files.write(f"{layout.configuration}/{slot.name}-slot.env", lines)
+
+
+def has_its_app_files(files: Files, slot: Slot) -> bool:
+    if not _has_app_files(files, slot):
+        return True
+    return files.tree(f"{slot.files}/files") == files.tree(slot.app_files)
+
+
+def _has_app_files(files: Files, slot: Slot) -> bool:
+    return files.exists(f"{slot.files}/files")
+
+
+def _options_of_drop_ins(files: Files, slot: Slot) -> str:
+    """Return the value that the operator has set with Environment=, which any file overrides."""
+    folders = (f"{slot.layout.unit_file}.d", f"{slot.unit_file}.d")
+    paths = (f"{folder}/{name}" for folder in folders for name in files.names(folder))
+    text = "\n".join(files.text(path) for path in paths if path.endswith(".conf"))
+    value = rf'"{JAVA_OPTIONS}=([^"]*)"|{JAVA_OPTIONS}="([^"]*)"|{JAVA_OPTIONS}=(\S*)'
+    found = re.findall(rf"^Environment=(?:.*\s)?(?:{value})", text, re.MULTILINE)
+    return "".join(found[-1]) if found else ""
+
+
+def _install_settings(files: Files, slot: Slot, environment: str, properties: str) -> None:
+    # Both may contain passwords.
+    files.write(environment, files.text(f"{slot.files}/environment"))
+    files.write(properties, files.text(f"{slot.files}/properties"), 0o640, slot.layout.app_name)
+
+
+def _install_unit(files: Files, slot: Slot, release: str) -> None:
+    layout, unit = slot.layout, files.text(f"{slot.files}/unit")
+    files.write(slot.unit_file, unit, 0o644)
+    files.make_folder(f"{slot.unit_file}.d")
+    options = [f"SyslogIdentifier={slot.name}/{release}"]
+    # Units of format 1 find their JAR through the link.
+    if f"WorkingDirectory={layout.current}" in unit.splitlines():
+        options.append(f"WorkingDirectory={layout.releases}/{release}")
+    _write_drop_in(files, f"{slot.unit_file}.d/00-release.conf", options)
+    # Not in the unit itself, because 00-slot.conf resets its mounts.
+    mounts = [f"BindPaths={each}" for each in re.findall("^# Mounts: (.*)", unit, re.MULTILINE)]
+    if _has_app_files(files, slot):
+        mounts.insert(0, f"BindReadOnlyPaths={slot.app_files}:{layout.app_files_folder}")
+    _write_drop_in(files, f"{slot.unit_file}.d/10-mounts.conf", mounts)
+
+
+def _write_drop_in(files: Files, path: str, options: list[str]) -> None:
+    if options:
+        files.write(path, "\n".join(["[Service]", *options, ""]), 0o644)
+    else:
+        files.remove(path)
+
+
+def _install_app_files(files: Files, slot: Slot) -> None:
+    if not _has_app_files(files, slot):
+        files.remove(slot.app_files)
+        return
+    group = slot.layout.app_name
+    if not files.exists(slot.layout.app_files_folder):
+        files.make_folder(slot.layout.app_files_folder)
+    # The folder itself stays, because a running slot has mounted it.
+    files.make_folder(slot.app_files, 0o750, group)
+    if not has_its_app_files(files, slot):
+        files.remove(*(f"{slot.app_files}/{name}" for name in files.names(slot.app_files)))
+    for name, content in files.tree(f"{slot.files}/files").items():
+        path, inner = f"{slot.app_files}/{name}", name
+        while inner := dirname(inner):
+            files.make_folder(f"{slot.app_files}/{inner}", 0o750, group)
+        if files.exists(path):
+            files.permit(path, 0o640, group)
+        else:
+            files.write(path, content or b"", 0o640, group)

@@ -1,0 +1,37 @@
+"""Where an app server has its files; roles/app/paths.py has the values."""
+
+from typing import NamedTuple
+
+
+class Layout(NamedTuple):
+    """The paths and units of one app."""
+
+    app_name: str
+    state: str
+    lock_file: str
+    slots: str
+    releases: str
+    current: str
+    configuration: str
+    environment_file: str
+    properties_file: str
+    app_files_folder: str
+    app_logs: str
+    slot_runtime: str
+    saved_sessions: str
+    loader_jar: str
+    unit: str
+    unit_file: str
+    supervisor_unit: str
+
+    @property
+    def active_link(self) -> str:
+        return f"{self.slots}/active"
+
+    @property
+    def revisions(self) -> str:
+        return f"{self.state}/revisions"
+
+    @property
+    def healthy(self) -> str:
+        return f"{self.state}/healthy"

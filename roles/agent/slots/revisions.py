@@ -1,0 +1,128 @@
+"""The revisions of an app server: releases with the settings with which they passed the checks.
+
+In the state folder:
+
+revisions/NAME/  its environment, properties, unit, release and fingerprint; perhaps its migrations
+healthy          a link to the last one that passed the health checks
+history          their names in the order of their deploys
+rolled-back      the revisions that were rolled back
+previous         the revision before the last change
+before/          copies of these lists from before the last change, to undo it
+moved            exists until the run that made that change has ended
+"""
+
+from collections.abc import Iterable
+from os.path import basename
+
+from roles.agent.limits import MOST_REVISIONS
+from roles.agent.machine.files import Files
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.fingerprint import write_fingerprint
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.names import SLOTS
+from roles.agent.slots.slot import Slot
+
+LISTS = ("history", "rolled-back", "previous")
+
+
+def healthy_revision(files: Files, layout: Layout) -> str:
+    return basename(files.link_target(layout.healthy))
+
+
+def visible_names(files: Files, folder: str) -> list[str]:
+    """Return a folder's entries, without those that are still being written."""
+    return [name for name in files.names(folder) if not name.startswith(".")]
+
+
+def read_list(files: Files, layout: Layout, name: str) -> list[str]:
+    return files.text(f"{layout.state}/{name}").split()
+
+
+def write_list(files: Files, layout: Layout, name: str, lines: Iterable[str]) -> None:
+    files.write(f"{layout.state}/{name}", "".join(f"{line}\n" for line in lines), 0o644)
+
+
+def has_whole(machine: Machine, layout: Layout, revision: str) -> bool:
+    """Return whether a revision exists, and its release is unchanged."""
+    folder = f"{layout.revisions}/{revision}"
+    release = f"{layout.releases}/{machine.files.line(f'{folder}/release')}"
+    check = ("env", "-C", release, "sha256sum", "--status", "-c", "SHA256SUMS")
+    return machine.files.exists(f"{folder}/fingerprint") and machine.commands.succeeds(*check)
+
+
+def keep_as_healthy(files: Files, slot: Slot, how: str) -> None:
+    """Store the revision that has just passed, in a "deploy", "rollback" or "restore"."""
+    layout, revision = slot.layout, slot.record.revision
+    was = healthy_revision(files, layout)
+    new, old, kept = (f"{layout.revisions}/{name}" for name in (".new", ".old", revision))
+    files.make_folder(layout.revisions, 0o700)
+    files.copy_folder(slot.files, new)
+    files.remove(f"{new}/record", old)
+    write_fingerprint(files, new)
+    if files.exists(kept):
+        files.move(kept, old)
+    files.move(new, kept)
+    files.remove(old)
+    if was != revision and how == "restore":
+        _copy_lists(files, f"{layout.state}/before", layout.state)
+        files.remove(f"{layout.state}/moved")
+    elif was != revision:
+        _record_change(files, layout, was, revision, is_rollback=how == "rollback")
+    files.link(layout.healthy, f"revisions/{revision}")
+
+
+def _record_change(files: Files, layout: Layout, was: str, now: str, is_rollback: bool) -> None:
+    _copy_lists(files, layout.state, f"{layout.state}/before")
+    files.write(f"{layout.state}/moved", "", 0o644)
+    files.write(f"{layout.state}/previous", was, 0o644)
+    history = read_list(files, layout, "history")
+    rolled_back = read_list(files, layout, "rolled-back")
+    if not is_rollback:
+        history = [*(name for name in history if name != now), now]
+        rolled_back = [name for name in rolled_back if name != now]
+    elif now in history:
+        left = history[history.index(now) + 1 :]
+        rolled_back = [*(name for name in rolled_back if name not in left), *left]
+    else:
+        # A revision from another server was never deployed here.
+        history.append(now)
+    write_list(files, layout, "history", history)
+    write_list(files, layout, "rolled-back", rolled_back)
+
+
+def _copy_lists(files: Files, source: str, destination: str) -> None:
+    for name in LISTS:
+        if (content := files.read(f"{source}/{name}")) is None:
+            files.remove(f"{destination}/{name}")
+        else:
+            files.write(f"{destination}/{name}", content, 0o644)
+
+
+def newest_revisions(history: list[str], release_count: int) -> list[str]:
+    """Return the revisions of the newest releases."""
+    newest: list[str] = []
+    releases: set[str] = set()
+    for name in reversed(history[-MOST_REVISIONS:]):
+        releases.add(name.rpartition(".")[0] or name)
+        if len(releases) > release_count:
+            break
+        newest.append(name)
+    return newest
+
+
+def remove_old(files: Files, layout: Layout, keep_releases: int) -> None:
+    """Delete old revisions except the running and the previous one, and then unused releases."""
+    kept = newest_revisions(read_list(files, layout, "history"), keep_releases)
+    kept += [healthy_revision(files, layout), *read_list(files, layout, "previous")]
+    _remove_folders(files, layout.revisions, kept)
+    users = [f"{layout.revisions}/{name}" for name in kept]
+    users += (
+        f"{layout.slots}/{name}/{each}" for name in SLOTS for each in ("checked", "candidate")
+    )
+    _remove_folders(files, layout.releases, [files.line(f"{user}/release") for user in users])
+
+
+def _remove_folders(files: Files, parent: str, kept: list[str]) -> None:
+    for name in visible_names(files, parent):
+        if name not in kept and files.is_folder(f"{parent}/{name}"):
+            files.remove(f"{parent}/{name}")

@@ -1,0 +1,81 @@
+"""Carries the sessions that Tomcat saves from a slot's stop to its next start.
+
+SESSIONS.ser   Tomcat writes it when it stops, and deletes it when it has loaded it
+saved.ser      the same file, kept until the restart has ended, for a return to the old revision
+next.ser       a link to it, which the unit renames to SESSIONS.ser
+
+The app can change this folder, so root only renames, links and deletes entries, and follows none.
+"""
+
+import re
+from contextlib import suppress
+from typing import NamedTuple
+
+from roles.agent.limits import SAVED_SESSIONS_SECONDS
+from roles.agent.machine.files import Files
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.counts import count_sessions, numbers_in, read_report
+from roles.agent.slots.slot import Slot
+
+DROPPED = r"Cannot serialize session attribute .* for session \[([^]]*)"
+
+
+class Outcome(NamedTuple):
+    """What a restart has done to the sessions."""
+
+    kept: int
+    lost: int
+
+
+def stop_and_save(machine: Machine, slot: Slot) -> None:
+    files, folder, began = machine.files, slot.sessions_folder, machine.clock.now()
+    before = count_sessions(machine, slot)
+    _delete(files, slot, "SESSIONS.ser", "SESSIONS.count", "saved.ser", "next.ser")
+    machine.systemd.stop(slot.unit)
+    with suppress(OSError):
+        files.move(f"{folder}/SESSIONS.ser", f"{folder}/saved.ser")
+    if count := numbers_in(read_report(files, f"{folder}/SESSIONS.count")):
+        saved, damaged = count.get("saved", 0), count.get("damaged", 0)
+    elif before.live is not None:
+        # It was killed, saves nothing, or an earlier kit has started it.
+        dropped = re.findall(DROPPED, "\n".join(machine.systemd.log(slot.unit, began)))
+        saved, damaged = before.live, max(before.unsaveable or 0, len(set(dropped)))
+    else:
+        return
+    files.write(slot.path("saved"), f"{saved} {damaged}\n")
+
+
+def offer_saved(machine: Machine, slot: Slot, is_same_store: bool) -> None:
+    """Let the next start load the saved sessions, if they are its own and recent."""
+    _delete(machine.files, slot, "next.ser")
+    saved = f"{slot.sessions_folder}/saved.ser"
+    status = machine.files.status(saved, follow_link=False)
+    if is_same_store and status and machine.clock.now() - status.modified < SAVED_SESSIONS_SECONDS:
+        with suppress(OSError):
+            machine.files.hard_link(f"{slot.sessions_folder}/next.ser", saved)
+
+
+def discard_saved(files: Files, slot: Slot) -> None:
+    _delete(files, slot, "saved.ser", "next.ser")
+
+
+def saved_count(files: Files, slot: Slot) -> int:
+    return int(files.line(slot.path("saved")).partition(" ")[0] or 0)
+
+
+def outcome(machine: Machine, slot: Slot) -> Outcome | None:
+    """Compare what a start has loaded with what was saved; None if that is unknown."""
+    if not (numbers := machine.files.line(slot.path("saved")).split()):
+        return None
+    saved, damaged = map(int, numbers)
+    counts = count_sessions(machine, slot)
+    if counts.are_hidden:
+        return None
+    kept = max((counts.loaded or 0) - damaged, 0)
+    return Outcome(kept, max(saved - kept, 0))
+
+
+def _delete(files: Files, slot: Slot, *names: str) -> None:
+    for name in names:
+        with suppress(OSError):
+            files.remove(f"{slot.sessions_folder}/{name}")

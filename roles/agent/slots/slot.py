@@ -1,0 +1,105 @@
+"""Reads the two slots of an app server. Their folder has:
+
+active            a link to the slot that gets new visitors; the other one is draining, or empty
+NAME/checked/     the revision that passed the health checks there, and the slot's record
+NAME/suspended    exists while that revision is stopped for a restart; has the ID of the run
+NAME/saved        the numbers of sessions that it has saved, and of damaged ones among them
+NAME/candidate/   the revision that runs instead, and has yet to pass
+NAME/lost         the number of sessions that ended while no run was there to report it
+"""
+
+from os.path import basename, dirname
+from typing import NamedTuple
+
+from roles.agent.machine.files import Files
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.names import SLOTS, State, other_slot
+
+
+class Record(NamedTuple):
+    """What a slot runs. It drains `until` a Unix time; `is_past` once the host has acted on it."""
+
+    revision: str = ""
+    store: str = ""
+    id: str = ""
+    port: int = 0
+    start_mb: int = 0
+    until: int = 0
+    is_past: bool = False
+
+    def text(self) -> str:
+        values = {**self._asdict(), "is_past": "yes" * self.is_past}
+        return "".join(f"slot_{name}={value}\n" for name, value in values.items())
+
+
+def parse_record(text: str) -> Record:
+    given = dict(line.removeprefix("slot_").partition("=")[::2] for line in text.splitlines())
+    defaults = Record._field_defaults.items()
+    return Record(*(type(default)(given.get(name) or default) for name, default in defaults))
+
+
+class Slot(NamedTuple):
+    """A slot with the revision in the folder `files`, and the paths where that is installed."""
+
+    layout: Layout
+    name: str
+    state: State
+    record: Record
+    files: str
+    unit: str
+    unit_file: str
+    environment: str
+    properties: str
+
+    def path(self, name: str) -> str:
+        """Return the path of an entry in the slot's folder."""
+        return f"{self.layout.slots}/{self.name}/{name}"
+
+    def runtime(self, suffix: str) -> str:
+        """Return the path of a file that a reboot deletes."""
+        return f"{self.layout.slot_runtime}@{self.name}{suffix}"
+
+    @property
+    def app_files(self) -> str:
+        return f"{self.layout.configuration}/{self.name}.files"
+
+    @property
+    def sessions_folder(self) -> str:
+        return f"{self.layout.saved_sessions}@{self.name}"
+
+
+def read_slot(files: Files, layout: Layout, name: str, folder: str = "checked") -> Slot:
+    revision, unit = f"{layout.slots}/{name}/{folder}", f"{layout.app_name}@{name}.service"
+    record = files.text(f"{revision}/record")
+    state: State = "empty"
+    if record:
+        state = "active" if basename(files.link_target(layout.active_link)) == name else "draining"
+    unit_file, settings = f"{dirname(layout.unit_file)}/{unit}", f"{layout.configuration}/{name}"
+    installed = (unit_file, f"{settings}.env", f"{settings}.yml")
+    return Slot(layout, name, state, parse_record(record), revision, unit, *installed)
+
+
+def read_slots(files: Files, layout: Layout) -> list[Slot]:
+    return [read_slot(files, layout, name) for name in SLOTS]
+
+
+def read_other(files: Files, slot: Slot) -> Slot:
+    return read_slot(files, slot.layout, other_slot(slot.name))
+
+
+def with_record(files: Files, slot: Slot, record: Record) -> Slot:
+    """Write a slot's record; return the slot with it."""
+    files.write(f"{slot.files}/record", record.text())
+    return slot._replace(record=record)
+
+
+def is_suspended(files: Files, slot: Slot) -> bool:
+    return files.exists(slot.path("suspended"))
+
+
+def is_standby(files: Files, slot: Slot) -> bool:
+    """Return whether the active slot serves this one's sessions too, so no nginx knows it."""
+    if (slot.state, slot.record.store) != ("draining", "clustered"):
+        return False
+    other = read_other(files, slot)
+    return (other.state, other.record.store) == ("active", "clustered")

@@ -1,0 +1,122 @@
+"""What can't wait for the next run: ends a slot's draining, and reverts what a run has left."""
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from roles.agent.deploy_lock import has_live_run, is_alive
+from roles.agent.limits import EARLIEST_RESTART, LATEST_RESTART, LEAST_MB, NO_STOP_SECONDS
+from roles.agent.machine.machine import Machine
+from roles.agent.slots import changes
+from roles.agent.slots.counts import Counts, count_sessions
+from roles.agent.slots.installing import install_slot
+from roles.agent.slots.readiness import Checks, await_readiness
+from roles.agent.slots.saved_sessions import outcome, saved_count
+from roles.agent.slots.slot import Slot, is_standby, is_suspended, read_other, with_record
+
+
+class Supervisor(NamedTuple):
+    """`idle_seconds` tells how long a port has had no request of a visitor."""
+
+    machine: Machine
+    checks: Checks
+    session_seconds: int
+    idle_seconds: Callable[[int], float]
+
+    def end_bad_candidate(self, slot: Slot) -> None:
+        """Called without the lock, because a step may still wait for this candidate."""
+        files = self.machine.files
+        if not files.exists(slot.path("candidate")):
+            return
+        is_second_jvm = slot.state == "empty" and files.exists(slot.layout.active_link)
+        if is_second_jvm and self._is_short_of_memory():
+            files.write(slot.runtime(".full"), "")
+            changes.kill_candidate(self.machine, slot)
+        elif self._is_abandoned(slot):
+            changes.kill_candidate(self.machine, slot)
+
+    def look_at(self, slot: Slot) -> bool:
+        """Act on a slot, between the steps of runs; return whether it needs another look."""
+        if is_suspended(self.machine.files, slot):
+            if self._is_abandoned(slot):
+                self._revert(slot, "the run that changed it has ended")
+            return True
+        if slot.state == "draining" and slot.record.until:
+            self._look_at_draining(slot)
+            return True
+        return False
+
+    def _look_at_draining(self, slot: Slot) -> None:
+        machine, files = self.machine, self.machine.files
+        is_idle = self.idle_seconds(slot.record.port) >= self.session_seconds
+        counts = count_sessions(machine, slot)
+        late = int(machine.clock.now()) - slot.record.until
+        is_unused, has_run = is_standby(files, slot), has_live_run(machine, slot.layout.lock_file)
+        if self._is_short_of_memory() and not is_suspended(files, read_other(files, slot)):
+            self._stop(slot, "stops, because the host is short of memory")
+            if not is_unused:
+                self._note_lost(slot, counts.live)
+        elif is_unused:
+            if not has_run:
+                self._stop(slot, "stops, because the run that kept it for a rollback has ended")
+        elif EARLIEST_RESTART <= late <= LATEST_RESTART and not slot.record.is_past:
+            self._move_to_active_revision(slot, counts)
+        # A run may want the slot back.
+        elif abs(late) > NO_STOP_SECONDS and not has_run and has_no_session(counts, is_idle):
+            self._stop(slot, "has no sessions left, and stops")
+
+    def _move_to_active_revision(self, slot: Slot, counts: Counts) -> None:
+        """Restart a slot at the end of `linger`, while the load balancers hold its requests."""
+        machine, files = self.machine, self.machine.files
+        slot = with_record(files, slot, slot.record._replace(is_past=True))
+        newer = read_other(files, slot).record.revision
+        if newer == slot.record.revision:
+            return
+        if slot.record.store == "sticky" and counts.unsaveable != 0:
+            machine.say(f"{slot.name} keeps its release, because its sessions can't be saved")
+            return
+        folder = slot.path(".next")
+        changes.suspend(machine, slot, "supervisor")
+        changes.copy_active_revision(files, slot, folder)
+        slot = changes.begin_candidate(files, slot, folder, slot.record._replace(revision=newer))
+        failure = changes.start(machine, slot, self.checks, saved_count(files, slot))
+        failure = failure or await_readiness(machine, slot, self.checks)
+        # Once its port is open, it has had requests: the saved sessions are outdated.
+        if not machine.network.listens(slot.record.port):
+            self._revert(slot, failure)
+            return
+        slot = changes.accept(machine, slot)
+        install_slot(files, slot)
+        changes.set_oom_score(machine, slot, changes.FIRST_TO_END)
+        machine.say(f"{slot.name} continues with {newer}")
+        self._note_outcome(slot)
+
+    def _revert(self, slot: Slot, reason: str) -> None:
+        self.machine.say(f"{slot.name} returns to its checked revision: {reason}")
+        if failure := changes.revert(self.machine, slot, self.checks):
+            self.machine.say(f"{slot.name}: {failure}")
+        self._note_outcome(slot)
+
+    def _stop(self, slot: Slot, message: str) -> None:
+        self.machine.say(f"{slot.name} {message}")
+        changes.empty(self.machine, slot)
+
+    def _note_outcome(self, slot: Slot) -> None:
+        if sessions := outcome(self.machine, slot):
+            self._note_lost(slot, sessions.lost)
+
+    def _note_lost(self, slot: Slot, count: int | None) -> None:
+        if count != 0:
+            self.machine.say(f"{slot.name}: sessions lost: {count or 'unknown'}")
+            self.machine.files.write(slot.path("lost"), f"{count or 'unknown'}\n")
+
+    def _is_abandoned(self, slot: Slot) -> bool:
+        owner = self.machine.files.line(slot.path("suspended"))
+        return bool(owner) and not is_alive(self.machine, slot.layout.lock_file, owner)
+
+    def _is_short_of_memory(self) -> bool:
+        return self.machine.processes.available_mb() < LEAST_MB
+
+
+def has_no_session(counts: Counts, is_idle: bool) -> bool:
+    # If Tomcat has never had a session, the app may keep them elsewhere.
+    return not counts.live and (is_idle or (counts.live == 0 and bool(counts.expired)))

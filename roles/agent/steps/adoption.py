@@ -1,0 +1,63 @@
+"""Carries out one action of an adoption (session_cluster/adoption/actions.py)."""
+
+from typing import NamedTuple
+
+from roles.agent.adoption.old_changes import OldApp
+from roles.agent.adoption.way_back import (
+    Adoption,
+    old_apps,
+    restore_nginx,
+    start_old_apps,
+    stop_slots,
+)
+from roles.agent.errors import FailedError
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.layout import Layout
+
+WAYS_BACK = {"start_old": start_old_apps, "restore_nginx": restore_nginx, "stop_slots": stop_slots}
+
+
+class Order(NamedTuple):
+    """An action, and the files of the guard's service."""
+
+    action: str
+    lock_id: str
+    old_ports: str
+    guard_program: str
+    guard_unit_file: str
+    guard_unit_text: str
+
+
+def main(machine: Machine, layout: Layout, adoption: Adoption, order: Order) -> None:
+    files, trial = machine.files, f"trial {order.lock_id}\n"
+    if order.action == "begin":
+        files.make_folder(adoption.adopted, 0o700)
+        for port in order.old_ports.split():
+            OldApp(machine, adoption.adopted, int(port)).record()
+        files.write(adoption.state_file, trial)
+        _start_guard(machine, adoption, order)
+    elif order.action == "confirm":
+        if files.text(adoption.state_file) != trial:
+            raise FailedError(
+                "the host has brought the old site back, because this run was silent for too long"
+            )
+        files.write(adoption.state_file, "done\n")
+    elif order.action == "drain_old":
+        for app in old_apps(machine, adoption):
+            app.drain()
+        _start_guard(machine, adoption, order)
+    elif order.action == "stop_old":
+        for app in old_apps(machine, adoption):
+            app.stop()
+    elif order.action == "end":
+        files.remove(adoption.state_file)
+    else:
+        WAYS_BACK[order.action](machine, layout, adoption)
+
+
+def _start_guard(machine: Machine, adoption: Adoption, order: Order) -> None:
+    machine.files.write(f"{adoption.adopted}/guard.py", order.guard_program)
+    machine.files.write(order.guard_unit_file, order.guard_unit_text, 0o644)
+    machine.systemd.reload()
+    machine.systemd.enable(adoption.guard_unit)
+    machine.systemd.restart(adoption.guard_unit)

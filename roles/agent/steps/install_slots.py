@@ -1,0 +1,58 @@
+"""Installs what both slots share, and brings the slots of an earlier kit up to date."""
+
+from os.path import dirname
+from typing import NamedTuple
+
+from roles.agent.machine.files import Files
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.candidate import decoded_files
+from roles.agent.slots.earlier_formats import has_earlier_format, runs_healthy_revision
+from roles.agent.slots.first_version import convert_first_version
+from roles.agent.slots.installing import install_slot, install_variables
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.moving_in import leave_old_unit, move_into_slot
+from roles.agent.slots.slot import is_suspended, read_slots
+
+
+class Shared(NamedTuple):
+    """Each line of `texts` is a path and its content in base64."""
+
+    texts: str
+    earlier_shared_paths: str
+
+
+def main(machine: Machine, layout: Layout, shared: Shared) -> None:
+    files, instances, is_checked = machine.files, [], True
+    if has_earlier_format(files, layout):
+        convert_first_version(files, layout)
+        is_checked = runs_healthy_revision(files, layout)
+        files.make_folder(layout.slots, 0o700)
+        instances = leave_old_unit(machine, layout)
+    elif not files.exists(layout.slots):
+        # It has never passed a health check.
+        machine.systemd.stop(layout.unit)
+    _install(files, layout, shared.texts)
+    for slot, process in instances:
+        install_slot(files, slot)
+        if process:
+            move_into_slot(machine, slot, process)
+    if not is_checked:
+        files.write(instances[-1].slot.runtime(".sum"), "unknown\n", 0o644)
+    # After a crash or a reboot, the slots must start without the files of an earlier kit.
+    for slot in read_slots(files, layout):
+        if slot.state != "empty" and not is_suspended(files, slot):
+            install_variables(files, slot)
+    files.remove(*shared.earlier_shared_paths.split())
+    machine.systemd.enable(layout.unit)
+    machine.systemd.require_start(layout.unit)
+    machine.systemd.restart(layout.supervisor_unit, wait=False)
+
+
+def _install(files: Files, layout: Layout, texts: str) -> None:
+    files.make_folder(layout.slots, 0o700)
+    files.make_folder(layout.configuration)
+    for path, content in decoded_files(texts).items():
+        files.make_folder(dirname(path))
+        files.write(path, content, 0o644)
+    # systemd 252 ignores a relative link.
+    files.link(f"{layout.unit_file.removesuffix('.service')}@.service.d", f"{layout.unit_file}.d")

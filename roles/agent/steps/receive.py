@@ -1,0 +1,46 @@
+"""Stores a revision and its release from another server, as if this server had run them."""
+
+from typing import NamedTuple
+
+from roles.agent.errors import FailedError
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.environment import with_value
+from roles.agent.slots.fingerprint import write_fingerprint
+from roles.agent.slots.first_version import convert_first_version
+from roles.agent.slots.layout import Layout
+
+
+class Upload(NamedTuple):
+    """A tar from give.sh, and this server's address, which replaces the other one's."""
+
+    incoming: str
+    sha256: str
+    release: str
+    revision: str
+    address: str
+
+
+def main(machine: Machine, layout: Layout, upload: Upload) -> None:
+    files, unpacked = machine.files, f"{layout.releases}/.receiving"
+    convert_first_version(files, layout)
+    if machine.commands.output("sha256sum", upload.incoming).partition(" ")[0] != upload.sha256:
+        files.remove(upload.incoming)
+        raise FailedError("The upload differs from what the other server sent: run it again.")
+    files.remove(unpacked)
+    files.make_folder(unpacked, 0o700)
+    machine.commands.require("tar", "-x", "--no-same-owner", "-C", unpacked, "-f", upload.incoming)
+    files.remove(upload.incoming)
+
+    given = f"{unpacked}/{upload.revision}"
+    environment = with_value(files.text(f"{given}/environment"), "SERVER_ADDRESS", upload.address)
+    files.write(f"{given}/environment", environment)
+    write_fingerprint(files, given)
+    release, kept = f"{layout.releases}/{upload.release}", f"{layout.revisions}/{upload.revision}"
+    files.remove(release, kept)
+    files.move(f"{unpacked}/{upload.release}", release)
+    # The state folder may be on another file system.
+    files.make_folder(layout.revisions, 0o700)
+    files.copy_folder(given, f"{layout.revisions}/.new")
+    files.move(f"{layout.revisions}/.new", kept)
+    files.remove(unpacked)
+    machine.say(f"received {upload.revision} from another server")

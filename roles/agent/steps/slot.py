@@ -1,0 +1,199 @@
+"""Carries out one action of a rollout on a slot (session_cluster/rollout/planner.py).
+
+Prints `key value` lines.
+"""
+
+import re
+from typing import NamedTuple, NoReturn
+
+from roles.agent.errors import FailedError
+from roles.agent.machine.machine import Machine
+from roles.agent.slots import changes
+from roles.agent.slots.candidate import (
+    NewRevision,
+    RedisToday,
+    copy_kept_revision,
+    write_new_revision,
+)
+from roles.agent.slots.counts import count_sessions
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.readiness import Checks, await_readiness, probe
+from roles.agent.slots.revisions import has_whole, keep_as_healthy, remove_old
+from roles.agent.slots.saved_sessions import outcome, saved_count
+from roles.agent.slots.slot import Record, Slot, is_suspended, read_slot, with_record
+
+# Ports, files and memory that two instances can't both have.
+CONFLICTS = (
+    "(?i)(port [0-9]+ was|bind.*: address|database may be) already in use|the file is locked"
+    "|OverlappingFileLock|LockObtainFailed|already booted the database|insufficient memory"
+    "|cannot allocate memory|OOM killer"
+)
+UNLOADABLE = "Exception: This release cannot load the saved sessions"
+MOST_LOG_LINES = 2000
+
+
+class Order(NamedTuple):
+    """An action, and the slot as the run wants it; `process` is its JVM when the run planned."""
+
+    action: str
+    how: str
+    lock_id: str
+    name: str
+    desired_state: str
+    revision: str
+    store: str
+    id: str
+    port: int
+    until: int
+    process: int
+    can_drain: bool
+    keep_releases: int
+    # How far the log goes back.
+    seconds: int
+    migration_lines: str
+    follower_unit: str
+    follower_unit_file: str
+
+
+def main(
+    machine: Machine,
+    layout: Layout,
+    order: Order,
+    checks: Checks,
+    new: NewRevision,
+    redis: RedisToday,
+) -> None:
+    slot = read_slot(machine.files, layout, order.name)
+    machine.files.remove(slot.runtime(".full"))
+    actions = Actions(machine, slot, order, checks)
+    if order.action == "start":
+        actions.start(new, redis)
+    else:
+        getattr(actions, order.action)()
+
+
+class Actions:
+    """Each public method is an action; it raises FailedError with the log if it fails."""
+
+    def __init__(self, machine: Machine, slot: Slot, order: Order, checks: Checks) -> None:
+        self._machine, self._slot, self._order, self._checks = machine, slot, order, checks
+        self._began = machine.clock.now()
+
+    def probe(self) -> None:
+        if failure := probe(self._machine, self._slot, self._checks):
+            self._fail(failure)
+
+    def suspend(self) -> None:
+        self._supervise()
+        changes.suspend(self._machine, self._slot, self._order.lock_id)
+
+    def start(self, new: NewRevision, redis: RedisToday) -> None:
+        machine, slot, order = self._machine, self._slot, self._order
+        folder = self._write_revision(new, redis)
+        # Before a breaking migration, the run has stopped it already.
+        if machine.files.line(slot.path("suspended")) != order.lock_id:
+            self.suspend()
+        if not machine.systemd.is_active(slot.layout.unit):
+            machine.systemd.start(slot.layout.unit, slot.unit)
+        # With loaded sessions, its size would not tell what a start needs.
+        start_mb = slot.record.start_mb if machine.files.exists(slot.path("saved")) else 0
+        record = Record(order.revision, order.store, order.id, order.port, start_mb)
+        self._start(changes.begin_candidate(machine.files, slot, folder, record))
+
+    def accept(self) -> None:
+        machine, slot, order = self._machine, self._slot, self._order
+        has_candidate = machine.files.exists(slot.path("candidate"))
+        is_same = has_candidate or machine.systemd.main_process(slot.unit) == order.process
+        if not (is_same and machine.systemd.is_active(slot.unit)):
+            self._fail("start: the app has ended since it passed its health checks")
+        if has_candidate:
+            slot = changes.accept(machine, slot)
+        if order.desired_state != "active":
+            return
+        keep_as_healthy(machine.files, changes.activate(machine, slot), order.how)
+        remove_old(machine.files, slot.layout, order.keep_releases)
+        # It reads the Sentinels from the active environment.
+        if machine.files.exists(order.follower_unit_file):
+            machine.systemd.restart(order.follower_unit)
+
+    def revert(self) -> None:
+        if not is_suspended(self._machine.files, self._slot):
+            return
+        if failure := changes.revert(self._machine, self._slot, self._checks):
+            self._fail(failure)
+        self._say_sessions()
+
+    def drain(self) -> None:
+        if self._slot.state == "draining":
+            record = self._slot.record._replace(until=self._order.until, is_past=False)
+            with_record(self._machine.files, self._slot, record)
+            self._supervise()
+
+    def stop(self) -> None:
+        if (live := count_sessions(self._machine, self._slot).live) is not None:
+            self._machine.say(f"sessions 0 {live}")
+        changes.empty(self._machine, self._slot)
+
+    def log(self) -> None:
+        since = int(self._began) - self._order.seconds
+        for line in self._machine.systemd.log(self._slot.unit, since)[-MOST_LOG_LINES:]:
+            self._machine.say(f"log {line}")
+
+    def _write_revision(self, new: NewRevision, redis: RedisToday) -> str:
+        """Return a folder with the next revision. The slot still runs, so nobody waits for this."""
+        files, slot, revision = self._machine.files, self._slot, self._order.revision
+        folder = slot.path(".next")
+        files.remove(folder)
+        if self._order.desired_state == "draining":
+            changes.copy_active_revision(files, slot, folder)
+        elif self._order.how == "deploy":
+            write_new_revision(files, folder, new)
+        elif has_whole(self._machine, slot.layout, revision):
+            copy_kept_revision(files, slot.layout, revision, folder, redis)
+        else:
+            self._fail(f"start: revision {revision} is missing or incomplete on this server")
+        return folder
+
+    def _start(self, candidate: Slot) -> None:
+        machine = self._machine
+        must_load = saved_count(machine.files, candidate) if self._order.can_drain else 0
+        self._began = machine.clock.now()
+        failure = changes.start(machine, candidate, self._checks, must_load)
+        started = machine.clock.now()
+        if not failure:
+            changes.set_oom_score(machine, candidate, changes.FIRST_TO_END)
+            failure = await_readiness(machine, candidate, self._checks)
+        ready = machine.clock.now()
+        if machine.files.exists(f"{candidate.files}/migrations"):
+            for line in self._logged(self._order.migration_lines):
+                machine.say(f"migration {line}")
+        if failure:
+            self._say_obstacles()
+            self._fail(failure)
+        machine.say(f"times {self._began} {started} {ready}")
+        self._say_sessions()
+
+    def _say_obstacles(self) -> None:
+        """Say why another way to release might work."""
+        for line in self._logged(CONFLICTS)[:1]:
+            self._machine.say(f"conflict {line}")
+        if self._machine.files.exists(self._slot.runtime(".full")):
+            self._machine.say("conflict the host ran short of memory")
+        if self._logged(UNLOADABLE):
+            self._machine.say("unloadable yes")
+
+    def _logged(self, pattern: str) -> list[str]:
+        lines = self._machine.systemd.log(self._slot.unit, self._began)
+        return [line for line in lines if re.search(pattern, line)]
+
+    def _say_sessions(self) -> None:
+        if sessions := outcome(self._machine, self._slot):
+            self._machine.say(f"sessions {sessions.kept} {sessions.lost}")
+
+    def _supervise(self) -> None:
+        self._machine.systemd.restart(self._slot.layout.supervisor_unit, wait=False)
+
+    def _fail(self, failure: str) -> NoReturn:
+        self._machine.say(f"failed_after {int(self._machine.clock.now() - self._began)}")
+        self.log()
+        raise FailedError(f"failure {failure}")
