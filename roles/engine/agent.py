@@ -7,6 +7,7 @@ services are installed on the hosts.
 import re
 from collections.abc import Iterable, Mapping
 from functools import cache
+from itertools import starmap
 from pathlib import Path
 
 from roles.engine.templates import render
@@ -15,7 +16,7 @@ AGENT = Path(__file__).parents[1] / "agent"
 # The distribution's own, isolated from the environment and from installed packages.
 PYTHON = "/usr/bin/python3 -I -S"
 PYTHON_PACKAGE = "python3"
-IMPORT = re.compile(r"^from roles\.agent\.([\w.]+) import ", re.MULTILINE)
+IMPORT = re.compile(r"^from roles\.agent\.([\w.]+) import (\w*)", re.MULTILINE)
 FIELD = re.compile(r"^    (\w+): (?:str|int|bool)$", re.MULTILINE)
 
 
@@ -29,6 +30,11 @@ def _source(name: str) -> str:
     return module_file(name).read_text(encoding="utf-8")
 
 
+def _imported(origin: str, first_name: str) -> str:
+    """Return the module that an import needs; one from a package must name a single module."""
+    return origin if module_file(origin).exists() else f"{origin}.{first_name}"
+
+
 def sources(entries: Iterable[str]) -> dict[str, str]:
     """Return the modules that entry points need, by their full names."""
     found: dict[str, str] = {}
@@ -37,7 +43,7 @@ def sources(entries: Iterable[str]) -> dict[str, str]:
         name = wanted.pop()
         if name not in found:
             found[name] = _source(name)
-            wanted += IMPORT.findall(found[name])
+            wanted += starmap(_imported, IMPORT.findall(found[name]))
     return {f"roles.agent.{name}": found[name] for name in sorted(found)}
 
 

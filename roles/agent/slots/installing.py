@@ -31,16 +31,17 @@ def install_variables(files: Files, slot: Slot, must_load: int = 0) -> None:
     """Write the variables in which the two slots differ; they override the revision's."""
     layout, record, environment = slot.layout, slot.record, files.text(slot.environment)
     own_files = f"file:{layout.app_files_folder}/," if _has_app_files(files, slot) else ""
+    own_options = value_in(environment, JAVA_OPTIONS) or _options_of_drop_ins(files, slot)
+    options = f"-javaagent:{layout.loader_jar} {own_options}".strip()
     variables: dict[str, object] = {
+        JAVA_OPTIONS: f'"{options}"',
         "SERVER_PORT": record.port,
         "SPRING_CONFIG_ADDITIONALLOCATION": f"{own_files}file:{slot.properties}",
     }
     if port := own_port(comment_in(environment, "Actuator"), environment, record.port):
         variables["MANAGEMENT_SERVER_PORT"] = port
     if record.store == "sticky":
-        own_options = value_in(environment, JAVA_OPTIONS) or _options_of_drop_ins(files, slot)
         variables |= {
-            JAVA_OPTIONS: '"' + f"-javaagent:{layout.loader_jar} {own_options}".strip() + '"',
             "SLOT_ID": record.id,
             "SLOT_REPORT": slot.runtime("/sessions"),
             "SLOT_MUST_LOAD": must_load,
