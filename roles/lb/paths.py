@@ -18,7 +18,7 @@ class LbPaths(CertificatePaths):
     static_releases = AppPath("/var/lib/session-cluster/{app}/static")
     # Copies of nginx's files as they were edited by hand, before a run replaced them.
     edited_files = AppPath("/var/lib/session-cluster/{app}/edited")
-    # What an adoption has replaced; adoption/scripts/parts/old_apps.sh describes the files.
+    # What an adoption has replaced; roles/agent/adoption/old_apps.py describes the files.
     adopted = AppPath("/var/lib/session-cluster/{app}/adopted")
     upstream_file = AppPath("/etc/nginx/conf.d/{app}-upstream.conf")
     error_pages = AppPath("/usr/share/{app}/errors")

@@ -34,7 +34,7 @@ class Watched:
 
 @dataclass(frozen=True)
 class Look:
-    """The output of look_at_slot.sh; `process` is None if the host doesn't answer."""
+    """The output of the query look_at_slot; `process` is None if the host doesn't answer."""
 
     process: int | None = number()
     sessions: int | None = number()

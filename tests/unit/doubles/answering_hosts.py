@@ -11,7 +11,6 @@ from tempfile import TemporaryDirectory
 import pytest
 from pyinfra.api.host import Host
 
-from roles.app import files as slots
 from roles.app import steps as app
 from roles.engine.scripts import script_text
 from roles.engine.steps import transfers
@@ -63,7 +62,7 @@ class AnsweringHosts(ScriptedHosts):
         patch.setattr(transfers, "streaming_script", self.streaming_script)
         for module in (restoring, retiring):
             patch.setattr(module, "run_script", self.run_script)
-        for module in (app, slots, copies, monitoring):
+        for module in (app, copies, monitoring):
             patch.setattr(module, "script_text", self.script_text)
 
     def script_text(self, script: str, variables: Mapping[str, str]) -> str:

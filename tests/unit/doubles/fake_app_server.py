@@ -1,4 +1,4 @@
-"""A fake app server for slot.sh: a folder, with fake systemd commands."""
+"""A fake app server for the agent's steps: a folder, with fake systemd commands."""
 
 import os
 import subprocess
@@ -100,7 +100,9 @@ class FakeAppServer:
             "readiness_timeout": "1",
             "seconds": "0",
             "keep_releases": "5",
-            "most_revisions": "50",
+            "until": "0",
+            "process": "0",
+            "migration_lines": "",
             **changed,
         }
         started = self.run("slot", {**variables, "action": "start"})
@@ -119,7 +121,8 @@ class FakeAppServer:
             "environment_file": str(self.folder / "site.env"),
             "properties_file": str(self.folder / "etc/application.yml"),
             "url_address": "127.0.0.1",
-            # A path of the Redis role: slot.sh restarts this unit if it exists.
+            "earlier_shared_paths": "",
+            # A path of the Redis role: the agent restarts this unit if it exists.
             "follower_unit_file": str(self.folder / "follower.service"),
         }
 

@@ -33,8 +33,7 @@ def servers(tmp_path: Path) -> Iterator[tuple[FakeAppServer, FakeAppServer]]:
 
 def run_on(server: FakeAppServer, script: str, **variables: str) -> ScriptResult:
     all_variables = {
-        **server.step,
-        "releases": str(server.folder / "releases"),
+        **server.variables,
         "release": "r1",
         "revision": f"r1.{server.port}",
         **variables,

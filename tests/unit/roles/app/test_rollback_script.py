@@ -1,7 +1,9 @@
-"""slot.sh in a rollback, and the revisions that it keeps for later rollbacks."""
+"""The agent in a rollback, and the revisions that it keeps for later rollbacks."""
 
 import pytest
 
+from roles.agent.limits import MOST_REVISIONS
+from roles.agent.slots.revisions import newest_revisions
 from tests.unit.doubles.fake_app_server import GROUP, FakeAppServer, everywhere
 
 pytestmark = pytest.mark.thorough
@@ -89,18 +91,16 @@ def test_rollback_to_a_missing_or_incomplete_revision_changes_nothing(
 ) -> None:
     refused = server.roll_back("r9")
     assert not refused.succeeded
-    assert "revision r9" in refused.lines[0]
+    assert "revision r9" in refused.lines[-1]
     (server.folder / "releases/r1/app.jar").write_text("another")
     refused = server.roll_back("r1")
-    assert not refused.succeeded and "is missing or incomplete" in refused.lines[0]
+    assert not refused.succeeded and "is missing or incomplete" in refused.lines[-1]
     assert server.in_place() == everywhere("r2", previous="r1")
 
 
-def test_number_of_revisions_of_one_release_is_limited(server: FakeAppServer) -> None:
-    for number in range(4):
-        assert server.update("r2", revision=f"r2.{number}", most_revisions="3").succeeded
-    kept = {folder.name for folder in (server.state / "revisions").iterdir()}
-    assert kept == {"r2.1", "r2.2", "r2.3"} and server.releases() == {"r2"}
+def test_number_of_revisions_of_one_release_is_limited() -> None:
+    history = ["r1.0", *(f"r2.{number}" for number in range(MOST_REVISIONS + 1))]
+    assert sorted(newest_revisions(history, 5)) == sorted(history[2:])
 
 
 def test_old_releases_are_removed_once_a_newer_one_is_healthy(server: FakeAppServer) -> None:

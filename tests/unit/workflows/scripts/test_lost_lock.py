@@ -8,6 +8,7 @@ from subprocess import PIPE, CompletedProcess, Popen
 
 import pytest
 
+from roles.engine.agent import AGENT
 from roles.engine.scripts import script_text
 from roles.engine.steps.lock import LOST, new_lock
 from tests.unit.doubles.held_lock import HELD, hold_lock
@@ -19,7 +20,6 @@ READ_ONLY = {
     "connections",
     "entries",
     "asks_nginx",
-    "look_at_slot",
     "files",
     "find_classes",
     "give",
@@ -44,11 +44,12 @@ LOCKING = {"lock"}
 # Writes to a folder of its own, which is ignored until a restore has the lock.
 RECEIVING = {"receive_sessions"}
 # Run after the run that started them has released the lock.
-BACKGROUND = {"archive", "delete_copies_later", "supervisor", "write_metrics"}
+BACKGROUND = {"archive", "delete_copies_later", "write_metrics"}
 # Write files that no run depends on: apt's lists, and the result of a backup.
 NOTING = {"find_updates", "note_backup"}
+STEPS = {path.stem for path in (AGENT / "steps").glob("[a-z]*.py")}
 # New scripts belong here, unless they are added above.
-CHANGING = sorted(set(NAMES) - READ_ONLY - LOCKING - RECEIVING - BACKGROUND - NOTING)
+CHANGING = sorted({*NAMES, *STEPS} - READ_ONLY - LOCKING - RECEIVING - BACKGROUND - NOTING)
 # Commands that a script can call before it has checked the lock; PATH contains no others.
 HARMLESS = ("cat", "date", "dirname", "flock", "grep", "mkdir", "mktemp", "renice", "rm", "sh")
 REFUSED = 3

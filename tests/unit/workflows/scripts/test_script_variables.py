@@ -50,9 +50,7 @@ from tests.unit.doubles.steps_of_servers import (
 
 NAMES = sorted(path.stem for each in PACKAGES for path in each.glob("**/scripts/*.sh"))
 USED_NAME = re.compile(r"\$\{?([a-z][a-z0-9_]*)")
-ASSIGNED_NAME = re.compile(
-    r"\b([a-z][a-z0-9_]*)=|\bfor (\w+) in\b|\bread (?:-r )?([\w ]+)|\bmapfile [^<]*?(\w+) <"
-)
+ASSIGNED_NAME = re.compile(r"\b([a-z][a-z0-9_]*)=|\bfor (\w+) in\b|\bread (?:-r )?([\w ]+)")
 # awk has variables of its own.
 AWK = re.compile(r"awk '[^']*'")
 COMMENT = re.compile(r"(?:^| )# .*$", re.MULTILINE)
@@ -63,16 +61,21 @@ def without_unused_functions(text: str) -> str:
     """Return a script without the functions of its parts that it doesn't call."""
     text = COMMENT.sub("", text)
     for name, body in {found[1]: found[0] for found in FUNCTION.finditer(text)}.items():
-        # slot.sh calls these by the name of its action, and facts.sh by that of a role.
-        if not re.match("do_|print_.*_health", name) and len(re.findall(rf"\b{name}\b", text)) == 1:
+        # facts.sh calls these by the name of a role.
+        if not re.match("print_.*_health", name) and len(re.findall(rf"\b{name}\b", text)) == 1:
             return without_unused_functions(text.replace(body, ""))
     return text
+
+
+def shell_of(script: str) -> str:
+    """Return a script without the agent's program."""
+    return script_text(script, {}).rpartition("\nmain() {\n")[2]
 
 
 @cache
 def used(script: str) -> set[str]:
     """Return the variables that a script uses with its parts."""
-    return set(USED_NAME.findall(without_unused_functions(AWK.sub("", script_text(script, {})))))
+    return set(USED_NAME.findall(without_unused_functions(AWK.sub("", shell_of(script)))))
 
 
 @pytest.fixture
@@ -150,9 +153,9 @@ def test_every_script_gets_the_variables_that_it_uses(passed: dict[str, Mapping[
             for kind in inputs_of(import_module(f"roles.agent.{entry}").main):
                 filled(kind, variables)
     for script in NAMES:
-        assigned = ASSIGNED_NAME.findall(script_text(script, {}))
+        assigned = ASSIGNED_NAME.findall(shell_of(script))
         own = {name for names in assigned for group in names for name in group.split()}
-        assert used(script) <= {*passed[script], *own}, script
+        assert used(script) <= {*passed[script], *own, "agent_program", "agent_python"}, script
 
 
 def test_no_script_gets_variables_that_it_does_not_use(
