@@ -38,6 +38,10 @@ class Commands:
         """Return what a program prints, even if it fails."""
         return self.run(*command).output.decode(errors="replace").rstrip("\n")
 
+    def sha256(self, path: str) -> str:
+        """Return the checksum of a file that may be larger than the free memory."""
+        return self.output("sha256sum", path).partition(" ")[0]
+
     def require(self, *command: str) -> None:
         """Run a program; raises FailedError if it fails."""
         ended = self.run(*command)

@@ -1,7 +1,6 @@
 """Prints what an app server runs, and the revisions that it has kept (roles/app/facts.py)."""
 
 import re
-from collections.abc import Iterator
 from os.path import basename
 from typing import NamedTuple
 
@@ -24,26 +23,28 @@ from roles.agent.slots.environment import (
 )
 from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
 from roles.agent.slots.installing import has_its_app_files
+from roles.agent.slots.kept_facts import Facts, release_facts, revision_facts
 from roles.agent.slots.layout import Layout
-from roles.agent.slots.revisions import healthy_revision, read_list, visible_names
 from roles.agent.slots.slot import Slot, is_suspended, read_slots
-
-# Names and values. None and False aren't printed.
-Facts = Iterator[tuple[str, object]]
 
 
 class Asked(NamedTuple):
-    """Today's URLs of Actuator, and the files that both slots use."""
+    """Today's URLs of Actuator, the files that both slots use, and the release of this run."""
 
     url_address: str
     readiness: str
     actuator: str
     sessions_metric: str
     shared_paths: str
+    desired_release: str
 
 
 def main(machine: Machine, layout: Layout, asked: Asked) -> None:
-    for name, value in (*_slots(machine, layout, asked), *_revisions(machine.files, layout)):
+    kept = (
+        *revision_facts(machine.files, layout),
+        *release_facts(machine, layout, asked.desired_release),
+    )
+    for name, value in (*_slots(machine, layout, asked), *kept):
         if value is not None and value is not False:
             machine.say(f"{name} {'yes' if value is True else value}")
 
@@ -132,25 +133,3 @@ def _settings(environment: str) -> Facts:
     yield "session_tls", value_in(environment, "SPRING_DATA_REDIS_SSL_ENABLED") == "true"
     yield "session_namespace", value_in(environment, "SPRING_SESSION_REDIS_NAMESPACE")
     yield "sets_up_redis", bool(places) and value_in(environment, CONFIGURE_ACTIONS[0]) != "none"
-
-
-def _revisions(files: Files, layout: Layout) -> Facts:
-    yield "healthy", files.line(f"{layout.healthy}/fingerprint")
-    yield "revision", healthy_revision(files, layout)
-    # In version 0.1.0, it is a folder.
-    previous = f"{layout.state}/previous"
-    yield "previous", None if files.names(previous) else files.line(previous)
-    yield "moved", files.exists(f"{layout.state}/moved")
-    for list_name in ("history", "rolled-back"):
-        yield from ((list_name, name) for name in read_list(files, layout, list_name))
-    for name in visible_names(files, layout.revisions):
-        folder = f"{layout.revisions}/{name}"
-        if not (fingerprint := files.line(f"{folder}/fingerprint")):
-            continue
-        release, environment = files.line(f"{folder}/release"), files.text(f"{folder}/environment")
-        store, actuator = store_in(environment), comment_in(environment, "Actuator")
-        yield "kept", f"{name} {release} {fingerprint} {store} {actuator}"
-        if static := comment_in(environment, "Static files"):
-            yield "static_of", f"{name} {static}"
-        if files.exists(f"{folder}/migrations"):
-            yield "with_migrations", name

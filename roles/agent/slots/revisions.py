@@ -20,6 +20,7 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots.fingerprint import write_fingerprint
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS
+from roles.agent.slots.releases import matches_its_sums
 from roles.agent.slots.slot import Slot
 
 LISTS = ("history", "rolled-back", "previous")
@@ -46,8 +47,7 @@ def has_whole(machine: Machine, layout: Layout, revision: str) -> bool:
     """Return whether a revision exists, and its release is unchanged."""
     folder = f"{layout.revisions}/{revision}"
     release = f"{layout.releases}/{machine.files.line(f'{folder}/release')}"
-    check = ("env", "-C", release, "sha256sum", "--status", "-c", "SHA256SUMS")
-    return machine.files.exists(f"{folder}/fingerprint") and machine.commands.succeeds(*check)
+    return machine.files.exists(f"{folder}/fingerprint") and matches_its_sums(machine, release)
 
 
 def keep_as_healthy(files: Files, slot: Slot, how: str) -> None:

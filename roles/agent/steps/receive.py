@@ -23,7 +23,7 @@ class Upload(NamedTuple):
 def main(machine: Machine, layout: Layout, upload: Upload) -> None:
     files, unpacked = machine.files, f"{layout.releases}/.receiving"
     convert_first_version(files, layout)
-    if machine.commands.output("sha256sum", upload.incoming).partition(" ")[0] != upload.sha256:
+    if machine.commands.sha256(upload.incoming) != upload.sha256:
         files.remove(upload.incoming)
         raise FailedError("The upload differs from what the other server sent: run it again.")
     files.remove(unpacked)

@@ -1,30 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Reports an app server's user, Java and releases. The agent reports its slots and revisions.
-
-# Checksums take CPU time from the site, so they are compared only if a file is missing, or has been touched
-# since SHA256SUMS was written.
-is_whole() ( # is_whole FOLDER
-    cd "$1" || exit
-    [ "$(find . -name '*.[jw]ar' ! -newercc SHA256SUMS | sort)" = "$(cut -c67- SHA256SUMS | sort)" ] ||
-        sha256sum --status -c SHA256SUMS 2>/dev/null
-)
-
-print_releases() {
-    release=$(readlink "$current") && release=${release##*/}
-    for folder in "$releases"/*/; do
-        [ -e "$folder/SHA256SUMS" ] || continue
-        name=${folder%/}
-        name=${name##*/}
-        echo "installed $name"
-        case " $release $desired_release " in
-        *" $name "*) ! is_whole "$folder" || echo "whole $name" ;;
-        esac
-    done
-    [ -e "$releases/$desired_release/SHA256SUMS" ] ||
-        sed -n 's/^\([0-9a-f]*\) .*\.jar$/library \1/p' "$current/SHA256SUMS" 2>/dev/null || true
-    [ -z "$java" ] || ! wants_archive "$java" "$releases/${desired_release:-$release}" ||
-        systemctl is-active --quiet "$archive_unit" || echo "wants_archive yes"
-}
+# Reports an app server's user and Java. The agent reports its slots, revisions and releases.
 
 print_javas() { # sets java to the one in the app's unit, or else the configured one
     java=$(desired_java "$java_command" "$java_package")
@@ -49,8 +24,10 @@ print_app_facts() {
     sed -n 's/^net.ipv4.tcp_retries2 = /sends_again /p' "$sysctl_of_apps" 2>/dev/null
     print_javas
     [ -z "$(find "$app_state" -type f -print -quit 2>/dev/null)" ] || echo "keeps_files yes"
-    print_releases
-    for record in "$slots" "$healthy" "$state/revisions"; do
+    release=${desired_release:-$(readlink "$current")}
+    [ -z "$java" ] || ! wants_archive "$java" "$releases/${release##*/}" ||
+        systemctl is-active --quiet "$archive_unit" || echo "wants_archive yes"
+    for record in "$slots" "$healthy" "$state/revisions" "$releases"/*/SHA256SUMS; do
         [ ! -e "$record" ] || { ask_agent queries.app_facts || exit; return; }
     done
 }

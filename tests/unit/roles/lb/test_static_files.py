@@ -1,4 +1,4 @@
-"""Versions of static_folder, as static.sh installs them."""
+"""Versions of static_folder, as the agent installs them."""
 
 import subprocess
 
