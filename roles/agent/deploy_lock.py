@@ -42,7 +42,8 @@ def changing_nginx(machine: Machine, nginx_state: str) -> Iterator[None]:
 @contextmanager
 def _opened(path: str) -> Iterator[int]:
     os.makedirs(os.path.dirname(path), exist_ok=True)
-    descriptor = os.open(path, os.O_RDONLY | os.O_CREAT, 0o644)
+    # lock.sh makes a folder for this purpose, which O_CREAT would refuse.
+    descriptor = os.open(path, os.O_RDONLY | (0 if os.path.exists(path) else os.O_CREAT), 0o644)
     try:
         yield descriptor
     finally:
