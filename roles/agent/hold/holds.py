@@ -34,13 +34,20 @@ def next_holds(
     for each in backends:
         if each.held_by:
             found[each] = _for_run(each, holds.get(each), moment, start_seconds)
-        elif each.state == "draining" and 0 < each.until <= moment.now:
-            found[each] = _after_linger(each, holds.get(each), moment, start_seconds)
+        # Also if a run has held it: after its death, that mark stays until the next run.
+        if each.state == "draining" and 0 < each.until <= moment.now:
+            plain = _unmarked(each)
+            found[plain] = _after_linger(each, holds.get(plain), moment, start_seconds)
     return found
 
 
 def held(holds: Holds) -> set[Backend]:
-    return {backend for backend, hold in holds.items() if not hold.is_over}
+    lasting = {backend for backend, hold in holds.items() if not hold.is_over}
+    return lasting | {backend for backend in holds if _unmarked(backend) in lasting}
+
+
+def _unmarked(backend: Backend) -> Backend:
+    return backend._replace(held_by="")
 
 
 def _for_run(backend: Backend, hold: Hold | None, moment: Moment, start_seconds: int) -> Hold:
