@@ -75,7 +75,9 @@ def accept(machine: Machine, slot: Slot) -> Slot:
     if not candidate.record.start_mb:
         used = machine.processes.megabytes(machine.systemd.main_process(slot.unit))
         with_record(files, candidate, candidate.record._replace(start_mb=used))
-    files.remove(slot.path("checked"), slot.path("lost"))
+    files.remove(slot.path("lost"))
+    if files.exists(slot.path("checked")):
+        files.move(slot.path("checked"), slot.path("former"))
     files.move(slot.path("candidate"), slot.path("checked"))
     _end_suspension(files, slot)
     return read_slot(files, slot.layout, slot.name)
@@ -98,6 +100,8 @@ def activate(machine: Machine, slot: Slot) -> Slot:
 def revert(machine: Machine, slot: Slot, checks: Checks) -> str:
     """Return to the checked revision, with the saved sessions; return how that failed, or ""."""
     kill_candidate(machine, slot)
+    if machine.files.exists(slot.path("former")) and not machine.files.exists(slot.path("checked")):
+        machine.files.move(slot.path("former"), slot.path("checked"))
     slot = read_slot(machine.files, slot.layout, slot.name)
     if slot.state == "empty":
         empty(machine, slot)
@@ -120,4 +124,4 @@ def empty(machine: Machine, slot: Slot) -> None:
 def _end_suspension(files: Files, slot: Slot) -> None:
     discard_saved(files, slot)
     marks = (slot.runtime(".unchecked"), slot.runtime(".start"))
-    files.remove(slot.path("candidate"), *marks, slot.path("suspended"))
+    files.remove(slot.path("former"), slot.path("candidate"), *marks, slot.path("suspended"))

@@ -5,6 +5,7 @@ NAME/checked/     the revision that passed the health checks there, and the slot
 NAME/suspended    exists while that revision is stopped for a restart; has the ID of the run
 NAME/saved        the numbers of sessions that it has saved, and of damaged ones among them
 NAME/candidate/   the revision that runs instead, and has yet to pass
+NAME/former/      the checked revision, for the moment in which the candidate takes its place
 NAME/lost         the number of sessions that ended while no run was there to report it
 """
 
