@@ -102,7 +102,8 @@ class Planner(SlotStates):
     def finish_draining(self) -> None:
         moving, stopping = [], []
         for slot in self.having("draining"):
-            revision = self.having("active", slot.server)[0].revision
+            # A server has no active slot if its first deploy has ended just before that step.
+            revision = (self.having("active", slot.server) or [slot])[0].revision
             must_move = self.goal.draining == "move" or str(slot) in self.paused
             moves = must_move and slot.revision != revision
             is_lost = moves and slot.store == "sticky" and slot.unsaveable is None
