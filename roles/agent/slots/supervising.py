@@ -103,6 +103,8 @@ class Supervisor(NamedTuple):
     def _note_outcome(self, slot: Slot) -> None:
         if sessions := outcome(self.machine, slot):
             self._note_lost(slot, sessions.lost)
+        elif slot.record.store == "sticky":
+            self._note_lost(slot, None)
 
     def _note_lost(self, slot: Slot, count: int | None) -> None:
         if count != 0:
