@@ -1,7 +1,5 @@
 """The locks on a host: of a run, of each of its steps, and of changes to nginx."""
 
-import fcntl
-import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 
@@ -22,37 +20,18 @@ def is_alive(machine: Machine, lock_file: str, run: str) -> bool:
 
 
 @contextmanager
-def between_steps(state: str) -> Iterator[bool]:
+def between_steps(machine: Machine, state: str) -> Iterator[bool]:
     """Keep the steps of runs waiting; yields False instead if one of them is at work."""
-    with _opened(f"{state}/step") as descriptor:
-        yield _try_to_lock(descriptor)
+    with machine.files.lock(f"{state}/step") as try_to_lock:
+        yield try_to_lock()
 
 
 @contextmanager
 def changing_nginx(machine: Machine, nginx_state: str) -> Iterator[None]:
     """Wait until the runs of other apps leave nginx alone, and keep them waiting."""
-    with _opened(f"{nginx_state}/step") as descriptor:
-        if not machine.clock.wait_for(lambda: _try_to_lock(descriptor), BUSY_TIMEOUT):
+    with machine.files.lock(f"{nginx_state}/step") as try_to_lock:
+        if not machine.clock.wait_for(try_to_lock, BUSY_TIMEOUT):
             raise FailedError(
                 f"another app's run is still changing nginx on this host after {BUSY_TIMEOUT} s"
             )
         yield
-
-
-@contextmanager
-def _opened(path: str) -> Iterator[int]:
-    os.makedirs(os.path.dirname(path), exist_ok=True)
-    # lock.sh makes a folder for this purpose, which O_CREAT would refuse.
-    descriptor = os.open(path, os.O_RDONLY | (0 if os.path.exists(path) else os.O_CREAT), 0o644)
-    try:
-        yield descriptor
-    finally:
-        os.close(descriptor)
-
-
-def _try_to_lock(descriptor: int) -> bool:
-    try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError:
-        return False
-    return True

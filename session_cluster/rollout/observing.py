@@ -6,10 +6,10 @@ from time import time
 
 from gevent.pool import Group
 
-from roles.app.facts import SlotFacts
+from roles.app.facts import AppFacts, SlotFacts
 from roles.engine.member import Member
 from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.facts import FactsOf, HostFacts
+from session_cluster.cluster.facts import FactsOf
 from session_cluster.rollout.goals import Purpose
 from session_cluster.rollout.old_site import OldSite
 from session_cluster.rollout.second_jvm import objections
@@ -17,13 +17,14 @@ from session_cluster.rollout.site import Server, Site, Slot
 from session_cluster.run.decision import Decision
 
 
-def _slot(member: Member, facts: HostFacts, found: SlotFacts, revision: str) -> Slot:
+def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: float) -> Slot:
+    """Return a slot as the planner sees it."""
     # The host may have been down at that time.
-    has_missed_linger = found.until < time() and not found.is_past
+    has_missed_linger = found.until < now and not found.is_past
     # A JVM that keeps crashing has no sessions, and can't say so.
     is_starting = not found.listens and found.sessions is None
     return Slot(
-        member.name,
+        server,
         found.name,
         found.state,
         revision,
@@ -81,7 +82,9 @@ class Observer:
         if member not in self.cluster.app:
             return Server(member.name, member.url_address)
         facts = self.facts(member)
-        slots = tuple(_slot(member, facts, s, self._revision(member, s)) for s in facts.slots)
+        slots = tuple(
+            slot_of(member.name, facts, s, self._revision(member, s), time()) for s in facts.slots
+        )
         obstacle, drawback = objections(self.cluster.settings, facts, self.decision.profile)
         if member.name in self._obstacles:
             obstacle, drawback = self._obstacles[member.name], ""

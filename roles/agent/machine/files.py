@@ -1,9 +1,11 @@
 """Reads and changes files. A file that doesn't exist is no error, unless a change needs it."""
 
+import fcntl
 import os
 import shutil
 import stat
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from typing import NamedTuple
 
 MISSING = (FileNotFoundError, NotADirectoryError, ProcessLookupError)
@@ -145,3 +147,22 @@ class Files:
         for path in paths:
             with suppress(*MISSING):
                 (shutil.rmtree if self.is_folder(path) else os.unlink)(path)
+
+    @contextmanager
+    def lock(self, path: str) -> Iterator[Callable[[], bool]]:
+        """Yield a function that tries to lock a file, until the end of the block."""
+        os.makedirs(os.path.dirname(path), exist_ok=True)
+        # lock.sh makes a folder for this purpose, which O_CREAT would refuse.
+        descriptor = os.open(path, os.O_RDONLY | (0 if os.path.exists(path) else os.O_CREAT), 0o644)
+        try:
+            yield lambda: _try_to_lock(descriptor)
+        finally:
+            os.close(descriptor)
+
+
+def _try_to_lock(descriptor: int) -> bool:
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return False
+    return True

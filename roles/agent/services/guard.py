@@ -30,7 +30,7 @@ class Site(NamedTuple):
 def main(machine: Machine, layout: Layout, adoption: Adoption, site: Site) -> None:
     traffic = Traffic(machine.clock, counts_loopback=True)
     while _run_on_trial(machine, adoption) or _draining(machine, adoption):
-        with between_steps(layout.state) as is_free:
+        with between_steps(machine, layout.state) as is_free:
             run = _run_on_trial(machine, adoption)
             if is_free and run and not is_alive(machine, layout.lock_file, run):
                 _go_back(machine, layout, adoption, site)

@@ -33,7 +33,7 @@ def look_at_slots(supervisor: Supervisor, layout: Layout) -> bool:
     files, is_needed = supervisor.machine.files, False
     for name in SLOTS:
         supervisor.end_bad_candidate(read_slot(files, layout, name))
-        with between_steps(layout.state) as is_free:
+        with between_steps(supervisor.machine, layout.state) as is_free:
             # A step may have changed the slot meanwhile.
             is_needed |= not is_free or supervisor.look_at(read_slot(files, layout, name))
     return is_needed
