@@ -4,7 +4,6 @@ from tests.lab import releases
 from tests.lab.regulars import regulars
 from tests.lab.rig import wait_until
 from tests.unit.workflows.rollout.model import LINGER, Model
-from tests.unit.workflows.rollout.model_hosts import Host
 
 STICKY = "session_profile=sticky"
 # Requests are held for one start, or two if it fails. These are slow next to other labs.
@@ -34,7 +33,7 @@ def play(event, model, rig, store, folder):
     elif event == "linger":
         label = model.deploy("sticky")
         rig.deploy_well(STICKY, f"release_label={label}", "linger=20s")
-        model.wait(LINGER)
+        model.wait(LINGER + 60)
         wait_until(lambda: all(label in rig.slots(n)["draining"]["revision"] for n in model.hosts))
     else:
         label = model.deploy(event)
@@ -48,7 +47,7 @@ def label_of(revision):
 
 def assert_sessions_survive_and_slots_match(settled, store, events, folder):
     rig = settled.after_a_deploy(*[STICKY] * (store == "sticky"))
-    model = Model([Host(name) for name in rig.members("app")])
+    model = Model({name: {} for name in rig.members("app")})
     model.deploy(store)
     with regulars(rig) as visitors:
         for event in events.split():

@@ -1,93 +1,52 @@
-"""A site on model hosts, which the real planner changes. It checks the invariants all the time."""
+"""Runs on a site in memory: the real planner decides, and the real agent acts and reports."""
 
 from contextlib import suppress
 from dataclasses import replace
-from itertools import count
 
+from session_cluster.rollout.observing import slot_of
 from session_cluster.rollout.planner import plan_rollout
-from session_cluster.rollout.site import AFTER_LINGER, Goal, Site
-from tests.unit.workflows.rollout.model_hosts import HELD, Host, Session, destinations
+from session_cluster.rollout.servers import could_drain_instead
+from session_cluster.rollout.site import AFTER_LINGER, Goal, Server, Site
+from tests.unit.doubles.running_site import RunningSite
 
 LINGER = 1800
+PORTS = (8080, 18080)
 
 
 class KilledError(Exception):
     pass
 
 
-class Model:
-    def __init__(self, hosts, lbs=1, batch=1):
-        self.hosts = {host.name: host for host in hosts}
-        self.inventory, self.lbs, self.batch = list(self.hosts), [()] * lbs, batch
-        self.now, self.numbers, self.history = 1, count(1), []
-        # Each visitor's load balancer, by session.
-        self.visitors, self.in_redis, self.ended = {}, set(), set()
-        self.is_holding = False
+def _present(backends):
+    return [each for each in backends if each.state != "removed"]
+
+
+class Model(RunningSite):
+    """`servers` has each one's obstacle or drawback for a second JVM, by its name."""
+
+    def __init__(self, servers, lbs=1, batch=1):
+        super().__init__(lbs)
+        self.objections, self.batch, self.history = servers, batch, []
         # An event, and after how many changes it happens.
         self.fuse = None
-        # The losses in the plans since the last complete run.
-        self.doomed = set()
+        for name in servers:
+            self.add_host(name)
 
-    def units(self):
-        return [unit for host in self.hosts.values() for unit in host.units.values()]
-
-    def in_memory(self):
-        return {each for unit in self.units() for each in unit.sessions | unit.saved}
+    def site(self):
+        now, servers = self.clock.now(), []
+        self.facts = {name: self.hosts[name].facts() for name in self.inventory}
+        for name, facts in self.facts.items():
+            slots = tuple(slot_of(name, facts, each, each.revision, now) for each in facts.slots)
+            servers.append(Server(name, name, slots, **self.objections.get(name, {})))
+        return Site(tuple(servers), tuple(lb.backends for lb in self.lbs), now, len(self.in_redis))
 
     def slots(self):
-        return [slot for name in self.inventory for slot in self.hosts[name].report().slots]
-
-    def _revisions_that_run(self):
-        units = (unit for name in self.inventory for unit in self.hosts[name].units.values())
-        return {unit.process.revision for unit in units if unit.process}
-
-    def reach(self, lb, session=None):
-        return destinations(self.lbs[lb], self.hosts, session, self.now, self.is_holding)
-
-    def arrive(self, is_saveable=True):
-        for lb in range(len(self.lbs)):
-            for unit in [] if self.reach(lb) == HELD else self.reach(lb):
-                # A known limit: a run has died between a change of the store and nginx's reload.
-                if unit.process.id not in {each.id for each in self.lbs[lb]}:
-                    continue
-                is_sticky = unit.process.store == "sticky"
-                session = Session(unit.process.id * is_sticky, is_saveable)
-                (unit.sessions if is_sticky else self.in_redis).add(session)
-                self.visitors[session] = lb
-
-    def check(self):
-        alive, doomed = self.in_memory(), self.doomed
-        assert not alive & self.ended, "a session has returned"
-        self.ended |= self.visitors.keys() - alive - self.in_redis
-        has_crashed = any(u.checked and not u.runs and not u.is_suspended for u in self.units())
-        newcomers = [(None, lb) for lb, backends in enumerate(self.lbs) if backends]
-        for session, lb in [*newcomers, *self.visitors.items()]:
-            if (units := self.reach(lb, session)) == HELD:
-                continue
-            assert units or has_crashed, "nginx has nowhere to send a request"
-            assert not any(unit.candidate for unit in units), "a visitor meets a candidate"
-            if session in self.in_redis and any(u.process.store != "clustered" for u in units):
-                assert "in Redis" in doomed or has_crashed, "a session in Redis is lost"
-                self.in_redis.remove(session)
-            elif session in alive and not any(session in unit.sessions for unit in units):
-                ((host, name),) = (
-                    (host.name, name)
-                    for host in self.hosts.values()
-                    for name, unit in host.units.items()
-                    if session in unit.sessions | unit.saved
-                )
-                assert f"on {host} ({name})" in doomed or host not in self.inventory, (
-                    "it is cut off"
-                )
-                # The visitor's next session replaces the cookie.
-                del self.visitors[session]
+        return [slot for server in self.site().servers for slot in server.slots]
 
     def plan(self, goal):
-        servers = tuple(self.hosts[name].report() for name in self.inventory)
-        return plan_rollout(Site(servers, tuple(self.lbs), self.now, len(self.in_redis)), goal)
+        return plan_rollout(self.site(), goal)
 
-    def _changed(self, plan):
-        self.doomed |= plan.losses.keys()
+    def _changed(self):
         self.check()
         if self.fuse:
             steps, event = self.fuse
@@ -101,59 +60,93 @@ class Model:
         is_swap = any(store == "clustered" for _, store in goal.revisions.values())
         return goal.draining == "stop" or is_swap or not is_saveable
 
+    def _act(self, action, slot, can_drain=False):
+        """Return whether an action, or a check from the control machine, succeeds."""
+        host, facts = self.hosts[slot.server], self.facts[slot.server]
+        unit = host.systemd.slots[slot.name]
+        if action in ("check", "recheck", "watch"):
+            return bool(unit.jvm and unit.jvm.listens) or action == "recheck"
+        if action == "accept":
+            self.passed.add((slot.server, slot.revision))
+        is_kept = any(each.name == slot.revision for each in facts.revisions)
+        has_succeeded = host.act(
+            action,
+            slot,
+            lock_id=self.live_run,
+            how="rollback" if is_kept else "deploy",
+            process=next(each.process for each in facts.slots if each.name == slot.name),
+            can_drain=can_drain,
+        )
+        if action == "start":
+            self.unchecked.add(unit.jvm)
+            has_obstacle = "obstacle" in self.objections.get(slot.server, {})
+            assert not (has_obstacle and len(host.systemd.jvms()) > 1), "the app runs twice"
+        elif action == "accept" and has_succeeded:
+            self.unchecked.discard(unit.jvm)
+        return has_succeeded
+
     def _carry_out(self, goal, fails_on=()):
         def timed(each):
-            return replace(each, until=self.now + LINGER) if each.until == AFTER_LINGER else each
+            return replace(each, until=linger_ends) if each.until == AFTER_LINGER else each
 
-        for slot in self.plan(goal).slots("revert"):
-            self.hosts[slot.server].act("revert", slot)
-        plan, lost, is_exact = self.plan(goal), 0, not self.fuse
-        counted = sum(n or 0 for where, n in plan.losses.items() if where != "in Redis")
-        assert not counted or self._has_reason_to_lose(goal), "the plan gives up sessions"
-        failing = "watch" if goal.watches else "check"
+        plan = plan_rollout(site := self.site(), goal)
+        if unfinished := plan.slots("revert"):
+            for slot in unfinished:
+                self._act("revert", slot)
+            plan = plan_rollout(site := self.site(), goal)
+        is_exact, failing = not (self.fuse or self.recovering), "watch" if goal.watches else "check"
+        self.spare = sum(n or 0 for where, n in plan.losses.items() if where != "in Redis")
+        assert not self.spare or self._has_reason_to_lose(goal), "the plan gives up sessions"
+        self.doomed |= plan.losses.keys()
         for step in plan.steps:
-            for lb in range(len(self.lbs)) if step.action == "route" else ():
-                self.lbs[lb], self.is_holding = tuple(map(timed, step.backends)), True
-                self._changed(plan)
+            if step.action == "route":
+                linger_ends = self.clock.now() + LINGER
+                for lb in self.lbs:
+                    lb.load(tuple(map(timed, step.backends)))
+                    self._changed()
             if step.action == "recheck" and "previous" in fails_on:
                 return self._carry_out(replace(goal, migrates="breaking"))
             if step.action == "start" and goal.migrates == "breaking":
-                candidates = {slot.revision for slot in step.slots}
-                assert self._revisions_that_run() <= candidates, "the previous release still runs"
+                running = {j.release for n in self.inventory for j in self.hosts[n].systemd.jvms()}
+                assert running <= {s.revision for s in step.slots}, "the previous release runs"
             for slot in step.slots:
-                before = self.in_memory()
-                works = self.hosts[slot.server].act(step.action, timed(slot))
-                lost += len(before - self.in_memory())
-                assert lost <= counted, "sessions end that the plan has not counted"
-                self._changed(plan)
+                can_drain = goal.migrates != "breaking" and could_drain_instead(slot, site, plan)
+                works = self._act(step.action, timed(slot), can_drain)
+                self._changed()
                 if not works or (step.action == failing and slot.server in fails_on):
                     return False
-        assert lost == counted or not is_exact, "the plan has counted too many"
+        assert not self.spare or not is_exact, "the plan has counted too many"
         if "in Redis" in plan.losses:
             self.in_redis.clear()
         self.doomed = set()
         return True
 
-    def run(self, revision=None, fails_on=(), **options):
+    def _active(self):
+        return {s.server: (s.revision, s.store) for s in self.slots() if s.state == "active"}
+
+    def _run(self, goal, fails_on):
+        before = self._active()
+        is_disturbed = any((self.fuse, self.recovering, fails_on, not goal.revisions))
+        if self._carry_out(goal, fails_on):
+            # Unless a JVM has crashed meanwhile, nothing is left to do.
+            routes = [_present(step.backends) for step in self.plan(goal).steps]
+            assert is_disturbed or routes == [_present(self.lbs[0].backends)]
+            return True
+        assert is_disturbed, "the run does not complete"
+        active = self._active()
+        back = {name: old for name, old in before.items() if old != active.get(name)}
+        self._carry_out(Goal(goal.run, goal.ports, back, "move" if back else "keep"))
+        return False
+
+    def run(self, revision=None, fails_on=(), then=None, **options):
         """Carry out a run and its recovery; return whether it has succeeded."""
         revisions = dict.fromkeys(self.inventory, revision) if revision else {}
-        goal = Goal(
-            f"run{next(self.numbers)}", (8080, 18080), revisions, batch=self.batch, **options
-        )
-        before = {s.server: (s.revision, s.store) for s in self.slots() if s.state == "active"}
-        is_disturbed = self.fuse or fails_on or not revision
-        with suppress(KilledError):
-            if self._carry_out(goal, fails_on):
-                # Unless a JVM has crashed meanwhile, nothing is left to do.
-                assert is_disturbed or [s.backends for s in self.plan(goal).steps] == self.lbs[:1]
-                self.fuse = None
-                return True
-            assert is_disturbed, "the run does not complete"
-            active = {s.server: (s.revision, s.store) for s in self.slots() if s.state == "active"}
-            back = {name: old for name, old in before.items() if old != active[name]}
-            self._carry_out(Goal(goal.run, goal.ports, back, "move" if back else "keep"))
-        self.fuse = None
-        return False
+        goal = Goal(f"run{next(self.numbers)}", PORTS, revisions, batch=self.batch, **options)
+        has_succeeded = False
+        with suppress(KilledError), self.locked(goal.run):
+            has_succeeded = self._run(goal, fails_on) and (not then or then(goal))
+        self.fuse, self.spare = None, 0
+        return has_succeeded
 
     def deploy(self, store, fails_on=(), watches=False, migrates=""):
         revision = (f"r{next(self.numbers)}", store)
@@ -166,16 +159,29 @@ class Model:
             self.history.pop()
             assert {slot.revision for slot in self.slots()} <= {"", self.history[-1][0]}
 
+    def patch(self, name):
+        def reboot_and_resume(goal):
+            self.hosts[name].reboot()
+            return self._run(replace(goal, suspends="", resumes=name), ())
+
+        self.run(suspends=name, then=reboot_and_resume)
+
     def kill(self):
         raise KilledError
 
-    def wait(self, seconds=60):
-        self.now += seconds
-        for host in self.hosts.values():
-            host.supervise(self.now)
-        self.is_holding = False
+    def cut_power(self, name, changes):
+        """Let a server reboot after this many changes of its files; that also ends the run."""
+        host = self.hosts[name]
+
+        def reboot():
+            self.reboot(name)
+            self.kill()
+
+        host.interrupt_step(changes, reboot)
+
+    def reboot(self, name):
+        with self.accident(name):
+            self.hosts[name].reboot()
 
     def add_server(self):
-        name = f"app{len(self.hosts) + 1}"
-        self.hosts[name] = Host(name)
-        self.inventory.append(name)
+        self.add_host(f"app{len(self.hosts) + 1}")

@@ -5,12 +5,11 @@ import pytest
 from session_cluster.rollout.goals import batch_and_kept
 from session_cluster.rollout.site import Goal
 from tests.unit.doubles.examples import cluster
-from tests.unit.workflows.rollout.model import Model
-from tests.unit.workflows.rollout.model_hosts import Host
+from tests.unit.workflows.rollout.model import LINGER, Model
 
 
 def site_after(*stores, servers=1, **host):
-    site = Model([Host(f"app{number}", **host) for number in range(1, servers + 1)])
+    site = Model({f"app{number}": host for number in range(1, servers + 1)})
     for store in stores:
         site.deploy(store)
         site.arrive()
@@ -83,7 +82,7 @@ def test_sessions_in_redis_are_counted_if_their_last_slot_leaves_the_inventory()
 
 @pytest.mark.parametrize("steps", range(20))
 def test_slot_that_has_left_redis_gets_no_sessions_from_there_after_a_kill(steps):
-    site = Model([Host("app1"), Host("app2", obstacle="files"), Host("app3", obstacle="files")])
+    site = Model({"app1": {}, "app2": {"obstacle": "files"}, "app3": {"obstacle": "files"}})
     site.deploy("clustered")
     site.arrive()
     sessions, site.fuse = set(site.in_redis), (steps, site.kill)
@@ -121,7 +120,7 @@ def test_compatible_migration_runs_on_one_server_and_the_previous_release_is_che
 
 
 def test_server_that_leaves_redis_in_place_gets_no_requests_after_a_compatible_migration():
-    site = Model([Host("app1"), Host("app2", obstacle="files")])
+    site = Model({"app1": {}, "app2": {"obstacle": "files"}})
     site.deploy("clustered")
     steps = plan(site, "sticky", migrates="compatible").steps
     before_start = steps[max(n for n, step in enumerate(steps) if step.action == "start") - 1]
@@ -139,3 +138,13 @@ def test_breaking_migration_holds_everybody_once_and_needs_no_spare_server():
 def test_server_that_fails_the_journey_gets_no_new_visitors():
     planned = site_after("clustered", servers=2).plan(Goal("run", (8080,), failing={"app2"}))
     assert [backend.state for backend in planned.steps[-1].backends] == ["active", "out"]
+
+
+def test_requests_wait_at_the_end_of_linger_also_if_a_dead_run_has_held_that_slot():
+    site = site_after("sticky", "sticky")
+    site.fuse = (1, site.kill)
+    site.deploy("sticky")
+    assert any(each.held_by and each.state == "draining" for each in site.lbs[0].backends)
+    visitors = dict(site.visitors)
+    site.wait(LINGER + 60)
+    assert len({slot.revision for slot in site.slots()}) == 1 and site.visitors == visitors

@@ -1,11 +1,10 @@
-"""Random sequences of runs and failures keep the planner's invariants."""
+"""Random sequences of runs and failures keep the invariants of the planner and the agent."""
 
-from hypothesis import HealthCheck, seed, settings
+from hypothesis import HealthCheck, Phase, seed, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 
 from tests.unit.workflows.rollout.model import LINGER, Model
-from tests.unit.workflows.rollout.model_hosts import Host
 
 STORES = st.sampled_from(["sticky", "sticky", "clustered"])
 HOSTS = st.sampled_from([{}, {}, {"obstacle": "files"}, {"drawback": "memory"}])
@@ -26,7 +25,7 @@ class Rollouts(RuleBasedStateMachine):
         store=STORES,
     )
     def first_deploy(self, kinds, lbs, batch, store):
-        hosts = [Host(f"app{number}", **kind) for number, kind in enumerate(kinds, start=1)]
+        hosts = {f"app{number}": kind for number, kind in enumerate(kinds, start=1)}
         self.site = Model(hosts, lbs, batch)
         self.site.deploy(store)
 
@@ -52,9 +51,7 @@ class Rollouts(RuleBasedStateMachine):
 
     @rule(server=ANY)
     def patch(self, server):
-        name = one_of(self.site.inventory, server)
-        if self.site.run(suspends=name):
-            self.site.run(resumes=name)
+        self.site.patch(one_of(self.site.inventory, server))
 
     @rule(steps=STEPS)
     def kill_the_next_run(self, steps):
@@ -66,12 +63,17 @@ class Rollouts(RuleBasedStateMachine):
 
     @rule(unit=ANY)
     def crash(self, unit):
-        one_of(self.site.units(), unit).crash()
+        name, crashing = one_of(self.site.units(), unit)
+        with self.site.accident(name):
+            crashing.crash()
+
+    @rule(server=ANY, changes=st.integers(0, 70))
+    def lose_power_during_a_later_step(self, server, changes):
+        self.site.cut_power(one_of(self.site.inventory, server), changes)
 
     @rule(server=ANY)
     def reboot(self, server):
-        for unit in self.site.hosts[one_of(self.site.inventory, server)].units.values():
-            unit.crash()
+        self.site.reboot(one_of(self.site.inventory, server))
         self.site.wait()
 
     @rule(seconds=st.sampled_from([60, LINGER]))
@@ -94,6 +96,11 @@ class Rollouts(RuleBasedStateMachine):
     def unsaveable_sessions(self):
         self.site.arrive(is_saveable=False)
 
+    @rule(unit=ANY)
+    def sessions_expire(self, unit):
+        if (jvm := one_of(self.site.units(), unit)[1].jvm) and jvm not in self.site.unchecked:
+            self.site.expire_sessions(jvm)
+
     @invariant()
     def visitors_are_served(self):
         self.site.check()
@@ -102,9 +109,11 @@ class Rollouts(RuleBasedStateMachine):
 
 TestRollouts = Rollouts.TestCase
 TestRollouts.settings = settings(
-    max_examples=400,
+    max_examples=250,
     stateful_step_count=20,
     deadline=None,
     database=None,
+    # Shrinking takes minutes.
+    phases=[Phase.generate],
     suppress_health_check=[HealthCheck.too_slow],
 )

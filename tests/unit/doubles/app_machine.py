@@ -1,0 +1,193 @@
+"""An app server without processes, on which the real agent runs."""
+
+from functools import cache
+
+from roles.agent.deploy_lock import between_steps
+from roles.agent.entry import call, filled
+from roles.agent.machine.clock import Clock
+from roles.agent.machine.machine import Machine
+from roles.agent.machine.network import Answer
+from roles.agent.services.supervisor import look_at_slots
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.names import SLOTS
+from roles.agent.slots.readiness import Checks
+from roles.agent.slots.supervising import Supervisor
+from roles.app.facts import AppFacts
+from roles.app.paths import AppPaths
+from roles.engine.facts import facts_in, read_facts
+from tests.unit.doubles.memory_files import MemoryFiles
+from tests.unit.doubles.slot_units import SlotUnits
+
+SESSION_SECONDS = 1800
+CHECKS = Checks("127.0.0.1", ":8080/ready", start_timeout=30, readiness_timeout=60)
+CHANGES = ("write", "link", "hard_link", "move", "copy_folder", "remove")
+UNUSED = (
+    "properties migrations file_lines redis_password redis_place migration_lines follower_unit "
+    "follower_unit_file actuator sessions_metric shared_paths can_drain"
+)
+
+
+class SteppingClock(Clock):
+    """Time passes only in `sleep`, in whole seconds. Then the `listeners` get their turn."""
+
+    def __init__(self, now=1_800_000_000):
+        self._now, self.listeners = now, []
+
+    def now(self):
+        return self._now
+
+    def sleep(self, seconds):
+        self._now += max(int(seconds), 1)
+        for listener in self.listeners:
+            listener()
+
+
+class Kernel:
+    """Stands for `Commands`, `Network`, `Processes` and `Traffic`."""
+
+    def __init__(self, systemd):
+        self._systemd, self.free_mb, self._last_request = systemd, 2000, {}
+
+    def succeeds(self, *command):
+        assert "sha256sum" in command
+        return self._systemd.files.exists(command[2])
+
+    def listens(self, port):
+        return bool(self._systemd.at(port))
+
+    def ask(self, url):
+        return Answer(200 * self.listens(int(url.split("/")[2].partition(":")[2])))
+
+    def page_from_loopback(self, url):
+        return ""
+
+    def note_request(self, port):
+        self._last_request[port] = self._systemd.clock.now()
+
+    def idle_seconds(self, port):
+        now = self._systemd.clock.now()
+        return now - self._last_request.setdefault(port, now)
+
+    def available_mb(self):
+        return self.free_mb
+
+    def megabytes(self, process):
+        return 300 if process else 0
+
+    def environment(self, process):
+        return next((jvm.environment for jvm in self._systemd.jvms() if jvm.process == process), {})
+
+    def has_open_file_in(self, process, folder):
+        return False
+
+    def set_oom_score(self, process, score):
+        for jvm in self._systemd.jvms():
+            if jvm.process == process:
+                jvm.oom_score = score
+
+
+class WatchedFiles:
+    """Passes each call on to `files`; before one that changes something, it calls `notice`."""
+
+    def __init__(self, files, notice):
+        def noticed(change):
+            return lambda *arguments: (notice(), change(*arguments))[1]
+
+        for name in filter(lambda name: not name.startswith("_"), dir(files)):
+            method = getattr(files, name)
+            setattr(self, name, noticed(method) if name in CHANGES else method)
+
+
+@cache
+def _variables(root):
+    paths = AppPaths("shop").variables
+    return {
+        **{name: root + path if path.startswith("/") else path for name, path in paths.items()},
+        **CHECKS._asdict(),
+        **dict.fromkeys(UNUSED.split(), ""),
+        **{"keep_releases": 3, "seconds": 0, "how": "deploy", "lock_id": "", "process": 0},
+    }
+
+
+class AppMachine:
+    """The app's paths are below `root`. `said` is the last step's output, `journal` the log."""
+
+    def __init__(self, clock, files=None, root=""):
+        self.clock, self.files, self._variables = (
+            clock,
+            files or MemoryFiles(clock),
+            _variables(root),
+        )
+        self.layout, self.said, self.journal = filled(Layout, self._variables), [], []
+        self.systemd = SlotUnits(clock, self.files, self.layout)
+        self.kernel = kernel = Kernel(self.systemd)
+        watched = WatchedFiles(self.files, self._count_change)
+        self.machine = Machine(clock, watched, kernel, self.systemd, kernel, kernel, print)
+        logging = self.machine._replace(files=self.files, say=self.journal.append)
+        self._supervisor = Supervisor(logging, CHECKS, SESSION_SECONDS, kernel.idle_seconds)
+        self._is_supervising = False
+        self.files.make_folder(self.layout.releases)
+        self._interruption = None
+
+    def renew_lock(self, run):
+        self.files.remove(self.layout.lock_file)
+        self.files.write(self.layout.lock_file, f'{{"id": "{run}"}}')
+
+    def has_suspended_slot(self):
+        return any(self.files.exists(f"{self.layout.slots}/{name}/suspended") for name in SLOTS)
+
+    def supervise(self):
+        """Let the supervisor look once, unless it has ended, or still waits for a start."""
+        if self.layout.supervisor_unit in self.systemd.running and not self._is_supervising:
+            self._is_supervising = True
+            try:
+                if not look_at_slots(self._supervisor, self.layout):
+                    self.systemd.running.remove(self.layout.supervisor_unit)
+            finally:
+                self._is_supervising = False
+
+    def act(self, action, slot, environment="", **variables):
+        """Run an action on a slot of the planner; return whether it has succeeded."""
+        folder = f"{self.layout.releases}/{slot.revision}"
+        if action == "start":
+            self.files.make_folder(folder)
+        no_redis = 'SPRING_AUTOCONFIGURE_EXCLUDE="Redis"\n' * (slot.store == "sticky")
+        new = {
+            "release": slot.revision,
+            "environment": f"# Made by the deploy. Session profile: {slot.store}\n"
+            f'SERVER_PORT="8080"\n{no_redis}{environment}',
+            "unit_text": f"[Service]\nExecStart=java -jar {folder}/app.jar\n",
+        }
+        order = {**vars(slot), "action": action}
+        order["desired_state"] = order.pop("state")
+        with between_steps(self.machine, self.layout.state) as is_free:
+            assert is_free
+            return self._call("steps.slot", {**new, **order, **variables})
+
+    def facts(self):
+        assert self._call("queries.app_facts", {})
+        return read_facts(AppFacts, facts_in(self.said))
+
+    def reboot(self):
+        """Lose the power, and start again."""
+        for unit in self.systemd.slots.values():
+            unit.end()
+        self.files.remove(self.layout.slot_runtime.rpartition("/")[0])
+        self.systemd.running.clear()
+        self.systemd.start(self.layout.unit)
+
+    def interrupt_step(self, changes, event):
+        """Let an event happen in the middle of a step, after it has changed this many files."""
+        self._interruption = (changes, event)
+
+    def _count_change(self):
+        if self._interruption:
+            changes, event = self._interruption
+            self._interruption = (changes - 1, event) if changes else None
+            if not changes:
+                event()
+
+    def _call(self, entry, variables):
+        self.said = []
+        machine = self.machine._replace(say=self.said.append)
+        return call(entry, machine, {**self._variables, **variables}) == 0

@@ -1,0 +1,66 @@
+"""A load balancer: nginx routes as upstream.conf.j2 says, and asks the real hold service's code."""
+
+from roles.agent.hold.backends import backends_in
+from roles.agent.hold.choosing import Question, address_for
+from roles.agent.hold.holds import held, next_holds
+from roles.lb.backends import balancing_of
+
+# Among the addresses of a request: it may have to wait.
+HELD = None
+
+
+class Balancer:
+    def __init__(self, start_seconds):
+        self._start_seconds, self.holds = start_seconds, {}
+        self.load(())
+
+    def load(self, backends):
+        self.backends = backends
+        self._lines = backends_in("".join(f"# Backend: {each}\n" for each in backends))
+        self._servers = [each for each in backends if each.state in ("active", "out")]
+
+    def look(self, moment):
+        self._moment = moment
+        self.holds = next_holds(self._lines, self.holds, moment, self._start_seconds)
+
+    def addresses(self, slot_id):
+        """Return where a request may end up; `slot_id` is "" for Redis, None without a session."""
+        found = set()
+        for slot in self._slots_for(slot_id):
+            direct = [s for s in self._servers if s.id == slot and s.store == "sticky"]
+            if slot == "any":
+                tried = self._pool()
+            elif direct and not direct[0].held_by:
+                tried = {direct[0].address}
+            else:
+                tried = self._ask(Question(slot))
+            for address in tried:
+                found |= {address} if self._is_served(address) else self._fail_over(address)
+        return set(filter(self._is_served, found))
+
+    def _slots_for(self, slot_id):
+        in_memory = [each.id for each in self.backends if each.store == "sticky"]
+        in_redis = [s.id for s in self.backends if s.store == "clustered" and s.state != "out"]
+        if slot_id in in_memory:
+            return [slot_id]
+        if slot_id == "" and in_redis and balancing_of(self.backends, "cookie") != "round_robin":
+            return in_redis
+        first = min(self._servers, key=lambda each: (not each.in_rotation, not each.held_by))
+        return [first.id if first.held_by else "any"]
+
+    def _pool(self):
+        return {each.address for each in self._servers if each.in_rotation}
+
+    def _is_served(self, address):
+        return address is HELD or self._moment.is_open(address)
+
+    def _fail_over(self, address):
+        failed = next(each.id for each in self.backends if each.address == address)
+        return self._ask(Question(failed, has_failed=True))
+
+    def _ask(self, question):
+        lines, waiting = self._lines, held(self.holds)
+        # The service shuffles them.
+        orders = (lines[first:] + lines[:first] for first in range(len(lines)))
+        answers = {address_for(question, order, waiting, self._moment) for order in orders}
+        return answers - {""} | (self._pool() if "" in answers else set())

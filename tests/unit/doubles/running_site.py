@@ -1,0 +1,172 @@
+"""App servers, load balancers and visitors on one clock. Each tick checks the invariants."""
+
+from contextlib import contextmanager
+from functools import cache
+from itertools import count
+
+from roles.agent.deploy_lock import is_alive
+from roles.agent.hold.holds import Moment
+from roles.agent.limits import SILENCE_SECONDS, STOP_SECONDS
+from tests.unit.doubles.app_machine import CHECKS, AppMachine, SteppingClock
+from tests.unit.doubles.balancer import HELD, Balancer
+from tests.unit.doubles.tomcat import Session, sessions_in
+
+LONGEST_LEAP = 600
+
+
+class RunningSite:
+    def __init__(self, lbs):
+        self.clock, self.hosts, self.inventory = SteppingClock(), {}, []
+        self.lbs = [Balancer(CHECKS.readiness_timeout) for _ in range(lbs)]
+        self.numbers, self.live_run, self._silence = count(1), "", 0
+        # Each visitor's load balancer, by session.
+        self.visitors, self.in_redis, self._alive, self._ended = {}, set(), set(), set()
+        # The places of the losses in the plans since the last complete run.
+        self.doomed = set()
+        # How many more sessions in memory may end.
+        self.spare = 0
+        # The JVMs that a run has started and not accepted; the releases that have passed.
+        self.unchecked, self.passed = set(), set()
+        # The servers that have crashed, until all their slots are back.
+        self.recovering = set()
+        self.clock.listeners.append(self._tick)
+
+    def add_host(self, name):
+        self.hosts[name] = AppMachine(self.clock)
+        self.inventory.append(name)
+
+    def units(self):
+        return [(n, unit) for n, host in self.hosts.items() for unit in host.systemd.slots.values()]
+
+    def in_memory(self, without=""):
+        """Return the place of each session that a JVM has, or may still load."""
+        found = {}
+        for name, unit in self.units():
+            files, folder = self.hosts[name].files, unit.sessions_folder
+            # A damaged session counts as a new one once it is loaded.
+            paths = (f"{folder}/{each}" for each in files.names(folder) if each != without)
+            saved = (sessions_in(files, path) & self._alive for path in paths)
+            for session in set(unit.jvm.sessions if unit.jvm else ()).union(*saved):
+                found[session] = (name, unit.name)
+        return found
+
+    @contextmanager
+    def locked(self, run):
+        """Take the deploy lock, also from a dead run. After an exception, it stays behind."""
+        self.live_run = run
+        try:
+            self._renew()
+            yield
+            for host in self.hosts.values():
+                host.files.remove(host.layout.lock_file)
+        finally:
+            self.live_run, self._silence = "", self.clock.now() + SILENCE_SECONDS
+
+    def _renew(self):
+        for host in self.hosts.values() if self.live_run else ():
+            host.renew_lock(self.live_run)
+
+    def _tick(self):
+        self._renew()
+        for _, unit in self.units():
+            unit.tick()
+        self.check()
+        for host in self.hosts.values():
+            host.supervise()
+
+    def wait(self, seconds=60):
+        """Let time pass: second by second while something happens, and otherwise in leaps."""
+        end = self.clock.now() + seconds
+        while (now := self.clock.now()) < end:
+            moments = {self._silence, *(each.until for lb in self.lbs for each in lb.backends)}
+            ahead = [each - 1 - now for each in moments if now <= each + STOP_SECONDS]
+            is_busy = any(unit.due for _, unit in self.units())
+            self.clock.sleep(1 if is_busy else min([end - now, LONGEST_LEAP, *ahead]))
+
+    @contextmanager
+    def accident(self, name):
+        """Excuse what happens to a server's sessions in this block, and its absence after it."""
+        self.recovering.add(name)
+        yield
+        # Tomcat's own file isn't loaded, unless the agent has taken it over.
+        self._ended |= self._alive - self.in_memory(without="SESSIONS.ser").keys()
+        self._alive -= self._ended
+
+    def expire_sessions(self, jvm):
+        self._alive -= jvm.sessions
+        jvm.expire_sessions()
+
+    def _jvm_at(self, address):
+        name, _, port = address.partition(":")
+        return self.hosts[name].systemd.at(int(port))
+
+    def _look(self):
+        # All hosts have the same lock.
+        host = next(iter(self.hosts.values()))
+        run_is_alive = cache(lambda run: is_alive(host.machine, host.layout.lock_file, run))
+        moment = Moment(self.clock.now(), cache(self._jvm_at), run_is_alive)
+        for lb in self.lbs:
+            lb.look(moment._replace(is_open=lambda address: bool(moment.is_open(address))))
+
+    def arrive(self, is_saveable=True):
+        self._look()
+        for lb in filter(lambda lb: lb.backends, self.lbs):
+            for address in sorted(lb.addresses(None) - {HELD}):
+                jvm = self._jvm_at(address)
+                # A known limit: a run has died between a change of the store and nginx's reload.
+                if not any(
+                    (each.address, each.store) == (address, jvm.store) and jvm.id in ("", each.id)
+                    for each in lb.backends
+                ):
+                    continue
+                session = Session(next(self.numbers), jvm.id, is_saveable)
+                (jvm.begin if jvm.store == "sticky" else self.in_redis.add)(session)
+                self.visitors[session] = lb
+        self._alive = set(self.in_memory())
+
+    def check(self):
+        places = self.in_memory()
+        assert not places.keys() & self._ended, "a session has returned"
+        gone, self._alive = self._alive - places.keys(), set(places)
+        self._ended |= gone
+        self.spare -= len(gone)
+        assert self.spare >= 0, "sessions end that the plan has not counted"
+        self.recovering &= {
+            name for name, unit in self.units() if unit.due or self.hosts[name].has_suspended_slot()
+        }
+        self._look()
+        reach = cache(self._reach)
+        for lb in self.lbs:
+            reach(lb, None)
+        for session, lb in list(self.visitors.items()):
+            if (jvms := reach(lb, session.slot_id)) is not None:
+                self._check_session(session, jvms, places.get(session))
+
+    def _reach(self, lb, slot_id):
+        """Return the JVMs that may get a request; None if it can only wait."""
+        addresses = lb.addresses(slot_id) if lb.backends else {HELD}
+        assert addresses or self.recovering, "nginx has nowhere to send a request"
+        jvms = []
+        for address in addresses - {HELD}:
+            name, jvm = address.partition(":")[0], self._jvm_at(address)
+            is_checked = jvm not in self.unchecked and (name, jvm.release) in self.passed
+            assert is_checked, "a visitor meets a candidate"
+            jvms.append(jvm)
+            if slot_id == jvm.id and (jvm.sessions or (not slot_id and self.in_redis)):
+                self.hosts[name].kernel.note_request(jvm.port)
+        return None if addresses == {HELD} else jvms
+
+    def _check_session(self, session, jvms, place):
+        if session in self.in_redis:
+            if all(jvm.store == "clustered" for jvm in jvms):
+                return
+            assert "in Redis" in self.doomed or self.recovering, "a session in Redis is lost"
+            self.in_redis.remove(session)
+        elif place:
+            if jvms and all(session in jvm.sessions for jvm in jvms):
+                return
+            name, slot = place
+            is_excused = name not in self.inventory or name in self.recovering
+            assert f"on {name} ({slot})" in self.doomed or is_excused, "it is cut off"
+        # The visitor's next session replaces the cookie.
+        del self.visitors[session]

@@ -1,0 +1,102 @@
+"""A JVM with Tomcat and the kit's Java library, as library/README.md describes them."""
+
+import json
+from typing import NamedTuple
+
+START_SECONDS = 2
+UNLOADABLE = "java.lang.IllegalStateException: This release cannot load the saved sessions"
+
+
+class Session(NamedTuple):
+    """`slot_id` is empty for a session in Redis. One that has lost an attribute is another one."""
+
+    number: int
+    slot_id: str
+    is_saveable: bool = True
+
+    def after_saving(self):
+        return self if self.is_saveable else Session(-self.number, self.slot_id)
+
+
+class App(NamedTuple):
+    """How a release behaves."""
+
+    starts: bool = True
+    loads_sessions: bool = True
+    saves_sessions: bool = True
+    hides_sessions: bool = False
+    # It runs without the library, and reports in one line.
+    is_of_earlier_kit: bool = False
+
+
+def sessions_in(files, path):
+    content = files.read_untrusted(path, 1_000_000)
+    return {Session(*each) for each in json.loads(content)} if content[:1] == b"[" else set()
+
+
+class Jvm:
+    def __init__(self, files, process, release, app, environment, log):
+        self._files, self._log = files, log
+        self.process, self.release, self.app, self.environment = process, release, app, environment
+        self.port = int(environment["SERVER_PORT"])
+        self.store = "sticky" if "SPRING_AUTOCONFIGURE_EXCLUDE" in environment else "clustered"
+        has_library = "-javaagent:" in environment.get("JDK_JAVA_OPTIONS", "")
+        self._variables = environment if has_library else {}
+        self.id = self._variables.get("SLOT_ID", "")
+        self._folder = self._variables.get("SERVER_SERVLET_SESSION_STOREDIR")
+        self.sessions, self._loaded, self._expired = set(), 0, 0
+        self.listens, self.oom_score = False, 0
+
+    def finish_start(self, is_port_free):
+        """Return whether it goes on running."""
+        if self._folder:
+            if self.app.loads_sessions:
+                self.sessions = sessions_in(self._files, f"{self._folder}/SESSIONS.ser")
+            self._files.remove(f"{self._folder}/SESSIONS.ser", f"{self._folder}/SESSIONS.count")
+        self._loaded = len(self.sessions)
+        counted = 0 if self.app.hides_sessions else self._loaded
+        if counted < int(self._variables.get("SLOT_MUST_LOAD", 0)):
+            self._log(UNLOADABLE)
+        elif not is_port_free:
+            self._log(f"Web server failed to start. Port {self.port} was already in use.")
+        elif self.app.starts:
+            self._report()
+            self.listens = True
+        return self.listens
+
+    def begin(self, session):
+        self.sessions.add(session)
+        self._report()
+
+    def expire_sessions(self):
+        self._expired += len(self.sessions)
+        self.sessions = set()
+        self._report()
+
+    def shut_down(self):
+        if not (self.listens and self._folder and self.app.saves_sessions):
+            return
+        if self.sessions:
+            saved = json.dumps([each.after_saving() for each in self.sessions])
+            self._files.write(f"{self._folder}/SESSIONS.ser", saved)
+        for each in self._unsaveable():
+            self._log(f"Cannot serialize session attribute [cart] for session [{each.number}]")
+        if not (self.app.hides_sessions or self.app.is_of_earlier_kit):
+            count = f"saved {len(self.sessions)}\ndamaged {len(self._unsaveable())}\n"
+            self._files.write(f"{self._folder}/SESSIONS.count", count)
+
+    def _unsaveable(self):
+        return [each for each in self.sessions if not each.is_saveable]
+
+    def _report(self):
+        app, live, unsaveable = self.app, len(self.sessions), len(self._unsaveable())
+        report = f"loaded {self._loaded}\nlive {live}\nexpired {self._expired}\n"
+        if app.hides_sessions:
+            report = "hidden the app has its own session repository\n"
+        elif app.is_of_earlier_kit:
+            saves = str(app.saves_sessions).lower()
+            report = f"{self._loaded} {live} {self._expired} {unsaveable} {saves}\n"
+        elif app.saves_sessions:
+            report += f"unsaveable {unsaveable}\n"
+        if path := self._variables.get("SLOT_REPORT"):
+            self._files.write(path, report)

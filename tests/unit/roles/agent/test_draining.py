@@ -1,0 +1,170 @@
+"""What the supervisor does with a draining slot."""
+
+import pytest
+
+from roles.agent.limits import EARLIEST_RESTART, LEAST_MB, NO_STOP_SECONDS, SILENCE_SECONDS
+from tests.unit.doubles.app_machine import SESSION_SECONDS
+from tests.unit.doubles.lone_server import LINGER, LoneServer
+from tests.unit.doubles.tomcat import App
+
+HIDING, EARLIER = App(hides_sessions=True), App(is_of_earlier_kit=True)
+
+
+def draining(old=None, new=None, stores=("sticky", "sticky"), visitors=2, linger=LINGER):
+    """Return a server whose blue slot drains with the release "old"."""
+    server = LoneServer()
+    server.release("blue", "old", stores[0], old)
+    server.visit("blue", visitors)
+    server.release("green", "new", stores[1], new)
+    server.drain("blue", linger)
+    server.end_run()
+    return server
+
+
+@pytest.mark.parametrize("old", [App(), EARLIER], ids=["library", "earlier kit"])
+def test_slot_continues_with_the_active_release_at_the_end_of_linger(old):
+    server = draining(old)
+    before, active = server.jvm("blue"), server.jvm("green")
+    server.wait(LINGER + EARLIEST_RESTART - 1)
+    assert server.jvm("blue") is before
+    server.wait(1)
+    after, slot = server.jvm("blue"), server.slot("blue")
+    assert (after.release, after.id, after.sessions) == ("new", before.id, before.sessions)
+    assert (slot.state, slot.revision, slot.is_fresh, slot.lost) == ("draining", "new", True, None)
+    assert server.jvm("green") is active and after.oom_score > active.oom_score
+
+
+@pytest.mark.parametrize("stores", [("sticky", "clustered"), ("clustered", "sticky")])
+def test_slot_keeps_its_session_store_with_the_active_release(stores):
+    server = draining(stores=stores, visitors=0)
+    server.wait(LINGER + 10)
+    assert (server.jvm("blue").release, server.jvm("blue").store) == ("new", stores[0])
+    assert server.slot("blue").lost is None
+
+
+@pytest.mark.parametrize(
+    ("old", "is_saveable"),
+    [
+        (App(), False),
+        (EARLIER, False),
+        (App(saves_sessions=False), True),
+        (EARLIER._replace(saves_sessions=False), True),
+        (HIDING, True),
+    ],
+)
+def test_slot_is_not_restarted_unless_all_its_sessions_can_be_saved(old, is_saveable):
+    server = draining(old)
+    before = server.jvm("blue")
+    server.visit("blue", is_saveable=is_saveable)
+    server.wait(2 * LINGER)
+    assert server.jvm("blue") is before and server.slot("blue").is_past
+    assert server.journal == ["blue keeps its release, because its sessions can't be saved"]
+
+
+@pytest.mark.parametrize("new", [App(loads_sessions=False), HIDING])
+def test_slot_returns_to_its_release_if_the_active_one_cannot_load_the_sessions(new):
+    server = draining(new=new)
+    sessions = server.jvm("blue").sessions
+    server.wait(2 * LINGER)
+    assert (server.jvm("blue").release, server.jvm("blue").sessions) == ("old", sessions)
+    assert len(server.journal) == 1 and server.slot("blue").lost is None
+
+
+def test_slot_is_not_restarted_late_when_no_requests_are_held():
+    server = draining()
+    before = server.jvm("blue")
+    server.clock.sleep(LINGER + 4)
+    server.wait(10)
+    assert server.jvm("blue") is before
+
+
+def test_slot_stops_after_its_last_session_and_then_the_supervisor_ends():
+    server = draining()
+    server.wait(10)
+    server.jvm("blue").expire_sessions()
+    server.wait(2)
+    assert not server.jvm("blue") and server.jvm("green")
+    assert (server.slot("blue").state, server.slot("blue").lost) == ("empty", None)
+    assert not server.systemd.is_active(server.layout.supervisor_unit)
+    server.reboot()
+    assert not server.jvm("blue") and server.jvm("green")
+
+
+def test_slot_without_sessions_stays_while_a_run_may_want_it_back():
+    server = draining()
+    server.has_live_run = True
+    server.jvm("blue").expire_sessions()
+    server.wait(10)
+    assert server.jvm("blue")
+
+
+def test_slot_does_not_stop_while_load_balancers_would_take_that_for_a_restart():
+    server = draining(App(saves_sessions=False))
+    server.wait(LINGER - NO_STOP_SECONDS)
+    server.jvm("blue").expire_sessions()
+    server.wait(2 * NO_STOP_SECONDS)
+    assert server.jvm("blue")
+    server.wait(1)
+    assert not server.jvm("blue")
+
+
+@pytest.mark.parametrize(
+    ("old", "store", "visitors"),
+    [(HIDING, "sticky", 2), (App(), "sticky", 0), (App(), "clustered", 0)],
+    ids=["hidden", "never had one", "in Redis"],
+)
+def test_slot_whose_sessions_may_be_elsewhere_stops_only_when_it_is_idle(old, store, visitors):
+    server = draining(old, stores=(store, "sticky"), visitors=visitors, linger=9 * SESSION_SECONDS)
+    server.wait(10)
+    server.kernel.note_request(8080)
+    server.clock.sleep(SESSION_SECONDS - 1)
+    assert server.jvm("blue")
+    server.wait(1)
+    assert not server.jvm("blue")
+
+
+def test_idle_slot_stays_while_it_has_sessions():
+    server = draining(linger=9 * SESSION_SECONDS)
+    server.wait(1)
+    server.clock.sleep(2 * SESSION_SECONDS)
+    assert server.jvm("blue")
+
+
+@pytest.mark.parametrize(
+    ("old", "store", "lost"),
+    [(App(), "sticky", "2"), (HIDING, "sticky", "unknown"), (App(), "clustered", None)],
+)
+def test_slot_stops_if_the_host_is_short_of_memory(old, store, lost):
+    server = draining(old, stores=(store, store))
+    server.has_live_run, server.kernel.free_mb = True, LEAST_MB
+    server.wait(5)
+    assert server.jvm("blue")
+    server.kernel.free_mb -= 1
+    server.wait(1)
+    assert not server.jvm("blue") and server.jvm("green") and server.slot("blue").lost == lost
+
+
+def test_slot_stays_despite_a_shortage_while_the_other_one_restarts():
+    server = draining()
+    assert server.start("green", "next")
+    server.kernel.free_mb = 0
+    server.wait(5)
+    assert server.jvm("blue") and server.jvm("green")
+
+
+def test_standby_runs_as_long_as_its_run():
+    server = draining(stores=("clustered", "clustered"))
+    server.has_live_run, before = True, server.jvm("blue")
+    server.wait(2 * LINGER)
+    server.has_live_run = False
+    server.wait(SILENCE_SECONDS - 1)
+    assert server.jvm("blue") is before
+    server.wait(1)
+    assert not server.jvm("blue") and server.slot("blue").lost is None
+
+
+def test_draining_goes_on_after_a_reboot():
+    server = draining()
+    server.reboot()
+    server.wait(LINGER + 10)
+    assert server.jvm("blue").release == "new"

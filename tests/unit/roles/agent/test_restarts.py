@@ -1,0 +1,155 @@
+"""A slot's restart with a candidate: its sessions, and what follows if it or the run fails."""
+
+import pytest
+
+from roles.agent.deploy_lock import between_steps
+from roles.agent.limits import SAVED_SESSIONS_SECONDS, SILENCE_SECONDS
+from tests.unit.doubles.lone_server import LoneServer
+from tests.unit.doubles.tomcat import App
+
+HIDING, EARLIER = App(hides_sessions=True), App(is_of_earlier_kit=True)
+
+
+def serving(app=None):
+    """Return a server whose blue slot has two sessions in the release "old"."""
+    server = LoneServer()
+    server.release("blue", "old", app=app)
+    server.visit("blue", 2)
+    return server
+
+
+def counts(server):
+    return [line for line in server.said if line.startswith("sessions")]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "store", "said"),
+    [
+        (App(), App(), "sticky", ["sessions 2 1"]),
+        (EARLIER, App(), "sticky", ["sessions 2 1"]),
+        (App(saves_sessions=False), App(), "sticky", ["sessions 0 3"]),
+        (App(), App(loads_sessions=False), "sticky", ["sessions 0 3"]),
+        (App(), App(), "clustered", ["sessions 0 3"]),
+        (HIDING, App(), "sticky", []),
+        (App(), HIDING, "sticky", []),
+    ],
+)
+def test_start_reports_kept_and_lost_sessions_if_they_are_known(old, new, store, said):
+    server = serving(old)
+    server.visit("blue", is_saveable=False)
+    assert server.start("blue", "new", store, new) and counts(server) == said
+
+
+@pytest.mark.parametrize(("app", "said"), [(App(), ["sessions 0 2"]), (HIDING, [])])
+def test_stop_and_facts_never_take_hidden_sessions_for_none(app, said):
+    server = serving(app)
+    server.release("green", "new")
+    assert server.slot("blue").sessions == (2 if said else None)
+    assert server.do("stop", "blue") and counts(server) == said
+
+
+def test_start_fails_for_unloadable_sessions_if_the_slot_can_drain_instead():
+    server = serving()
+    sessions = server.jvm("blue").sessions
+    assert not server.start("blue", "new", app=App(loads_sessions=False), can_drain=True)
+    assert "unloadable yes" in server.said
+    assert server.do("revert", "blue") and counts(server) == ["sessions 2 0"]
+    assert server.jvm("blue").sessions == sessions
+
+
+def test_candidate_that_has_crashed_is_neither_started_again_nor_accepted():
+    server = serving()
+    assert server.start("blue", "new")
+    server.systemd.slots["blue"].crash()
+    server.wait(20)
+    assert not server.jvm("blue") and not server.do("accept", "blue")
+
+
+def test_accepted_release_starts_again_after_a_crash():
+    server = serving()
+    server.systemd.slots["blue"].crash()
+    server.wait(20)
+    assert server.jvm("blue").listens
+
+
+def test_candidate_does_not_start_after_a_reboot():
+    server = serving()
+    assert server.start("blue", "new")
+    server.reboot()
+    server.wait(20)
+    assert not server.jvm("blue")
+
+
+@pytest.mark.parametrize(("app", "lost"), [(App(), None), (EARLIER, None), (HIDING, "unknown")])
+def test_host_returns_to_the_checked_release_when_the_run_has_died(app, lost):
+    server = serving(app)
+    sessions = server.jvm("blue").sessions
+    assert server.start("blue", "new")
+    server.wait(2 * SILENCE_SECONDS)
+    server.has_live_run = False
+    server.wait(SILENCE_SECONDS - 1)
+    assert server.jvm("blue").release == "new"
+    server.wait(1)
+    assert (server.jvm("blue").release, server.jvm("blue").sessions) == ("old", sessions)
+    assert (server.slot("blue").is_suspended, server.slot("blue").lost) == (False, lost)
+
+
+def test_host_empties_the_second_slot_when_the_run_has_died():
+    server = serving()
+    active = server.jvm("blue")
+    assert server.start("green", "new")
+    server.end_run()
+    server.wait(1)
+    slot = server.slot("green")
+    assert server.systemd.jvms() == [active]
+    assert (slot.state, slot.is_suspended, slot.candidate, slot.lost) == (
+        "empty",
+        False,
+        None,
+        None,
+    )
+
+
+def test_candidate_of_a_dead_run_is_killed_at_once_and_reverted_after_the_last_step():
+    server = serving()
+    assert server.start("blue", "new")
+    server.end_run()
+    with between_steps(server.machine, server.layout.state):
+        server.wait(20)
+        assert not server.jvm("blue")
+    server.wait(1)
+    assert server.jvm("blue").release == "old"
+
+
+def test_sessions_that_were_saved_long_ago_are_not_loaded():
+    server = serving()
+    assert server.do("suspend", "blue")
+    server.end_run()
+    server.clock.sleep(SAVED_SESSIONS_SECONDS)
+    assert not server.jvm("blue").sessions and server.slot("blue").lost == "2"
+
+
+def test_second_jvm_is_killed_if_the_host_runs_short_of_memory():
+    server = serving()
+    active, server.kernel.free_mb = server.jvm("blue"), 0
+    assert not server.start("green", "new")
+    assert "conflict the host ran short of memory" in server.said
+    assert server.systemd.jvms() == [active]
+    assert server.start("blue", "new")
+
+
+@pytest.mark.parametrize(
+    ("environment", "drop_in"),
+    [
+        ('JDK_JAVA_OPTIONS="-Da=1 -Db=2"\n', ""),
+        ("", 'Environment="JDK_JAVA_OPTIONS=-Da=1 -Db=2"'),
+        ("", 'Environment=TZ=UTC JDK_JAVA_OPTIONS="-Da=1 -Db=2"'),
+        ('JDK_JAVA_OPTIONS="-Da=1 -Db=2"\n', "Environment=JDK_JAVA_OPTIONS=-Doverridden"),
+    ],
+)
+def test_operators_own_java_options_are_kept(environment, drop_in):
+    server = LoneServer()
+    server.files.write(f"{server.layout.unit_file}.d/override.conf", f"[Service]\n{drop_in}\n")
+    server.release("blue", "old", environment=environment)
+    options = server.jvm("blue").environment["JDK_JAVA_OPTIONS"]
+    assert options == f"-javaagent:{server.layout.loader_jar} -Da=1 -Db=2"
