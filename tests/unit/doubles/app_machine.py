@@ -23,7 +23,7 @@ CHECKS = Checks("127.0.0.1", ":8080/ready", start_timeout=30, readiness_timeout=
 CHANGES = ("write", "link", "hard_link", "move", "copy_folder", "remove")
 UNUSED = (
     "properties migrations file_lines redis_password redis_place migration_lines follower_unit "
-    "follower_unit_file actuator sessions_metric shared_paths can_drain"
+    "follower_unit_file actuator sessions_metric shared_paths can_drain desired_release"
 )
 
 
@@ -105,7 +105,14 @@ def _variables(root):
         **{name: root + path if path.startswith("/") else path for name, path in paths.items()},
         **CHECKS._asdict(),
         **dict.fromkeys(UNUSED.split(), ""),
-        **{"keep_releases": 3, "seconds": 0, "how": "deploy", "lock_id": "", "process": 0},
+        **{
+            "keep_releases": 3,
+            "seconds": 0,
+            "how": "deploy",
+            "lock_id": "",
+            "process": 0,
+            "until": 0,
+        },
     }
 
 

@@ -2,9 +2,9 @@
 
 from itertools import count
 from time import time
+from types import SimpleNamespace
 
 from roles.agent.machine.files import Files
-from session_cluster.rollout.site import Slot
 from tests.unit.doubles.app_machine import AppMachine, SteppingClock
 from tests.unit.doubles.tomcat import App, Session
 
@@ -46,7 +46,14 @@ class LoneServer(AppMachine):
 
     def start(self, name, release, store="sticky", app=None, **variables):
         self.systemd.apps[release] = app or App()
-        self._wanted[name] = Slot("app1", name, "active", release, store, name + store, PORTS[name])
+        self._wanted[name] = SimpleNamespace(
+            name=name,
+            state="active",
+            revision=release,
+            store=store,
+            id=name + store,
+            port=PORTS[name],
+        )
         return self.do("start", name, **variables)
 
     def release(self, name, release, *arguments, **variables):
