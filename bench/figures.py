@@ -32,7 +32,7 @@ class Figure:
     """
 
     name: str
-    unit: Literal["s", "ms", "MB", "answers/s", "threads"]
+    unit: Literal["s", "ms", "MB", "answers/s", "threads", "requests"]
     floor_name: str
     rounds: Sequence[Round]
     aim: Aim | None = None

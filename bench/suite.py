@@ -9,6 +9,7 @@ from bench.against_ansible import four_hosts_figures, twelve_hosts_figures
 from bench.edge import edge_figures, second_hop_figures
 from bench.figures import Aim, Figure, Round
 from bench.growth import growth_figures
+from bench.host_services import service_figures
 from bench.many_servers import many_servers_figures
 from bench.new_release import release_figures
 from bench.profiles import profile_figures
@@ -108,6 +109,7 @@ PARTS: Mapping[str, Callable[[Phases], list[Figure]]] = {
     "release": release_figures,
     "rehearsal": rehearsal_figures,
     "slots": slot_figures,
+    "services": service_figures,
     "watch": watch_figures,
     "growth": growth_figures,
     "servers": many_servers_figures,
