@@ -1,6 +1,5 @@
 # shellcheck shell=sh disable=SC2154
 # Requests the site through this load balancer, and looks at what its visitors got.
-. engine/scripts/parts/agent.sh
 
 request_site() {
     # shellcheck disable=SC2086
