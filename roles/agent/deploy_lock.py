@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from roles.agent.errors import FailedError
 from roles.agent.limits import BUSY_TIMEOUT, SILENCE_SECONDS
+from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 
 

@@ -10,9 +10,9 @@ from contextlib import suppress
 from importlib import import_module
 from typing import Any
 
-from roles.agent.errors import FailedError
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.commands import Commands
+from roles.agent.machine.errors import FailedError
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine, machine_of
 

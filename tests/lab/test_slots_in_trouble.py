@@ -1,7 +1,10 @@
 """Sessions in memory survive crashes of the other slot, killed runs and reboots."""
 
+import json
+
 import pytest
 
+from roles.app.paths import AppPaths
 from tests.lab import releases
 from tests.lab.interrupting import killed_at
 from tests.lab.regulars import regulars
@@ -10,6 +13,7 @@ from tests.lab.updates import without_debians_updates
 
 pytestmark = pytest.mark.light
 STICKY = "session_profile=sticky"
+SUPERVISOR = AppPaths(APP).supervisor_unit
 
 
 @pytest.mark.one_server
@@ -63,3 +67,27 @@ def test_patch_keeps_the_sessions_of_both_slots_over_a_reboot(sticky):
         sticky.run("app1", "touch /run/reboot-required")
         output = sticky.deploy_well(STICKY, "patch_updates=security", script="patch.py").output
     assert "reboots" in output and "sessions that can't be saved: 0" in output
+
+
+@pytest.mark.one_server
+def test_root_runs_nothing_with_the_environment_of_the_app(sticky, tmp_path):
+    # The loader writes a file for each program that starts with these variables.
+    traces = f"/var/cache/{APP}/trace"
+    variables = json.dumps({"LD_DEBUG": "files", "LD_DEBUG_OUTPUT": traces})
+    try:
+        sticky.deploy_well(STICKY, f"app_environment={variables}")
+        assert set(sticky.run("app1", f"stat -c %U {traces}.*").split()) == {APP}
+        assert sticky.deploy_well(STICKY, f"app_environment={variables}").changed == {}
+    finally:
+        sticky.run("app1", f"rm -f {traces}.*")
+
+
+@pytest.mark.one_server
+def test_slot_with_sessions_that_the_kit_cannot_see_drains(sticky, tmp_path):
+    hidden = releases.light_with_fault(tmp_path / "hidden.jar", "hidden")
+    sticky.deploy_well(STICKY, hidden, "allow_session_loss=true")
+    process = sticky.slots()["active"]["process"]
+    with regulars(sticky):
+        sticky.deploy_well(STICKY, hidden, "release_label=next", "linger=15s")
+        wait_until(lambda: sticky.run("app1", f"journalctl -u {SUPERVISOR} | grep 'keeps its'"))
+    assert sticky.slots()["draining"]["process"] == process

@@ -5,7 +5,7 @@ from typing import NamedTuple
 from roles.agent.adoption.old_apps import recorded_ports
 from roles.agent.adoption.old_changes import OldApp
 from roles.agent.deploy_lock import changing_nginx
-from roles.agent.errors import FailedError
+from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.changes import empty
 from roles.agent.slots.counts import count_sessions

@@ -3,7 +3,7 @@
 import subprocess
 from typing import NamedTuple
 
-from roles.agent.errors import FailedError
+from roles.agent.machine.errors import FailedError
 
 # The exit codes that a shell and `timeout` give.
 NOT_FOUND, TIMED_OUT = 127, 124

@@ -6,7 +6,7 @@ from contextlib import contextmanager
 from fnmatch import fnmatch
 from os.path import dirname
 
-from roles.agent.errors import FailedError
+from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.earlier_formats import PORT_OPTION, Instance, instances
 from roles.agent.slots.layout import Layout

@@ -10,7 +10,7 @@ from roles.agent.adoption.way_back import (
     start_old_apps,
     stop_slots,
 )
-from roles.agent.errors import FailedError
+from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.layout import Layout
 

@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from roles.agent.errors import FailedError
+from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.environment import with_value
 from roles.agent.slots.fingerprint import write_fingerprint

@@ -6,7 +6,7 @@ Prints `key value` lines.
 import re
 from typing import NamedTuple, NoReturn
 
-from roles.agent.errors import FailedError
+from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import changes
 from roles.agent.slots.candidate import (

@@ -9,7 +9,7 @@ hashed   the names of its own files that contain a hash, each ended by NUL
 from os.path import dirname
 from typing import NamedTuple
 
-from roles.agent.errors import FailedError
+from roles.agent.machine.errors import FailedError
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 
