@@ -16,6 +16,8 @@ def draining(old=None, new=None, stores=("sticky", "sticky"), visitors=2, linger
     server.release("blue", "old", stores[0], old)
     server.visit("blue", visitors)
     server.release("green", "new", stores[1], new)
+    # The supervisor ends here, because it has nothing to watch yet.
+    server.wait(1)
     server.drain("blue", linger)
     server.end_run()
     return server
