@@ -4,6 +4,7 @@ Scripts use the same names: `$lock_file` is `paths.lock_file`.
 """
 
 from dataclasses import dataclass
+from functools import cache
 from typing import Any
 
 
@@ -37,8 +38,12 @@ class EnginePaths:
     @property
     def variables(self) -> dict[str, str]:
         """All paths by name, for scripts."""
-        names = (name for name in dir(type(self)) if not name.startswith("_"))
-        found = {name: getattr(self, name) for name in names if name != "variables"}
-        return {name: path for name, path in found.items() if isinstance(path, str)} | {
-            "app_name": self.app_name
-        }
+        return dict(_variables(self))
+
+
+@cache
+def _variables(paths: EnginePaths) -> dict[str, str]:
+    names = (name for name in dir(type(paths)) if not name.startswith("_"))
+    found = {name: getattr(paths, name) for name in names if name != "variables"}
+    texts = {name: path for name, path in found.items() if isinstance(path, str)}
+    return {**texts, "app_name": paths.app_name}

@@ -60,15 +60,25 @@ def script_text(script: str, variables: Mapping[str, str]) -> str:
     hardened host.
     """
     body = _body(script)
-    if entries := AGENT_CALL.findall(body):
+    if entries := _agent_calls(body):
         agent = {"agent_program": program(entries, variables), "agent_python": PYTHON}
         variables = {**variables, **agent}
-    # Shell arithmetic uses names without $.
-    used = set(re.findall(r"\w+", body))
+    used = _words(body)
     assignments = "".join(
         f"{name}={shlex.quote(value)}\n" for name, value in variables.items() if name in used
     )
     return f"umask 022\n{assignments}main() {{\n{body}\n}}\nmain </dev/null\n"
+
+
+@cache
+def _agent_calls(body: str) -> tuple[str, ...]:
+    return tuple(AGENT_CALL.findall(body))
+
+
+@cache
+def _words(body: str) -> frozenset[str]:
+    # Shell arithmetic uses names without $.
+    return frozenset(re.findall(r"\w+", body))
 
 
 def _body(script: str) -> str:
