@@ -8,7 +8,7 @@ from roles.agent.machine.traffic import Traffic
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS
 from roles.agent.slots.readiness import Checks
-from roles.agent.slots.slot import read_slot
+from roles.agent.slots.slot import read_slot, read_slots
 from roles.agent.slots.supervising import Supervisor
 
 LOOK_SECONDS = 1
@@ -31,8 +31,10 @@ def main(machine: Machine, layout: Layout, checks: Checks, sessions: Sessions) -
 def look_at_slots(supervisor: Supervisor, layout: Layout) -> bool:
     """Return whether they need another look."""
     files, is_needed = supervisor.machine.files, False
+    # Both first: a revert takes a whole start, and load balancers don't hold requests that long.
+    for slot in read_slots(files, layout):
+        supervisor.end_bad_candidate(slot)
     for name in SLOTS:
-        supervisor.end_bad_candidate(read_slot(files, layout, name))
         with between_steps(supervisor.machine, layout.state) as is_free:
             # A step may have changed the slot meanwhile.
             is_needed |= not is_free or supervisor.look_at(read_slot(files, layout, name))

@@ -51,7 +51,8 @@ class Supervisor(NamedTuple):
         counts = count_sessions(machine, slot)
         late = int(machine.clock.now()) - slot.record.until
         is_unused, has_run = is_standby(files, slot), has_live_run(machine, slot.layout.lock_file)
-        if self._is_short_of_memory() and not is_suspended(files, read_other(files, slot)):
+        is_other_restarting = is_suspended(files, read_other(files, slot))
+        if self._is_short_of_memory() and not is_other_restarting:
             self._stop(slot, "stops, because the host is short of memory")
             if not is_unused:
                 self._note_lost(slot, counts.live)
@@ -59,7 +60,9 @@ class Supervisor(NamedTuple):
             if not has_run:
                 self._stop(slot, "stops, because the run that kept it for a rollback has ended")
         elif EARLIEST_RESTART <= late <= LATEST_RESTART and not slot.record.is_past:
-            self._move_to_active_revision(slot, counts)
+            # During this restart, nobody would end the other slot's candidate if its run died.
+            if not is_other_restarting:
+                self._move_to_active_revision(slot, counts)
         # A run may want the slot back.
         elif abs(late) > NO_STOP_SECONDS and not has_run and has_no_session(counts, is_idle):
             self._stop(slot, "has no sessions left, and stops")

@@ -170,3 +170,22 @@ def test_draining_goes_on_after_a_reboot():
     server.reboot()
     server.wait(LINGER + 10)
     assert server.jvm("blue").release == "new"
+
+
+def test_candidate_of_a_dead_run_ends_before_the_other_slot_restarts():
+    server = draining()
+    assert server.do("suspend", "blue") and server.start("green", "unchecked")
+    running = []
+    server.end_run()
+    server.clock.listeners.insert(0, lambda: running.append(server.jvm("green")))
+    server.wait(10)
+    assert [jvm.release for jvm in running if jvm].count("unchecked") == 1
+    assert (server.jvm("blue").release, server.jvm("green").release) == ("old", "new")
+
+
+def test_slot_is_not_restarted_while_a_run_restarts_the_other_one():
+    server = draining()
+    before = server.jvm("blue")
+    assert server.start("green", "unchecked")
+    server.wait(2 * LINGER)
+    assert server.jvm("blue") is before
