@@ -18,7 +18,8 @@ class KilledError(Exception):
 
 
 def _present(backends):
-    return [each for each in backends if each.state != "removed"]
+    """Leave out removed servers, whose `linger` may end during a run."""
+    return tuple(each for each in backends if each.state != "removed")
 
 
 class Model(RunningSite):
@@ -129,8 +130,8 @@ class Model(RunningSite):
         is_disturbed = any((self.fuse, self.recovering, fails_on, not goal.revisions))
         if self._carry_out(goal, fails_on):
             # Unless a JVM has crashed meanwhile, nothing is left to do.
-            routes = [_present(step.backends) for step in self.plan(goal).steps]
-            assert is_disturbed or routes == [_present(self.lbs[0].backends)]
+            routes = {_present(step.backends) for step in self.plan(goal).steps}
+            assert is_disturbed or routes == {_present(self.lbs[0].backends)}
             return True
         assert is_disturbed, "the run does not complete"
         active = self._active()
