@@ -18,7 +18,10 @@ from roles.agent.slots.names import SLOTS, State, other_slot
 
 
 class Record(NamedTuple):
-    """What a slot runs. It drains `until` a Unix time; `is_past` once the host has acted on it."""
+    """What a slot runs.
+
+    The run `drained_by` lets it drain `until` a Unix time, which `is_past` once the host has acted.
+    """
 
     revision: str = ""
     store: str = ""
@@ -27,6 +30,7 @@ class Record(NamedTuple):
     start_mb: int = 0
     until: int = 0
     is_past: bool = False
+    drained_by: str = ""
 
     def text(self) -> str:
         values = {**self._asdict(), "is_past": "yes" * self.is_past}

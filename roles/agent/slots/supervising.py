@@ -51,8 +51,7 @@ class Supervisor(NamedTuple):
         counts = count_sessions(machine, slot)
         late = int(machine.clock.now()) - slot.record.until
         is_unused, has_run = is_standby(files, slot), has_live_run(machine, slot.layout.lock_file)
-        is_other_restarting = is_suspended(files, read_other(files, slot))
-        if self._is_short_of_memory() and not is_other_restarting:
+        if self._is_short_of_memory() and not is_suspended(files, read_other(files, slot)):
             self._stop(slot, "stops, because the host is short of memory")
             if not is_unused:
                 self._note_lost(slot, counts.live)
@@ -60,8 +59,8 @@ class Supervisor(NamedTuple):
             if not has_run:
                 self._stop(slot, "stops, because the run that kept it for a rollback has ended")
         elif EARLIEST_RESTART <= late <= LATEST_RESTART and not slot.record.is_past:
-            # During this restart, nobody would end the other slot's candidate if its run died.
-            if not is_other_restarting:
+            # A later run has planned with the slot as it is, and may be leaving the active release.
+            if not has_run or is_alive(machine, slot.layout.lock_file, slot.record.drained_by):
                 self._move_to_active_revision(slot, counts)
         # A run may want the slot back.
         elif abs(late) > NO_STOP_SECONDS and not has_run and has_no_session(counts, is_idle):

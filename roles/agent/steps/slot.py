@@ -125,7 +125,8 @@ class Actions:
 
     def drain(self) -> None:
         if self._slot.state == "draining":
-            record = self._slot.record._replace(until=self._order.until, is_past=False)
+            until, run = self._order.until, self._order.lock_id
+            record = self._slot.record._replace(until=until, is_past=False, drained_by=run)
             with_record(self._machine.files, self._slot, record)
             self._supervise()
 

@@ -23,6 +23,8 @@ class RunningSite:
         self.visitors, self.in_redis, self._alive, self._ended = {}, set(), set(), set()
         # The places of the losses in the plans since the last complete run.
         self.doomed = set()
+        # Those among them that dead runs have announced; such sessions may still be in a file.
+        self.given_up, self._places = set(), {}
         # How many more sessions in memory may end.
         self.spare = 0
         # The JVMs that a run has started and not accepted; the releases that have passed.
@@ -129,8 +131,10 @@ class RunningSite:
         assert not places.keys() & self._ended, "a session has returned"
         gone, self._alive = self._alive - places.keys(), set(places)
         self._ended |= gone
-        self.spare -= len(gone)
-        assert self.spare >= 0, "sessions end that the plan has not counted"
+        lost = {"on {} ({})".format(*self._places.get(session, "??")) for session in gone}
+        is_counted = len(gone) <= self.spare or lost <= self.given_up
+        assert is_counted, "sessions end that the plan has not counted"
+        self.spare, self._places = max(self.spare - len(gone), 0), places
         self.recovering &= {
             name for name, unit in self.units() if unit.due or self.hosts[name].has_suspended_slot()
         }

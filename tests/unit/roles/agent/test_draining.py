@@ -183,9 +183,9 @@ def test_candidate_of_a_dead_run_ends_before_the_other_slot_restarts():
     assert (server.jvm("blue").release, server.jvm("green").release) == ("old", "new")
 
 
-def test_slot_is_not_restarted_while_a_run_restarts_the_other_one():
+@pytest.mark.parametrize(("run", "release"), [("run", "new"), ("later run", "old")])
+def test_slot_is_not_restarted_behind_the_back_of_a_later_run(run, release):
     server = draining()
-    before = server.jvm("blue")
-    assert server.start("green", "unchecked")
+    server.clock.listeners.insert(0, lambda: server.renew_lock(run))
     server.wait(2 * LINGER)
-    assert server.jvm("blue") is before
+    assert server.jvm("blue").release == release

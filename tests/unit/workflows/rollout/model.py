@@ -3,6 +3,7 @@
 from contextlib import suppress
 from dataclasses import replace
 
+from roles.agent.limits import LATEST_RESTART
 from session_cluster.rollout.observing import slot_of
 from session_cluster.rollout.planner import plan_rollout
 from session_cluster.rollout.servers import could_drain_instead
@@ -117,9 +118,10 @@ class Model(RunningSite):
                 if not works or (step.action == failing and slot.server in fails_on):
                     return False
         assert not self.spare or not is_exact, "the plan has counted too many"
-        if "in Redis" in plan.losses:
+        # A dead run may have announced that loss.
+        if "in Redis" in self.doomed and all(slot.store != "clustered" for slot in self.slots()):
             self.in_redis.clear()
-        self.doomed = set()
+        self.doomed, self.given_up = set(), set()
         return True
 
     def _active(self):
@@ -128,8 +130,10 @@ class Model(RunningSite):
     def _run(self, goal, fails_on):
         before = self._active()
         is_disturbed = any((self.fuse, self.recovering, fails_on, not goal.revisions))
+        began, ends = self.clock.now(), {each.until for each in self.lbs[0].backends}
         if self._carry_out(goal, fails_on):
-            # Unless a JVM has crashed meanwhile, nothing is left to do.
+            # Unless a JVM has crashed or a `linger` has ended meanwhile, nothing is left to do.
+            is_disturbed |= any(began - LATEST_RESTART <= end <= self.clock.now() for end in ends)
             routes = {_present(step.backends) for step in self.plan(goal).steps}
             assert is_disturbed or routes == {_present(self.lbs[0].backends)}
             return True
@@ -146,7 +150,7 @@ class Model(RunningSite):
         has_succeeded = False
         with suppress(KilledError), self.locked(goal.run):
             has_succeeded = self._run(goal, fails_on) and (not then or then(goal))
-        self.fuse, self.spare = None, 0
+        self.fuse, self.spare, self.given_up = None, 0, set(self.doomed)
         return has_succeeded
 
     def deploy(self, store, fails_on=(), watches=False, migrates=""):

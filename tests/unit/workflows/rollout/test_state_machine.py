@@ -1,7 +1,10 @@
 """Random sequences of runs and failures keep the invariants of the planner and the agent."""
 
+import pytest
 from hypothesis import HealthCheck, Phase, seed, settings
 from hypothesis import strategies as st
+from hypothesis.internal.conjecture import providers
+from hypothesis.internal.constants_ast import Constants
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 
 from tests.unit.workflows.rollout.model import LINGER, Model
@@ -10,6 +13,13 @@ STORES = st.sampled_from(["sticky", "sticky", "clustered"])
 HOSTS = st.sampled_from([{}, {}, {"obstacle": "files"}, {"drawback": "memory"}])
 MIGRATES = st.sampled_from(["", "", "compatible", "breaking"])
 ANY, STEPS = st.integers(0, 5), st.integers(0, 16)
+
+
+@pytest.fixture(autouse=True)
+def same_sequences_in_every_run(monkeypatch):
+    # Despite the seed, Hypothesis draws numbers from whichever modules other tests have imported.
+    monkeypatch.setattr(providers, "_get_local_constants", Constants)
+    providers.CONSTANTS_CACHE.cache.clear()
 
 
 def one_of(items, number):
