@@ -93,11 +93,11 @@ def use(cluster: Cluster) -> None:
     found.window_error(datetime.now(UTC))
     found.tolerated_sessions(200)
     batch_and_kept(found, 3)
+    shared_files(found, server.url_address)
     texts = [
         render_environment(found, server, app_peers(cluster, "password", ""), {}),
         render_properties(found),
         render_unit(found, "/usr/bin/java", "release", "app.jar"),
-        *shared_files(found, server.url_address).values(),
         *lb_files(found, (), nginx(), upstream_text(found), SiteState(False, ()), [80]).values(),
     ]
     "".join(filter(None, texts)).encode()
