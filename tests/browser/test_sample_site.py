@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from playwright.sync_api import Browser
+from tenacity import Retrying, retry_if_exception_message, stop_after_attempt
 
 from lab.topology import PROJECT
 from tests.apps.local_app import local_app
@@ -38,8 +39,10 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 def test_complete_journey_works_for_each_kind_of_visitor(
     browser: Browser, site: str, kind: Kind
 ) -> None:
-    for _ in journey(arrive(browser, site, kind)):
-        pass
+    # Chromium aborts its requests when another test's lab adds a network to this machine.
+    interrupted = retry_if_exception_message(match="(?s).*ERR_NETWORK_CHANGED")
+    attempts = Retrying(retry=interrupted, stop=stop_after_attempt(3), reraise=True)
+    attempts(lambda: list(journey(arrive(browser, site, kind))))
 
 
 def _upload(person: Person, picture: Picture) -> None:
