@@ -45,16 +45,26 @@ final class SavedSessions {
     }
 
     /** There is no count unless these are all of the app's sessions. */
-    void saveAtShutdown(BooleanSupplier areAll) {
+    void saveAtShutdown(Logins logins, BooleanSupplier areAll) {
         manager.setPathname(sessionFile.toString());
         manager.addLifecycleListener(event -> {
             if (Lifecycle.BEFORE_STOP_EVENT.equals(event.getType())) {
+                Tasks.attempt("end displaced sessions", () -> endExpired(logins));
                 Tasks.attempt("check the sessions before they are saved", this::dropUnsaveableAttributes);
                 saved = manager.getActiveSessions();
             } else if (Lifecycle.AFTER_STOP_EVENT.equals(event.getType()) && areAll.getAsBoolean()) {
                 Tasks.attempt("write the count of saved sessions", this::writeCount);
             }
         });
+    }
+
+    /** Only this JVM knows that Spring Security has logged them out. */
+    private void endExpired(Logins logins) {
+        for (Session session : manager.findSessions()) {
+            if (logins.isExpired(session.getIdInternal())) {
+                manager.remove(session);
+            }
+        }
     }
 
     /** If Tomcat fails in the middle of one attribute, its whole file may be unreadable. */

@@ -20,6 +20,7 @@ final class SessionCounts {
     private final long loaded;
     private final boolean saves;
     private int turn;
+    private Optional<String> problem = Optional.empty();
 
     SessionCounts(StandardManager manager, long loaded, boolean saves) {
         this.manager = manager;
@@ -37,6 +38,11 @@ final class SessionCounts {
         return manager.getState().isAvailable() ? Optional.of(lines) : Optional.empty();
     }
 
+    /** Returns why a session of the last sample can't be saved. */
+    Optional<String> problem() {
+        return problem;
+    }
+
     /** Fields inside attributes show only in a trial, which takes time: each call goes on where the last one ended. */
     void inspect() {
         List<StandardSession> sample = sample();
@@ -52,7 +58,7 @@ final class SessionCounts {
 
     private static void note(StandardSession session, Trial trial) {
         if (Trial.attributesOf(session).values().stream().anyMatch(value -> trial.of(value) == Trial.Result.UNSAVEABLE)) {
-            session.setNote(FAILED_TRIAL, true);
+            session.setNote(FAILED_TRIAL, trial.problem());
         } else {
             session.removeNote(FAILED_TRIAL);
         }
@@ -60,13 +66,16 @@ final class SessionCounts {
 
     private long unsaveableAmong(long live) {
         List<StandardSession> sample = sample();
-        long found = sample.stream().filter(SessionCounts::isUnsaveable).count();
+        List<String> problems = sample.stream().flatMap(session -> problemOf(session).stream()).collect(Collectors.toList());
+        problem = problems.stream().findAny();
+        long found = problems.size();
         return found == 0 ? 0 : (long) Math.ceil((double) (found * live) / sample.size());
     }
 
-    private static boolean isUnsaveable(StandardSession session) {
-        return session.getNote(FAILED_TRIAL) != null
-                || !Trial.attributesOf(session).values().stream().allMatch(Serializable.class::isInstance);
+    private static Optional<String> problemOf(StandardSession session) {
+        return Optional.ofNullable((String) session.getNote(FAILED_TRIAL))
+                .or(() -> Trial.attributesOf(session).values().stream().filter(value -> !(value instanceof Serializable))
+                        .findAny().map(value -> Trial.cannotSerialize(value.getClass().getName())));
     }
 
     private List<StandardSession> sample() {

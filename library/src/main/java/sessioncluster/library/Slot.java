@@ -9,6 +9,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class Slot {
 
     final Report report;
+    final Visitors visitors = new Visitors();
+    final Logins logins = new Logins();
+    // State outside the sessions, which would stay behind in a handover.
+    volatile Optional<String> reasonToStay = Optional.empty();
 
     private final Map<String, String> variables;
     private final AtomicBoolean hasWebServer = new AtomicBoolean();
@@ -25,6 +29,18 @@ final class Slot {
 
     Optional<Path> sessionFolder() {
         return variable("SERVER_SERVLET_SESSION_STOREDIR").map(Path::of);
+    }
+
+    Optional<Path> orderFile() {
+        return variable("SLOT_HANDOVER").map(Path::of);
+    }
+
+    Path answerFile() {
+        return Path.of(variable("SLOT_REPORT").orElseThrow() + ".handover");
+    }
+
+    Path sharedFolder() {
+        return Path.of(variable("SLOT_SHARED").orElseThrow());
     }
 
     /** Returns true only the first time: the slot has one report and one file of sessions. */

@@ -1,7 +1,9 @@
 package sessioncluster.library;
 
 import java.lang.reflect.Method;
+import java.util.Optional;
 import java.util.function.Predicate;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
@@ -9,10 +11,11 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.util.ClassUtils;
 
-/** Looks at an app's beans, to find its web server and the libraries that keep sessions elsewhere. */
+/** Looks at an app's beans, to find its web server and the libraries that keep sessions or logins elsewhere. */
 final class SpringHooks implements BeanPostProcessor, ApplicationListener<ApplicationEvent> {
 
     private static final String SHIRO = "org.apache.shiro.web.mgt.WebSecurityManager";
+    private static final String SECURITY = "org.springframework.security.";
 
     private final Predicate<Object> isWebServer = isA("org.springframework.boot.web.server.WebServerFactory");
     private final Predicate<Object> isTomcat =
@@ -20,10 +23,16 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
                     .or(isA("org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory"));
     private final Predicate<Object> isSpringSession = isA("org.springframework.session.web.http.SessionRepositoryFilter");
     private final Predicate<Object> isShiro = isA(SHIRO);
+    private final Predicate<Object> isRegistry = isA(SECURITY + "core.session.SessionRegistryImpl");
+    private final Predicate<Object> limitsSessions = isA(SECURITY + "web.session.ConcurrentSessionFilter");
+    private final Predicate<Object> hasClientsInMemory = isA(SECURITY + "oauth2.client.InMemoryOAuth2AuthorizedClientService");
+    private final Predicate<Object> hasClientsInSession =
+            isA(SECURITY + "oauth2.client.web.HttpSessionOAuth2AuthorizedClientRepository");
 
     private final Slot slot;
     private final ConfigurableApplicationContext context;
     private volatile boolean hasWebServer;
+    private volatile boolean areClientsInSession;
     private volatile Runnable atShutdown = () -> { };
 
     SpringHooks(Slot slot, ConfigurableApplicationContext context) {
@@ -40,6 +49,8 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             slot.report.hide("Spring Session keeps the sessions");
         } else if (isShiro.test(bean)) {
             slot.attempt("ask Shiro where its sessions are", () -> meetShiro(bean));
+        } else {
+            Tasks.attempt("watch this version of Spring Security", () -> meetSecurity(bean));
         }
         return bean;
     }
@@ -81,6 +92,21 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         Method usesTomcat = Class.forName(SHIRO).getMethod("isHttpSessionMode");
         if (!(Boolean) usesTomcat.invoke(securityManager)) {
             slot.report.hide("Shiro keeps the sessions");
+        }
+    }
+
+    private void meetSecurity(Object bean) {
+        if (isRegistry.test(bean)) {
+            slot.logins.addRegistry(bean);
+        } else if (limitsSessions.test(bean)) {
+            // The default registry is no bean.
+            meetSecurity(new DirectFieldAccessor(bean).getPropertyValue("sessionRegistry"));
+        } else if (hasClientsInSession.test(bean)) {
+            // Spring Boot makes the service in memory even then, but logins don't use it.
+            areClientsInSession = true;
+            slot.reasonToStay = Optional.empty();
+        } else if (hasClientsInMemory.test(bean) && !areClientsInSession) {
+            slot.reasonToStay = Optional.of("the app keeps OAuth2 tokens in memory, outside the sessions");
         }
     }
 

@@ -1,5 +1,6 @@
 package sessioncluster.library;
 
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
@@ -24,21 +25,31 @@ final class Tasks {
             return true;
         } catch (Exception | LinkageError | StackOverflowError failure) {
             if (SAID.add(what)) {
-                say("cannot " + what + ": " + failure);
+                say("cannot " + what + ": " + SessionFolder.withoutIds(failure.toString()));
             }
             return false;
         }
     }
 
-    /** Each task has its own thread, because the app's code may block one. */
     static void everySecond(String what, Task task) {
+        every(Duration.ofSeconds(1), what, task);
+    }
+
+    /** Each task has its own thread, because the app's code may block one. */
+    static void every(Duration pause, String what, Task task) {
         Executors.newSingleThreadScheduledExecutor(work -> {
             Thread thread = new Thread(work, "session-cluster: " + what);
             thread.setDaemon(true);
             // With the loader of Tomcat's context, Tomcat would report the thread as a leak.
             thread.setContextClassLoader(Tasks.class.getClassLoader());
             return thread;
-        }).scheduleWithFixedDelay(() -> attempt(what, task), 1, 1, TimeUnit.SECONDS);
+        }).scheduleWithFixedDelay(() -> attempt(what, task), pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    static void sayOnce(String message) {
+        if (SAID.add(message)) {
+            say(message);
+        }
     }
 
     /** Not through the app's logging, which may be off, or already closed when the sessions are saved. */

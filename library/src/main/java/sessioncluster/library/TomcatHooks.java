@@ -1,5 +1,6 @@
 package sessioncluster.library;
 
+import java.io.IOException;
 import org.apache.catalina.Container;
 import org.apache.catalina.Context;
 import org.apache.catalina.Lifecycle;
@@ -21,6 +22,7 @@ final class TomcatHooks implements LifecycleListener {
     private final AppProperties properties;
     private final EventStreams streams = new EventStreams(System::nanoTime);
     private long loaded;
+    private volatile Handover handover;
 
     TomcatHooks(Slot slot, AppProperties properties) {
         this.slot = slot;
@@ -60,7 +62,9 @@ final class TomcatHooks implements LifecycleListener {
 
     private void watchRequests(Context context) {
         OtherCookies cookies = new OtherCookies(context);
-        context.getPipeline().addValve(new AfterRequest((request, response) -> {
+        // The host's pipeline also includes error pages and the app's request listeners.
+        context.getParent().getPipeline().addValve(new AroundRequest(slot.visitors, this::shared, (request, response) -> {
+            slot.visitors.noteIfTest(request);
             if (request.isAsync()) {
                 streams.add(request, response);
             } else {
@@ -71,7 +75,7 @@ final class TomcatHooks implements LifecycleListener {
         Tasks.everySecond(EventStreams.TASK, streams::inspect);
     }
 
-    private void manageSessions(Manager any) {
+    private void manageSessions(Manager any) throws IOException {
         // A subclass may keep its sessions anywhere.
         if (any.getClass() != StandardManager.class) {
             slot.report.hide(any.getClass().getName() + " keeps the sessions");
@@ -80,16 +84,39 @@ final class TomcatHooks implements LifecycleListener {
         StandardManager manager = (StandardManager) any;
         slot.id().ifPresent(manager.getSessionIdGenerator()::setJvmRoute);
         boolean saves = slot.sessionFolder().isPresent() && properties.allowsSaving();
+        // First, so that at shutdown it takes shared sessions away before they are saved.
+        if (saves && slot.orderFile().isPresent()) {
+            handover = new Handover(manager, slot);
+            handover.start();
+        }
         slot.sessionFolder().map(folder -> new SavedSessions(manager, folder)).ifPresent(saved -> {
             saved.load();
             if (saves) {
-                saved.saveAtShutdown(() -> slot.report.hidden().isEmpty());
+                saved.saveAtShutdown(slot.logins, () -> slot.report.hidden().isEmpty());
             }
         });
+        slot.logins.registerAllOf(manager);
         // A session may have timed out during the restart.
         loaded = manager.getActiveSessions() + manager.getExpiredSessions();
         SessionCounts counts = new SessionCounts(manager, loaded, saves);
-        slot.report.show(counts::lines);
-        Tasks.everySecond("try to serialize sessions", counts::inspect);
+        slot.report.show(() -> counts.lines().map(lines -> lines + handoverLines(manager, counts)));
+        Tasks.everySecond("try to serialize sessions", () -> {
+            // It would end sessions that are in use in the other JVM.
+            if (shared() == null) {
+                counts.inspect();
+            }
+        });
+    }
+
+    private String handoverLines(Manager manager, SessionCounts counts) {
+        if (handover == null) {
+            return "";
+        }
+        String ability = slot.reasonToStay.or(counts::problem).map(reason -> "stays " + reason).orElse("handover 1");
+        return "visitors " + slot.visitors.count(manager) + "\n" + ability + "\n";
+    }
+
+    private SharedSessions shared() {
+        return handover == null ? null : handover.sessions();
     }
 }

@@ -77,7 +77,7 @@ class EventStreamsTest {
             request.startAsync().setTimeout(0);
             response.setContentType(type);
         });
-        app.context.getPipeline().addValve(new AfterRequest((request, response) -> {
+        app.context.getPipeline().addValve(new AroundRequest(new Visitors(), () -> null, (request, response) -> {
             streams.add(request, response);
             seen.complete(request.getAsyncContext());
         }));

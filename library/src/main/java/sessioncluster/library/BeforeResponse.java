@@ -1,0 +1,46 @@
+package sessioncluster.library;
+
+import java.lang.reflect.Field;
+import java.util.Objects;
+import org.apache.coyote.ActionCode;
+import org.apache.coyote.ActionHook;
+import org.apache.coyote.Response;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Runs a task before a response's first and last bytes leave. Spring sends many responses before it returns to Tomcat.
+ * A servlet filter could do the same, but its types differ between Boot 2 and 3.
+ */
+final class BeforeResponse implements ActionHook {
+
+    private static final Field HOOK = ReflectionUtils.findField(Response.class, "hook", ActionHook.class);
+
+    private final Response response;
+    private final ActionHook tomcat;
+    private final Runnable task;
+
+    BeforeResponse(Response response, Runnable task) {
+        this.response = response;
+        this.task = task;
+        tomcat = (ActionHook) ReflectionUtils.getField(HOOK, response);
+        ReflectionUtils.setField(HOOK, response, this);
+    }
+
+    static void requireSupport() {
+        Objects.requireNonNull(HOOK).setAccessible(true);
+    }
+
+    @Override
+    public void action(ActionCode code, Object parameter) {
+        boolean isFirst = (code == ActionCode.COMMIT || code == ActionCode.CLIENT_FLUSH) && !response.isCommitted();
+        if (isFirst || code == ActionCode.CLOSE) {
+            task.run();
+        }
+        tomcat.action(code, parameter);
+    }
+
+    /** Tomcat reuses its responses. */
+    void remove() {
+        ReflectionUtils.setField(HOOK, response, tomcat);
+    }
+}

@@ -1,0 +1,85 @@
+package sessioncluster.library;
+
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
+import org.apache.catalina.Manager;
+import org.apache.catalina.Session;
+import org.apache.catalina.session.StandardSession;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Tells Spring Security's in-memory registries about sessions from another JVM, so that maximumSessions counts them.
+ * By reflection, because the app may lack these types.
+ */
+final class Logins {
+
+    private static final String CONTEXT = "SPRING_SECURITY_CONTEXT";
+
+    private final Set<Object> registries = new CopyOnWriteArraySet<>();
+    private volatile Manager manager;
+
+    /** Spring may make a registry before or after Tomcat has loaded its sessions. */
+    void addRegistry(Object registry) {
+        registries.add(registry);
+        if (manager != null) {
+            registerAllOf(manager);
+        }
+    }
+
+    void registerAllOf(Manager sessions) {
+        manager = sessions;
+        Arrays.stream(sessions.findSessions()).forEach(this::register);
+    }
+
+    void register(Session session) {
+        registries.forEach(registry -> Tasks.attempt("tell Spring Security about a session", () -> {
+            String id = session.getIdInternal();
+            Object context = ((StandardSession) session).getAttribute(CONTEXT);
+            Object user = call(call(context, "getAuthentication"), "getPrincipal");
+            if (user != null && entry(registry, id) == null) {
+                call(registry, "registerNewSession", id, user);
+            }
+        }));
+    }
+
+    void forget(String id) {
+        registries.forEach(registry -> call(registry, "removeSessionInformation", id));
+    }
+
+    /** Returns whether Spring Security will log the session out at its next request. */
+    boolean isExpired(String id) {
+        return registries.stream().anyMatch(registry -> saysExpired(entry(registry, id)));
+    }
+
+    List<String> expiredOfSameUser(String id) {
+        List<String> ids = new ArrayList<>();
+        for (Object registry : registries) {
+            Object user = call(entry(registry, id), "getPrincipal");
+            List<?> entries = user == null ? List.of() : (List<?>) call(registry, "getAllSessions", user, true);
+            entries.stream().filter(Logins::saysExpired).forEach(each -> ids.add((String) call(each, "getSessionId")));
+        }
+        return ids;
+    }
+
+    private static Object entry(Object registry, String id) {
+        return call(registry, "getSessionInformation", id);
+    }
+
+    private static boolean saysExpired(Object entry) {
+        return Boolean.TRUE.equals(call(entry, "isExpired"));
+    }
+
+    /** Returns null without a target. */
+    private static Object call(Object target, String name, Object... arguments) {
+        if (target == null) {
+            return null;
+        }
+        Method method = ReflectionUtils.findMethod(target.getClass(), name, (Class<?>[]) null);
+        ReflectionUtils.makeAccessible(method);
+        return ReflectionUtils.invokeMethod(method, target, arguments);
+    }
+}

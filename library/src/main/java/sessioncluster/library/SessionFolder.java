@@ -1,0 +1,138 @@
+package sessioncluster.library;
+
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.File;
+import java.io.FileInputStream;
+import java.io.FileNotFoundException;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.HashSet;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/**
+ * The sessions of a handover, one file each. A file's time is the session's last access.
+ *
+ * <p>It uses the streams of java.io, because channels fail in a thread that the app has interrupted.
+ */
+final class SessionFolder {
+
+    // Longer IDs don't fit into a file name.
+    static final int LONGEST_ID = 160;
+
+    private static final String ENDED = ".ended";
+    private static final Duration MARKS_STAY = Duration.ofMinutes(10);
+    // The disk may be the database's too.
+    private static final long RESERVE_BYTES = 100L << 20;
+
+    private final Path folder;
+    private final String writer;
+
+    SessionFolder(Path folder, String writer) {
+        this.folder = folder;
+        this.writer = writer;
+    }
+
+    /** For the log: the name of a session's file would let a reader log in. */
+    static String withoutIds(String message) {
+        return message.replaceAll("/[\\w-]{40,}", "/...");
+    }
+
+    /** Whoever deletes the folder renames it first, so a file that is missing inside it is a session's end. */
+    boolean exists() {
+        return Files.isDirectory(folder);
+    }
+
+    /** After this, no JVM loads the files, which would soon be outdated. */
+    void retire() throws IOException {
+        Files.move(folder, folder.resolveSibling(folder.getFileName() + ENDED));
+    }
+
+    boolean hasRoom() {
+        return folder.toFile().getUsableSpace() > RESERVE_BYTES;
+    }
+
+    /** Returns the sessions that have a file. On the way, deletes the marks of those that ended long ago. */
+    Set<String> scan() throws IOException {
+        String[] names = folder.toFile().list();
+        if (names == null) {
+            throw new IOException("cannot list " + folder);
+        }
+        Set<String> ids = new HashSet<>();
+        long oldest = System.currentTimeMillis() - MARKS_STAY.toMillis();
+        for (String name : names) {
+            if (name.indexOf('.') < 0) {
+                ids.add(new String(Base64.getUrlDecoder().decode(name), StandardCharsets.UTF_8));
+            } else if (name.endsWith(ENDED) && folder.resolve(name).toFile().lastModified() < oldest) {
+                Files.deleteIfExists(folder.resolve(name.replace(ENDED, "")));
+                Files.deleteIfExists(folder.resolve(name));
+            }
+        }
+        return ids;
+    }
+
+    /** Returns the number with which a session's file begins; none if the session has ended, or never existed. */
+    OptionalLong version(String id) throws IOException {
+        try (DataInputStream file = new DataInputStream(new FileInputStream(file(id, "")))) {
+            return file(id, ENDED).exists() ? OptionalLong.empty() : OptionalLong.of(file.readLong());
+        } catch (FileNotFoundException failure) {
+            // Java throws it for any reason, such as too many open files.
+            if (file(id, "").exists() || !exists()) {
+                throw failure;
+            }
+            return OptionalLong.empty();
+        }
+    }
+
+    InputStream open(String id) throws IOException {
+        return new BufferedInputStream(new FileInputStream(file(id, "")));
+    }
+
+    /** A reader gets the old content or the new one, also after a crash of this JVM. */
+    void write(String id, byte[] content, long accessed) throws IOException {
+        File next = file(id, "." + writer);
+        try (OutputStream file = new FileOutputStream(next)) {
+            file.write(content);
+        }
+        next.setLastModified(accessed);
+        Files.move(next.toPath(), file(id, "").toPath(), StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    long accessed(String id) {
+        return file(id, "").lastModified();
+    }
+
+    void touch(String id, long accessed) {
+        if (accessed > accessed(id)) {
+            file(id, "").setLastModified(accessed);
+        }
+    }
+
+    void delete(String id) throws IOException {
+        Files.deleteIfExists(file(id, "").toPath());
+    }
+
+    /** The mark keeps the session ended, even if the other JVM is writing its file right now. */
+    void end(String id) throws IOException {
+        try {
+            file(id, ENDED).createNewFile();
+        } finally {
+            delete(id);
+        }
+    }
+
+    /** Encoded, because a visitor can send any ID. */
+    private File file(String id, String suffix) {
+        String name = Base64.getUrlEncoder().withoutPadding().encodeToString(id.getBytes(StandardCharsets.UTF_8));
+        return folder.resolve(name + suffix).toFile();
+    }
+}

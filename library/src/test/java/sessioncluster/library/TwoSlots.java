@@ -1,0 +1,80 @@
+package sessioncluster.library;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.catalina.LifecycleException;
+
+/** Two Tomcats with the same page, and the kit's orders to them. */
+final class TwoSlots implements AutoCloseable {
+
+    final App old;
+    final App next;
+
+    private final Path folder;
+    private final App.Page page;
+    private final List<App> running = new ArrayList<>();
+    private final HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    TwoSlots(Path folder, App.Page page) throws Exception {
+        this.folder = folder;
+        this.page = page;
+        old = start("old");
+        next = start("next");
+    }
+
+    App start(String id) throws IOException, LifecycleException {
+        App app = new App(Files.createTempDirectory(folder, id)).serving(page);
+        app.variables.put("SLOT_ID", id);
+        app.variables.put("SLOT_HANDOVER", folder.resolve("order").toString());
+        app.variables.put("SLOT_SHARED", folder.toString());
+        running.add(app);
+        return app.startWithLibrary();
+    }
+
+    void stop(App app) throws LifecycleException {
+        running.remove(app);
+        app.close();
+    }
+
+    /** Returns the answers without their first lines. */
+    String order(String phase) throws Exception {
+        Report.replace(folder.resolve("order"), phase + " shared next old\n");
+        String head = phase + " shared\n";
+        StringBuilder answers = new StringBuilder();
+        for (App app : running) {
+            Path answer = Path.of(app.variables.get("SLOT_REPORT") + ".handover");
+            App.await(() -> Files.exists(answer) && Files.readString(answer).startsWith(head));
+            answers.append(Files.readString(answer).substring(head.length()));
+        }
+        return answers.toString();
+    }
+
+    String share() throws Exception {
+        return order("copy") + order("rehearse") + order("share");
+    }
+
+    CompletableFuture<String> send(App app, String path, String session, String... headers) {
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(app.url() + path)).header("Cookie", "JSESSIONID=" + session);
+        List.of(headers).forEach(name -> request.header(name, "1"));
+        return client.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).thenApply(HttpResponse::body);
+    }
+
+    String get(App app, String path, String session) {
+        return send(app, path, session).join();
+    }
+
+    @Override
+    public void close() throws LifecycleException {
+        for (App app : running) {
+            app.close();
+        }
+    }
+}
