@@ -78,9 +78,10 @@ restarts = "auto"
 # release keeps serving while the new one migrates. "breaking": it stops first, and requests wait.
 migrations = "auto"
 
-# How long a draining slot keeps its release, before it restarts with the active one: a time with
-# its unit, or None for session_timeout. A shorter time than the rollout needs, such as "0s", is
-# raised: to 15 s, plus drain_timeout and twice watch_seconds where these apply.
+# How long visitors with a session in memory keep their release: a time with its unit, or None to
+# hand their sessions over at once. Those that can't move then keep it for session_timeout. After
+# that time, their slot restarts with the active release. A shorter time than the rollout needs,
+# such as "0s", is raised: to 15 s, plus drain_timeout and twice watch_seconds where these apply.
 linger: str | None = None
 
 # In "clustered", a release is rehearsed with copies of this many live sessions before it gets

@@ -59,8 +59,8 @@ sticky_by = "address"
 # How long the app may pause while it sends a response, in seconds.
 read_timeout = 60
 
-# Paths of static files that change with each release, such as ["/assets/"]. During a rolling
-# restart, a file that is missing on one server is fetched from the others.
+# Paths of static files that change with each release, such as ["/assets/"]. While two releases
+# run, a file that is missing in one slot is fetched from the others.
 asset_paths: list[str] = []
 
 # Your own error pages, {"503": "pages/503.html"}: files on this machine, for 413 (upload too

@@ -20,6 +20,8 @@ EARLIEST_RESTART, LATEST_RESTART = 1, STOP_SECONDS // 2
 NO_STOP_SECONDS = 5 * STOP_SECONDS
 # Requests aren't held for longer than this, so older saved sessions may have ended since.
 SAVED_SESSIONS_SECONDS = 15 * 60
+# A JVM gets this long for each phase of a handover, in which it reads or writes all sessions.
+HANDOVER_SECONDS = 90
 # An adopted app gets as long for its stop as systemd gives a unit by default.
 OLD_STOP_SECONDS = 90
 

@@ -38,6 +38,7 @@ class SlotFacts:
     release: str = text("")
     store: str = text("")
     id: str = text("")
+    families: str = text("")
     port: int = number(0)
     # The Unix time at which draining ends, and whether the host has acted on it.
     until: int = number(0)
@@ -55,6 +56,13 @@ class SlotFacts:
     # The sessions in its memory, and those that a restart would end; None if that is unknown.
     sessions: int | None = number()
     unsaveable: int | None = number()
+    # It drains, and only test visitors have a session there.
+    is_vacant: bool = flag()
+    # Its JVM can take part in a handover, or else may know why not.
+    can_share: bool = flag()
+    reason_to_stay: str = text("")
+    # A handover is under way: both slots serve all sessions.
+    is_shared: bool = flag()
     # Sessions that have ended since the last release, in a restart or stop by the host itself.
     lost: str | None = text()
 

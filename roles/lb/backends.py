@@ -1,7 +1,7 @@
 """The slots of app servers, as load balancers see them."""
 
 from collections.abc import Iterable
-from dataclasses import astuple, dataclass
+from dataclasses import dataclass
 from typing import Literal
 
 Balancing = Literal["ip_hash", "cookie", "round_robin"]
@@ -21,21 +21,27 @@ class Backend:
     address: str
     # A session profile.
     store: str
-    # Only "active" gets new visitors. "out" doesn't respond, "draining" is being replaced, and
-    # "removed" has left the inventory.
+    # Only "active" gets new visitors. "out" doesn't respond, "draining" is being replaced,
+    # "standby" has handed its sessions over, and "removed" has left the inventory.
     state: str = "active"
     # The Unix time at which draining ends.
     until: int = 0
     # The ID of the run that is restarting it.
     held_by: str = ""
+    # It also has the sessions of earlier slots, whose IDs begin like this.
+    families: tuple[str, ...] = ()
 
     @classmethod
     def parse(cls, line: str) -> "Backend":
-        identity, address, store, state, until, *held_by = line.split()
-        return cls(identity, address, store, state, int(until), *held_by)
+        ids, address, store, state, until, *held_by = line.split()
+        identity, *families = ids.split("+")
+        return cls(identity, address, store, state, int(until), "".join(held_by), tuple(families))
 
     def __str__(self) -> str:
-        return " ".join(map(str, astuple(self))).rstrip()
+        # In one word, so that earlier kits can still read the line.
+        ids = "+".join([self.id, *self.families])
+        fields = (ids, self.address, self.store, self.state, str(self.until), self.held_by)
+        return " ".join(fields).rstrip()
 
     @property
     def host(self) -> str:

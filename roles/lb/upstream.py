@@ -4,6 +4,7 @@ import re
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
+from roles.agent.hold.backends import STANDBY
 from roles.engine.templates import render
 from roles.lb.backends import ADOPTED, ID_LENGTH, Backend, balancing_of
 from roles.lb.settings import LbSettings
@@ -35,7 +36,8 @@ class ProxiedApp:
 
 
 def is_upstream(app_name: str, name: str) -> bool:
-    own = rf"{re.escape(app_name)}(-(at|without)-[0-9a-f]+|-by-address|-servers|{INNER})?({ONCE})?"
+    of_slot = "-(at|without|besides)-[0-9a-f]+"
+    own = rf"{re.escape(app_name)}({of_slot}|-by-address|-servers|{INNER})?({ONCE})?"
     return bool(re.fullmatch(rf"{own}|{re.escape(app_name)}-acme", name))
 
 
@@ -53,6 +55,7 @@ def _oldest(backends: Sequence[Backend], server: Backend) -> Backend:
 def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: ProxiedApp) -> str:
     servers = [each for each in backends if each.state in ("active", "out")]
     adopted = [each for each in backends if each.state == ADOPTED]
+    with_assets = [e for e in backends if e.state not in ("out", "removed") and not e.held_by]
     cookie = settings.session_cookie or app.cookie
     # If all are held, new visitors wait too.
     first = min(servers, key=lambda each: (not each.in_rotation, not each.held_by))
@@ -68,7 +71,8 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         backends=backends,
         servers=servers,
         default=first.id if first.held_by else "any",
-        in_memory=[each for each in backends if each.store == "sticky"],
+        in_memory=[each for each in backends if each.store == "sticky" and each.state != STANDBY],
+        with_assets=with_assets if settings.asset_paths and with_assets[1:] else [],
         in_redis=[each for each in backends if each.store == "clustered" and each.state != "out"],
         has_adopted=bool(adopted),
         oldest=adopted or [_oldest(backends, server) for server in servers],

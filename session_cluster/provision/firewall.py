@@ -18,9 +18,24 @@ def let_in(run: Run, member: Member) -> None:
 
 def shut_out(run: Run, member: Member) -> None:
     def is_postponed() -> bool:
-        return member in run.cluster.redis and _draining_slot_needs_redis(run)
+        needs_redis = member in run.cluster.redis and _draining_slot_needs_redis(run)
+        return needs_redis or _still_needs_second_port(run, member)
 
     firewall.shut_out(run, member, services(run.cluster, member), is_postponed)
+
+
+def _still_needs_second_port(run: Run, member: Member) -> bool:
+    """Return whether a server that restarts in place has two slots, because one still drains."""
+
+    def is_draining() -> bool:
+        return run.facts(member).slot("draining").state == "draining"
+
+    if run.settings.restarts != "in_place" or not is_draining():
+        return False
+    if run.stage == StateStage.Execute:
+        # The rollout may have ended it.
+        run.refresh(member)
+    return is_draining()
 
 
 def _draining_slot_needs_redis(run: Run) -> bool:

@@ -65,7 +65,8 @@ def count_requests(log: Sequence[Requests] | None) -> dict[str, float | None]:
 
 def in_memory(facts: HostFacts) -> int | None:
     """Return the sessions of a server's current and previous release; None if unknown."""
-    counts = [slot.sessions for slot in facts.slots if slot.store not in ("", "clustered")]
+    slots = [slot for slot in facts.slots if slot.state == "active" or not slot.is_shared]
+    counts = [slot.sessions for slot in slots if slot.store not in ("", "clustered")]
     return None if None in counts or facts == HostFacts() else sum(filter(None, counts))
 
 

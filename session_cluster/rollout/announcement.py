@@ -53,6 +53,11 @@ def _visitors(settings: Settings, plan: Plan) -> Iterator[str]:
         yield f"Requests for {listed(plan.held)} wait once, for up to {starts} starts in a row."
     elif plan.held:
         yield f"Requests for {listed(plan.held)} wait for one restart, or two if it fails."
+    if sharing := plan.slots("share"):
+        yield (
+            f"Hands the sessions on {listed(sharing)} over to the other slot, without a restart, "
+            "if its release can load them."
+        )
     if plan.standby:
         yield (
             f"Visitors of {listed(plan.standby)} move to the new release at the cutover, with "
@@ -60,6 +65,9 @@ def _visitors(settings: Settings, plan: Plan) -> Iterator[str]:
             "rollback."
         )
     draining = [slot for slot in plan.lingering if str(slot) not in map(str, moving)]
+    for slot in draining:
+        if slot.reason_to_stay:
+            yield f"{slot} drains, because {slot.reason_to_stay}."
     if saved := [slot for slot in draining if slot.unsaveable == 0]:
         linger = longest_linger(settings, plan)
         yield (

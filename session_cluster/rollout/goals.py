@@ -29,7 +29,7 @@ def goal_for(work: Work, cluster: Cluster, decision: Decision, lock_id: str) -> 
     settings = cluster.settings
     ports = (settings.app_port, settings.second_port)[: 1 if settings.restarts == "in_place" else 2]
     batch, keep = batch_and_kept(settings, len(cluster.app))
-    goal = Goal(lock_id, ports, batch=batch, keep=keep)
+    goal = Goal(lock_id, ports, batch=batch, keep=keep, lingers=settings.linger is not None)
     if work == "patch":
         return goal
     if work == "drain":

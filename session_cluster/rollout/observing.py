@@ -6,6 +6,7 @@ from time import time
 
 from gevent.pool import Group
 
+from roles.agent.slots.names import families_of
 from roles.app.facts import AppFacts, SlotFacts
 from roles.engine.member import Member
 from session_cluster.cluster.cluster import Cluster
@@ -37,6 +38,11 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         is_suspended=found.is_suspended,
         sessions=0 if is_starting else found.sessions,
         unsaveable=0 if found.store == "clustered" else found.unsaveable,
+        families=families_of(found.families.split(",")),
+        is_vacant=found.is_vacant,
+        can_share=found.can_share,
+        reason_to_stay=found.reason_to_stay,
+        is_shared=found.is_shared,
     )
 
 
@@ -73,7 +79,8 @@ class Observer:
         ):
             # They need a reload before the first restart.
             loaded.append(())
-        counts = [self.facts(member).sessions_in_redis for member in cluster.redis]
+        own_redis = () if cluster.settings.redis_address else cluster.redis
+        counts = [self.facts(member).sessions_in_redis for member in own_redis]
         in_redis = max((count for count in counts if count is not None), default=None)
         servers = tuple(map(self._server, cluster.every_app))
         return Site(servers, tuple(loaded), int(time()), in_redis)

@@ -11,14 +11,17 @@ After each step, and so wherever a run may die:
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from roles.agent.hold.backends import STANDBY
 from roles.lb.backends import Backend
+from session_cluster.rollout.draining import DrainingSlots
 from session_cluster.rollout.site import AFTER_LINGER, Action, Goal, Plan, Site, Slot, Step
-from session_cluster.rollout.slot_states import SlotStates, running
+from session_cluster.rollout.slot_states import running
 
 
 def plan_rollout(site: Site, goal: Goal) -> Plan:
     planner = Planner(site, goal)
     planner.revert_unfinished()
+    planner.free_slots()
     if goal.suspends:
         slots = planner.in_use(goal.suspends)
         planner.hold(slots, slots)
@@ -30,7 +33,7 @@ def plan_rollout(site: Site, goal: Goal) -> Plan:
     return planner.plan
 
 
-class Planner(SlotStates):
+class Planner(DrainingSlots):
     """Collects steps, and applies each to the slots."""
 
     def __init__(self, site: Site, goal: Goal) -> None:
@@ -53,9 +56,31 @@ class Planner(SlotStates):
         unfinished = [slot for slot in self.slots.values() if slot.is_suspended]
         self.add("revert", [running(slot) for slot in unfinished])
 
+    def free_slots(self) -> None:
+        """Stop the draining slots that are in the way, if their visitors can do without them."""
+        # A reboot would end the handover, and its sessions.
+        patched = self.having("draining", self.goal.suspends) if self.goal.suspends else []
+        self._stop([slot for slot in patched if slot.is_shared])
+        # The one that has crashed makes way instead.
+        for slot in filter(self.stands_in, self._in_the_way()):
+            crashed = self.other(slot)
+            self.add("accept", [replace(slot, state="active", until=0)])
+            self._stop([crashed])
+        for slot in filter(self.is_vacant, self._in_the_way()):
+            self.slots[str(slot)] = replace(slot, sessions=0, can_share=False)
+        self._share(filter(self.must_hand_over, self._in_the_way()))
+        self._stop(list(filter(self.can_make_way, self._in_the_way())))
+
+    def _in_the_way(self) -> list[Slot]:
+        return list(filter(self.is_in_the_way, self.having("draining")))
+
+    def _share(self, slots: Iterable[Slot]) -> None:
+        able = [slot for slot in slots if self.can_hand_over(slot)]
+        self.add("share", able)
+        for slot in able:
+            self.join(slot)
+
     def update_servers(self) -> None:
-        if len(self.goal.ports) == 1 and self.goal.revisions:
-            self._stop(self.having("draining"))
         if self.goal.migrates == "breaking":
             self._pause_previous()
         targets = [slot for server in self.site.servers if (slot := self.target(server))]
@@ -97,11 +122,18 @@ class Planner(SlotStates):
         self.plan.held += in_use
         self._route()
         self.add("suspend", in_use)
-        self.add("stop", [Slot(s.server, s.name) for s in previous if s not in in_use])
+        self.add("stop", [self.vacate(slot) for slot in previous if slot not in in_use])
 
     def finish_draining(self) -> None:
+        if self.goal.draining != "keep":
+            self._share(self.having("draining"))
+        elif not self.goal.lingers:
+            # With a time, a slot has had its chance in an earlier run.
+            self._share(slot for slot in self.having("draining") if not slot.until)
         moving, stopping = [], []
         for slot in self.having("draining"):
+            if self.stands_in(slot):
+                continue
             # A server has no active slot if its first deploy has ended just before that step.
             revision = (self.having("active", slot.server) or [slot])[0].revision
             must_move = self.goal.draining == "move" or str(slot) in self.paused
@@ -125,9 +157,13 @@ class Planner(SlotStates):
         # Only now may a host end them: no load balancer takes them for active any more.
         self.add("drain", [self.slots[str(slot)] for slot in untimed])
         if watches:
-            self.add("watch", [s for s in self.having("active") if s in self.plan.slots("accept")])
-            # No load balancer knows them.
-            self.add("stop", [Slot(slot.server, slot.name) for slot in standby])
+            accepted = set(map(str, self.plan.slots("accept")))
+            self.add("watch", [slot for slot in self.having("active") if str(slot) in accepted])
+            emptied = [self.vacate(slot) for slot in standby]
+            # Load balancers know only those that share sessions in memory.
+            if any(slot.is_shared for slot in standby):
+                self._route(is_final=True)
+            self.add("stop", emptied)
         if self.had_redis and all(slot.store != "clustered" for slot in self.slots.values()):
             self._count("in Redis", self.site.sessions_in_redis)
 
@@ -192,7 +228,7 @@ class Planner(SlotStates):
     def _stop(self, slots: Sequence[Slot], is_final: bool = False) -> None:
         for slot in slots:
             self._count(f"on {slot}", slot.loss())
-            self.slots[str(slot)] = Slot(slot.server, slot.name)
+            self.vacate(slot)
         if slots or is_final:
             self._route(drains=bool(slots), is_final=is_final)
         self.add("stop", [self.slots[str(slot)] for slot in slots])
@@ -216,7 +252,7 @@ class Planner(SlotStates):
         hosts = {server.host for server in self.site.servers}
         found = {each.id: each for backends in self.site.loaded for each in backends}
         for each in found.values():
-            if each.host in hosts or each.store != "sticky":
+            if each.host in hosts or each.store != "sticky" or each.state == STANDBY:
                 continue
             if each.state != "removed":
                 self._count(f"on {each.host} when linger ends", None)

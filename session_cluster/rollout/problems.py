@@ -22,6 +22,8 @@ class Problem:
     obstacle: str | None = None
     # Why a release stays although its watch has failed.
     stays: str | None = None
+    # The host has declined a handover, and is as it was before.
+    is_refusal: bool = False
 
 
 class StepError(Exception):

@@ -21,6 +21,10 @@ OLD_APP_HAS_VISITORS = (
     "migration. Wait until it has stopped, or stop it with their sessions: "
     "`session-cluster drain --data allow_session_loss=true`."
 )
+WOULD_END_SESSIONS = (
+    "the draining slot can't hand its sessions over ({}), and going on would end them. Wait until "
+    "it has stopped, or stop it: `session-cluster drain --data allow_session_loss=true`."
+)
 
 
 @dataclass(eq=False)
@@ -48,7 +52,26 @@ class Runner:
 
     def _plan_again(self) -> None:
         self.observer.read_again()
-        known, self.plan = self.plan.losses, self._plan()
+        self._continue_with(self._plan())
+
+    def _plan_without_handover(self, step: Step, problems: list[Problem]) -> None:
+        """Plan from the same facts, so that the steps so far stay, and with them the watch."""
+        if not all(each.is_refusal for each in problems):
+            raise StepError(step, [each for each in problems if not each.is_refusal])
+        reasons = {each.host: each.reason for each in problems}
+        staying = [slot for slot in step.slots if slot.server in reasons]
+        self.goal = replace(self.goal, staying=self.goal.staying.union(map(str, staying)))
+        plan = plan_rollout(self.site, self.goal)
+        if self.goal.draining == "keep" and plan.losses.keys() - self.plan.losses.keys():
+            reason = WOULD_END_SESSIONS.format(problems[0].reason)
+            raise StepError(step, [Problem(problems[0].host, reason)])
+        for slot in staying:
+            instead = "It drains instead." * (str(slot) in map(str, plan.lingering))
+            logger.warning(f"    {slot} keeps its sessions: {reasons[slot.server]}. {instead}")
+        self._continue_with(plan)
+
+    def _continue_with(self, plan: Plan) -> None:
+        known, self.plan = self.plan.losses, plan
         for where in self.plan.losses.keys() - known.keys():
             logger.warning(f"    Sessions that end {where}: {self.plan.losses[where] or 'all'}.")
 
@@ -83,9 +106,17 @@ class Runner:
     def carry_out(self) -> None:
         """Reach the goal; raises StepError."""
         self.revert_unfinished()
-        for step in self.plan.steps:
+        done = 0
+        while done < len(self.plan.steps):
+            step = self.plan.steps[done]
             self.progress.step_begins(step, self.plan)
             if not (problems := self._carry_out(step)):
+                done += 1
+                continue
+            if step.action == "share":
+                self._plan_without_handover(step, problems)
+                # The new plan has this step only for the servers where it has worked.
+                done += len(problems) < len(step.slots)
                 continue
             self.progress.step_failed()
             self.servers.checks.visitors.forget()

@@ -28,8 +28,9 @@ def objections(settings: Settings, facts: HostFacts, store: str) -> tuple[str, s
         return shortage.format(needed), ""
     if facts.writes_log_file:
         return "", "the app writes a log file, which two instances would share"
-    # While the old JVM drains, the new one grows as large, and either may grow further.
-    needed += max(0, active.mb - start) + heap_mb(settings, facts.memory_mb)
+    # The new JVM grows as large as the old one. While that drains, either may grow further.
+    hands_over = active.can_share and store == "sticky" and settings.linger is None
+    needed += max(0, active.mb - start) + (0 if hands_over else heap_mb(settings, facts.memory_mb))
     drains = {active.store, store} != {"clustered"}
     return "", shortage.format(needed) if drains and available < needed else ""
 

@@ -11,7 +11,7 @@ from roles.lb.backends import Backend
 AFTER_LINGER = -1
 Action = Literal[
     "route", "probe", "suspend", "start", "check", "accept", "recheck", "revert", "drain", "stop",
-    "watch",
+    "watch", "share",
 ]  # fmt: skip
 
 
@@ -33,13 +33,18 @@ class Slot:
     is_suspended: bool = False
     sessions: int | None = 0
     unsaveable: int | None = 0
+    families: tuple[str, ...] = ()
+    is_vacant: bool = False
+    can_share: bool = False
+    reason_to_stay: str = ""
+    is_shared: bool = False
 
     def __str__(self) -> str:
         return f"{self.server} ({self.name})"
 
     def loss(self, store: str = "") -> int | None:
         """Return how many sessions in memory end if it restarts with a store, or else stops."""
-        if not self.runs or self.store == "clustered":
+        if not self.runs or self.store == "clustered" or self.is_shared:
             return 0
         is_saved = store == self.store == "sticky" and self.unsaveable is not None
         return self.unsaveable if is_saved else self.sessions
@@ -78,6 +83,10 @@ class Goal:
     revisions: Mapping[str, tuple[str, str]] = field(default_factory=dict)
     # Draining slots keep their revision, move to the active one now, or stop.
     draining: Literal["keep", "move", "stop"] = "keep"
+    # The user has set `linger`, so a release leaves visitors where they are.
+    lingers: bool = False
+    # The slots whose handover has failed in this run.
+    staying: frozenset[str] = frozenset()
     # For restarts in place: how many servers at once, and how many must stay in rotation.
     batch: int = 1
     keep: int = 1
@@ -130,14 +139,15 @@ class Plan:
     @property
     def standby(self) -> list[Slot]:
         """The slots that run without visitors until the watch ends."""
-        stopped = set(map(str, self.slots("stop")))
+        last = self.steps[-1].slots if self.steps and self.steps[-1].action == "stop" else ()
+        stopped = set(map(str, last))
         return [slot for slot in self.slots("drain") if str(slot) in stopped]
 
     @property
     def lingering(self) -> list[Slot]:
         """The slots that begin to drain, and keep their visitors."""
         standby = self.standby
-        return [slot for slot in self.slots("drain") if slot not in standby]
+        return [slot for slot in self.slots("drain") if slot not in standby and not slot.is_shared]
 
     def slots(self, action: Action) -> list[Slot]:
         return [slot for step in self.steps if step.action == action for slot in step.slots]

@@ -45,6 +45,8 @@ class SlotActions:
             if action == "accept":
                 self.progress.serves(f"{member.url_address}:{slot.port}", slot.revision)
             return None
+        if action == "share" and output["failure"]:
+            return Problem(slot.server, output["failure"][0], is_refusal=True)
         if action == "start" and output["failure"]:
             self.progress.start_failed(slot, output)
         if not result.succeeded and not output["failure"]:

@@ -5,7 +5,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from roles.agent.limits import BUSY_TIMEOUT
+from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS
 from roles.agent.slots.candidate import file_lines
 from roles.app.environment import render_lines
 from roles.app.files import slot_variables
@@ -28,6 +28,7 @@ How = Literal["deploy", "rollback", "restore"]
 # Runs a script under the deploy lock: the host, the script, its variables and its time limit.
 Change = Callable[[Member, str, Mapping[str, str], int], ScriptResult]
 NO_FILES = dict.fromkeys(("environment", "properties", "unit_text", "migrations", "file_lines"), "")
+HANDOVER_PHASES = {"share": 3, "stop": 1}
 
 
 @dataclass(frozen=True)
@@ -65,6 +66,7 @@ class SlotScript:
         }
         stop = stop_seconds(*settings.given_properties)
         timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
+        timeout += HANDOVER_SECONDS * HANDOVER_PHASES.get(action, 0)
         return self.change(member, "slot", variables, timeout)
 
     def secrets(self) -> list[str]:

@@ -4,6 +4,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from hashlib import sha256
 
+from roles.agent.hold.backends import STANDBY
+from roles.agent.slots.names import FAMILY_LENGTH, families_of, other_slot
 from roles.lb.backends import ID_LENGTH, Backend
 from session_cluster.rollout.site import Goal, Server, Site, Slot
 
@@ -19,6 +21,30 @@ class SlotStates:
                 self.slots[str(slot)] = replace(slot, answers=False)
         # The slots that are stopped for a migration, with their sessions saved and requests held.
         self.paused = set[str]()
+        for slot in self.having("draining"):
+            if slot.is_shared:
+                self.join(slot)
+
+    def other(self, slot: Slot) -> Slot:
+        return self.slots[str(Slot(slot.server, other_slot(slot.name)))]
+
+    def join(self, slot: Slot) -> None:
+        """Note that both slots of a server serve the sessions of both."""
+        pair = (slot, self.other(slot))
+        families = families_of(each for s in pair for each in (s.id, *s.families))
+        counts = [each.sessions or 0 for each in pair]
+        sessions = max(counts) if slot.is_shared else sum(counts)
+        for each in pair:
+            joined = replace(each, is_shared=True, families=families, sessions=sessions)
+            self.slots[str(each)] = joined
+
+    def vacate(self, slot: Slot) -> Slot:
+        """Note that a slot stops; return it as it is then."""
+        if slot.is_shared:
+            other = self.other(slot)
+            self.slots[str(other)] = replace(other, is_shared=False)
+        self.slots[str(slot)] = Slot(slot.server, slot.name)
+        return self.slots[str(slot)]
 
     def having(self, state: str, server: str = "") -> list[Slot]:
         return [s for s in self.slots.values() if s.state == state and server in ("", s.server)]
@@ -30,6 +56,7 @@ class SlotStates:
             slot
             for each in active
             for slot in self.having("draining", server)
+            if not slot.is_shared
             if (slot.store == "sticky" and slot.runs) or slot.store == "clustered" != each.store
         ]
 
@@ -57,18 +84,24 @@ class SlotStates:
 
     def _updated(self, slot: Slot, other: Slot) -> Slot:
         revision, store = self.goal.revisions[slot.server]
-        free = [port for port in self.goal.ports if port != other.port] or [0]
+        free = [port for port in self.goal.ports if port != other.port] or [slot.port]
         port = slot.port if slot.port in free else free[0]
         new = running(
             replace(slot, state="active", revision=revision, store=store, port=port, until=0)
         )
-        if self.runs_as(new) or (store == slot.store and len(slot.id) == ID_LENGTH):
+        if self.runs_as(new):
+            return new
+        # Whether a new JVM can take sessions shows only when it runs.
+        new = replace(new, can_share=store == "sticky", reason_to_stay="", is_vacant=False)
+        if store == slot.store and len(slot.id) == ID_LENGTH:
             return new
         # With a new ID, cookies of the slot's earlier sessions lead nowhere.
         seed = f"{self.goal.run} {self.site.now} {slot} {slot.id}"
-        return replace(
-            new, id=sha256(seed.encode()).hexdigest()[:ID_LENGTH], sessions=0, unsaveable=0
-        )
+        family = other.id[:FAMILY_LENGTH] if store == other.store == "sticky" else ""
+        digest = sha256(seed.encode()).hexdigest()
+        ids = ((family + digest[start:])[:ID_LENGTH] for start in range(ID_LENGTH))
+        identity = next(each for each in ids if each != other.id)
+        return replace(new, id=identity, families=(), sessions=0, unsaveable=0)
 
     def runs_as(self, new: Slot) -> bool:
         old = self.slots[str(new)]
@@ -99,7 +132,10 @@ class SlotStates:
             is_held = slot in held or str(slot) in self.paused
             state, held_by = "out" if is_out else slot.state, self.goal.run * is_held
             address = f"{server.host}:{slot.port}"
-            yield Backend(slot.id, address, slot.store, state, slot.until, held_by)
+            yield Backend(slot.id, address, slot.store, state, slot.until, held_by, slot.families)
+            if slot.is_shared:
+                other = self.other(slot)
+                yield Backend(other.id, f"{server.host}:{other.port}", other.store, STANDBY)
         if not self.in_use(server.name):
             # Without it, ip_hash would move the other servers' visitors.
             identity = sha256(server.host.encode()).hexdigest()[:ID_LENGTH]

@@ -12,6 +12,7 @@ TITLES = {
     "accept": "Record as healthy",
     "recheck": "Run the journey on the previous release",
     "revert": "Return to the last checked state",
+    "share": "Hand the sessions over",
     "drain": "Drain",
     "stop": "Stop",
     "watch": "Watch the release",
@@ -33,6 +34,8 @@ def step_title(step: Step) -> str:
 def phase_title(step: Step, plan: Plan) -> str:
     """Return the phase that a step belongs to; "" if it continues the current one."""
     if step.action in ("suspend", "start", "check", "recheck", "revert", "watch"):
+        return f"{TITLES[step.action]}: {listed(step.slots)}"
+    if step.action == "share" and step.slots[0].until:
         return f"{TITLES[step.action]}: {listed(step.slots)}"
     if step.action == "accept":
         return f"Cut over: {listed(step.slots)}"

@@ -8,12 +8,15 @@ import httpcore
 import httpx
 from paramiko import Transport
 
+from roles.agent.machine.network import TEST_HEADER
 from roles.engine.member import Member
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.settings import Settings
 from session_cluster.visits.forwarding import ForwardedTransport, Forwarding
 from session_cluster.visits.site import PROXY_PROTOCOL, site_url
 from session_cluster.visits.visitor import cookie_jar
+
+AS_TEST = {TEST_HEADER: "1"}
 
 
 def trusting(certificate: bytes | None) -> ssl.SSLContext:
@@ -86,7 +89,7 @@ def server_client(
     """
     return httpx.Client(
         base_url=site_url(cluster.settings, cluster.lb[0].url_address),
-        headers=forwarded_headers(cluster),
+        headers=forwarded_headers(cluster) | AS_TEST,
         cookies=cookie_jar(),
         transport=ForwardedTransport(Forwarding(transport, server.address, port)),
         timeout=seconds,

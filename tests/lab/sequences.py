@@ -3,6 +3,7 @@
 from tests.lab import releases
 from tests.lab.regulars import regulars
 from tests.lab.rig import wait_until
+from tests.unit.doubles.tomcat import App
 from tests.unit.workflows.rollout.model import LINGER, Model
 
 STICKY = "session_profile=sticky"
@@ -31,7 +32,9 @@ def play(event, model, rig, store, folder):
         outcome = rig.deploy(STICKY, bad, "smoke_timeout=3", PATIENT)
         assert "health check failed: smoke" in outcome.output
     elif event == "linger":
+        model.lingers = True
         label = model.deploy("sticky")
+        model.lingers = False
         rig.deploy_well(STICKY, f"release_label={label}", "linger=20s")
         model.wait(LINGER + 60)
         wait_until(lambda: all(label in rig.slots(n)["draining"]["revision"] for n in model.hosts))
@@ -48,6 +51,9 @@ def label_of(revision):
 def assert_sessions_survive_and_slots_match(settled, store, events, folder):
     rig = settled.after_a_deploy(*[STICKY] * (store == "sticky"))
     model = Model({name: {} for name in rig.members("app")})
+    for host in model.hosts.values() if rig.topology.light else ():
+        # The light app can't take part in a handover.
+        host.systemd.usual_app = App(keeps_tokens=True)
     model.deploy(store)
     with regulars(rig) as visitors:
         for event in events.split():

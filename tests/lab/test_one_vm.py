@@ -108,14 +108,16 @@ def test_releases_on_one_vm_of_1_gb_keep_requests_and_sessions(kit, rig):
     run(kit, "deploy -y", STICKY)
     run(kit, "drain -y", STICKY, "allow_session_loss=true")
     with regulars(rig):
-        output = run(kit, "deploy -y", STICKY, "release_label=small")
-        run(kit, "rollback -y", STICKY)
+        run(kit, "deploy -y", STICKY, "release_label=small")
+        # Now there is no room for a handover.
+        rig.run("app1", "head -c 200M /dev/zero >>/run/system")
+        output = run(kit, "rollback -y", STICKY)
     assert "MB of memory are needed" in output, output
     rig.run("app1", "rm /run/system")
 
 
 def test_host_that_runs_short_of_memory_stops_the_draining_slot(kit, rig):
-    run(kit, "deploy -y", STICKY, "restarts=side_by_side", "release_label=new")
+    run(kit, "deploy -y", STICKY, "restarts=side_by_side", "release_label=new", "linger=1h")
     active = rig.slots()["active"]
     # Takes memory in small steps until only one JVM is left.
     hog = (

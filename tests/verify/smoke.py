@@ -9,7 +9,7 @@ import httpx
 from roles.engine.member import Member
 from session_cluster.cluster.secrets import journey_secrets
 from session_cluster.verify.target import Target
-from session_cluster.visits.clients import lb_client
+from session_cluster.visits.clients import AS_TEST, lb_client
 from session_cluster.visits.sessions import session_keys
 from session_cluster.visits.site import site_url
 from session_cluster.visits.visitor import Visitor
@@ -96,4 +96,5 @@ def smoke_visitor(target: Target, lb: Member, source: str | None = None) -> Iter
     secrets = journey_secrets(settings.journey)
     address, certificate = target.visible_address(lb), target.certificate(lb)
     with lb_client(settings, address, source, SECONDS, certificate) as client:
+        client.headers.update(AS_TEST)
         yield SmokeVisitor(target, lb, Visitor(client, settings.public_journey, secrets))

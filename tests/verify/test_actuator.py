@@ -6,7 +6,7 @@ from roles.engine.member import Member
 from roles.lb.own_routes import visitors_path
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.verify.target import Target
-from session_cluster.visits.clients import lb_client
+from session_cluster.visits.clients import AS_TEST, lb_client
 from tests.verify.evidence import Evidence, check
 from tests.verify.smoke import SECONDS, curl_command
 
@@ -24,6 +24,7 @@ def test_visitors_do_not_reach_actuator(
         paths = [public for path in paths if (public := visitors_path(own, path))]
     address, certificate = target.visible_address(lb), target.certificate(lb)
     with lb_client(cluster.settings, address, None, SECONDS, certificate) as client:
+        client.headers.update(AS_TEST)
         for path in paths:
             check(
                 lb.name,

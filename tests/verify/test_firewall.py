@@ -44,18 +44,24 @@ def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
     ports = sorted({int(line.split()[1]) for line in facts if line.startswith("ssh_port ")})
     rules = str(host.file(target.paths.firewall_rules).content_string).splitlines()
     asks = bool(rules) and rules[0].startswith(ASKS)
+    records = host.run(f"cat {target.paths.slots}/*/checked/record").stdout
+    second_port = str(cluster.settings.second_port)
+    if f"slot_port={second_port}\n" in records and any(second_port in rule for rule in rules):
+        # Also with restarts in place, a slot that drains after a swap needs a second port.
+        two_ports = cluster.settings.model_copy(update={"restarts": "auto"})
+        cluster = replace(cluster, settings=two_ports)
     expected = render_rules(cluster.settings, services(cluster, member), ports, asks)
     # After a switch to sticky, the previous release needs Redis for its visitors.
     clustered = cluster.settings.model_copy(update={"session_profile": "clustered"})
     earlier = services(replace(cluster, settings=clustered), member)
     before_switch = render_rules(clustered, earlier, ports, asks)
     if rules == before_switch != expected:
-        records = f"grep -x slot_store=clustered {target.paths.slots}/*/checked/record"
+        in_redis = f"grep -x slot_store=clustered {target.paths.slots}/*/checked/record"
         check(
             member.name,
             "Redis is open to the app servers only while a slot there needs it",
             expected=True,
-            found=any(target.host(each).run(records).stdout for each in cluster.app)
+            found=any(target.host(each).run(in_redis).stdout for each in cluster.app)
             or "draining has ended: deploy again to close it",
             command=f"cat {target.paths.firewall_rules}",
         )

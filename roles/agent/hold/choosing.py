@@ -3,7 +3,7 @@
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
-from roles.agent.hold.backends import Backend
+from roles.agent.hold.backends import STANDBY, Backend
 from roles.agent.hold.holds import Moment
 
 # The answer that leaves the choice to nginx.
@@ -35,11 +35,17 @@ def address_for(
 
 
 def _own(slot: str, backends: Sequence[Backend], now: int) -> Backend | None:
-    present = (each for each in backends if each.state != "removed" or now <= each.until)
-    return next((each for each in present if each.id == slot), None)
+    present = [each for each in backends if each.state != "removed" or now <= each.until]
+    exact = [each for each in present if each.id == slot]
+    # nginx's old workers may ask for a slot that has handed its sessions over since.
+    heirs = [each for each in present if slot.startswith(each.families)]
+    return next(iter(exact + heirs), None)
 
 
 def _with_session(own: Backend | None, backends: Sequence[Backend]) -> list[Backend]:
     if own and own.store == "clustered":
         return [each for each in backends if each.store == "clustered"]
-    return [own] if own else []
+    if own is None:
+        return []
+    slots = [each for each in backends if each.host == own.host]
+    return slots if any(each.state == STANDBY for each in slots) else [own]

@@ -5,8 +5,19 @@ from typing import NamedTuple
 
 from roles.agent.machine.commands import Commands
 
+# Marks the kit's own requests, whose sessions keep no slot running.
+TEST_HEADER = "Session-Cluster-Test"
 # Pretends that the visitor uses TLS, so that an app that redirects http to https answers too.
-CURL = ("curl", "--noproxy", "*", "-sg", "-H", "X-Forwarded-Proto: https")
+CURL = (
+    "curl",
+    "--noproxy",
+    "*",
+    "-sg",
+    "-H",
+    "X-Forwarded-Proto: https",
+    "-H",
+    f"{TEST_HEADER}: 1",
+)
 # Without it, Spring Security would create a session to continue the request after a login.
 NO_SESSION = ("-H", "X-Requested-With: XMLHttpRequest")
 

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.actuator import url_of
-from roles.agent.slots.counts import Counts, count_sessions
+from roles.agent.slots.counts import Counts, count_sessions, is_vacant
 from roles.agent.slots.earlier_formats import (
     has_earlier_format,
     installed_fingerprint,
@@ -22,6 +22,7 @@ from roles.agent.slots.environment import (
     value_in,
 )
 from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
+from roles.agent.slots.handover import is_shared
 from roles.agent.slots.installing import has_its_app_files
 from roles.agent.slots.kept_facts import Facts, release_facts, revision_facts
 from roles.agent.slots.layout import Layout
@@ -91,6 +92,10 @@ def _running(machine: Machine, slot: Slot, asked: Asked, process: int, is_fresh:
         "fingerprint": app_fingerprint(environment, properties, unit, release),
         "sessions": counts.live,
         "unsaveable": counts.unsaveable,
+        "is_vacant": is_vacant(machine, slot, counts),
+        "can_share": counts.can_share,
+        "reason_to_stay": counts.reason_to_stay,
+        "is_shared": is_shared(files, slot),
         "listens": machine.network.listens(slot.record.port),
     }
     yield from ((f"{slot.name}_{name}", value) for name, value in own.items())

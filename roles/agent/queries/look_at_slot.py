@@ -1,4 +1,4 @@
-"""Prints a slot's process and sessions, for the watch after a cutover."""
+"""Prints a slot's process and the sessions that a crash would end, for the watch."""
 
 from typing import NamedTuple
 
@@ -6,6 +6,7 @@ from roles.agent.limits import CRASH_SECONDS
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.counts import count_sessions
+from roles.agent.slots.handover import is_shared
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.slot import read_slot
 
@@ -21,7 +22,8 @@ class Look(NamedTuple):
 
 def main(machine: Machine, layout: Layout, look: Look) -> None:
     slot = read_slot(machine.files, layout, look.name)
-    live = count_sessions(machine, slot).live if slot.record.store == "sticky" else 0
+    has_only_copy = slot.record.store == "sticky" and not is_shared(machine.files, slot)
+    live = count_sessions(machine, slot).live if has_only_copy else 0
     machine.say(f"process {machine.systemd.main_process(slot.unit)}")
     machine.say(f"sessions {live}")
     if look.thorough:

@@ -10,10 +10,11 @@ The unit reads two marks (00-slot.conf): while `.unchecked` exists, it starts on
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
+from roles.agent.slots import handover
 from roles.agent.slots.environment import with_store_of
 from roles.agent.slots.installing import install_slot
 from roles.agent.slots.readiness import Checks, await_readiness
-from roles.agent.slots.saved_sessions import discard_saved, offer_saved, stop_and_save
+from roles.agent.slots.saved_sessions import Outcome, discard_saved, offer_saved, stop_and_save
 from roles.agent.slots.slot import Record, Slot, read_other, read_slot, with_record
 
 # If memory runs out, the kernel ends a slot with this score before the active one.
@@ -22,6 +23,7 @@ FIRST_TO_END = 1000
 
 def suspend(machine: Machine, slot: Slot, owner: str) -> None:
     """Stop a slot for a restart, and keep its sessions."""
+    handover.conclude(machine, slot.layout)
     machine.files.write(slot.path("suspended"), f"{owner}\n")
     machine.files.remove(slot.path("saved"))
     if slot.state != "empty":
@@ -113,12 +115,18 @@ def revert(machine: Machine, slot: Slot, checks: Checks) -> str:
     return await_readiness(machine, slot, checks)
 
 
-def empty(machine: Machine, slot: Slot) -> None:
+def empty(machine: Machine, slot: Slot) -> Outcome | None:
+    """Stop a slot for good; return what has become of the sessions that it shared."""
+    if handover.is_shared(machine.files, slot):
+        # It shares its changes until its last request has ended.
+        machine.systemd.stop(slot.unit)
+        handover.leave(machine.files, slot)
     machine.files.remove(slot.path("checked"), slot.path("saved"))
     machine.systemd.stop(slot.unit)
     machine.systemd.forget_failure(slot.unit)
     _end_suspension(machine.files, slot)
     machine.files.remove(slot.sessions_folder, slot.environment, slot.properties, slot.app_files)
+    return handover.conclude(machine, slot.layout)
 
 
 def _end_suspension(files: Files, slot: Slot) -> None:

@@ -1,6 +1,6 @@
 """Reads how many sessions a slot has (library/README.md).
 
-The app writes these files, so they are read with care, and only numbers are accepted.
+The app writes these files, so they are read with care, and only numbers and plain words count.
 """
 
 import re
@@ -16,6 +16,8 @@ NUMBER = "(0|[1-9][0-9]{0,9})"
 # the first OLD_SAMPLE, and whether Tomcat saves.
 OLD_REPORT = f"{NUMBER} {NUMBER} {NUMBER} {NUMBER} (true|false)$"
 OLD_SAMPLE = 200
+# Of the orders and the files in a handover; both JVMs must know it.
+HANDOVER_VERSION = 1
 
 
 class Counts(NamedTuple):
@@ -27,6 +29,10 @@ class Counts(NamedTuple):
     unsaveable: int | None = None
     # The app keeps sessions of its own, which Tomcat's metrics don't count either.
     are_hidden: bool = False
+    # Open requests, and the sessions that are no test visitor's.
+    visitors: int | None = None
+    can_share: bool = False
+    reason_to_stay: str = ""
 
 
 def count_sessions(machine: Machine, slot: Slot) -> Counts:
@@ -37,8 +43,34 @@ def count_sessions(machine: Machine, slot: Slot) -> Counts:
         saves = old[5] == "true" and _saves_in_slot(machine, slot)
         return Counts(loaded, live, expired, unsaveable if saves else None)
     found = numbers_in(report).get
-    are_hidden = report.startswith("hidden ")
-    return Counts(found("loaded"), found("live"), found("expired"), found("unsaveable"), are_hidden)
+    return Counts(
+        found("loaded"),
+        found("live"),
+        found("expired"),
+        found("unsaveable"),
+        are_hidden=report.startswith("hidden "),
+        visitors=found("visitors"),
+        can_share=found("handover") == HANDOVER_VERSION,
+        reason_to_stay=reason_in(report),
+    )
+
+
+def is_vacant(machine: Machine, slot: Slot, counts: Counts) -> bool:
+    """Return whether a draining slot has had sessions, and has none of a real visitor."""
+    # If Tomcat has never had a session, the app may keep them elsewhere.
+    if counts.visitors != 0 or not (counts.live or counts.expired) or not slot.record.until:
+        return False
+    # A report from before the cutover may lack a login.
+    report = machine.files.status(slot.runtime("/sessions"), follow_link=False)
+    record = machine.files.status(f"{slot.files}/record")
+    is_recent = bool(report and record and report.modified > record.modified)
+    return is_recent and count_sessions(machine, slot).visitors == 0
+
+
+def reason_in(report: str) -> str:
+    """Return why sessions can't move, up to the first character that a terminal might act on."""
+    found = re.search(r"^(?:stays|hidden) ([\w -~]+)", report, re.MULTILINE)
+    return found[1] if found else ""
 
 
 def read_report(files: Files, path: str) -> str:

@@ -45,6 +45,8 @@ def install_variables(files: Files, slot: Slot, must_load: int = 0) -> None:
             "SLOT_ID": record.id,
             "SLOT_REPORT": slot.runtime("/sessions"),
             "SLOT_MUST_LOAD": must_load,
+            "SLOT_HANDOVER": layout.handover_order,
+            "SLOT_SHARED": layout.shared_sessions,
             "SERVER_SERVLET_SESSION_STOREDIR": slot.sessions_folder,
         }
     lines = "".join(f"{name}={value}\n" for name, value in variables.items())

@@ -35,3 +35,11 @@ class Layout(NamedTuple):
     @property
     def healthy(self) -> str:
         return f"{self.state}/healthy"
+
+    @property
+    def shared_sessions(self) -> str:
+        return f"{self.saved_sessions}@both"
+
+    @property
+    def handover_order(self) -> str:
+        return f"{self.slot_runtime}@both"

@@ -21,6 +21,7 @@ class Record(NamedTuple):
     """What a slot runs.
 
     The run `drained_by` lets it drain `until` a Unix time, which `is_past` once the host has acted.
+    It has taken over the sessions of the slots whose IDs begin with one of the `families`.
     """
 
     revision: str = ""
@@ -31,6 +32,11 @@ class Record(NamedTuple):
     until: int = 0
     is_past: bool = False
     drained_by: str = ""
+    families: str = ""
+
+    @property
+    def ids(self) -> list[str]:
+        return [self.id, *self.families.split(",")]
 
     def text(self) -> str:
         values = {**self._asdict(), "is_past": "yes" * self.is_past}
@@ -103,7 +109,7 @@ def is_suspended(files: Files, slot: Slot) -> bool:
 
 
 def is_standby(files: Files, slot: Slot) -> bool:
-    """Return whether the active slot serves this one's sessions too, so no nginx knows it."""
+    """Return whether the active slot serves this one's sessions in Redis, so no nginx knows it."""
     if (slot.state, slot.record.store) != ("draining", "clustered"):
         return False
     other = read_other(files, slot)

@@ -6,8 +6,8 @@ from typing import NamedTuple
 from roles.agent.deploy_lock import has_live_run, is_alive
 from roles.agent.limits import EARLIEST_RESTART, LATEST_RESTART, LEAST_MB, NO_STOP_SECONDS
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import changes
-from roles.agent.slots.counts import Counts, count_sessions
+from roles.agent.slots import changes, handover
+from roles.agent.slots.counts import Counts, count_sessions, is_vacant
 from roles.agent.slots.installing import install_slot
 from roles.agent.slots.readiness import Checks, await_readiness
 from roles.agent.slots.saved_sessions import outcome, saved_count
@@ -40,6 +40,10 @@ class Supervisor(NamedTuple):
             if self._is_abandoned(slot):
                 self._revert(slot, "the run that changed it has ended")
             return True
+        if handover.read_order(self.machine.files, slot.layout).ids == (slot.record.id,):
+            if moved := handover.conclude(self.machine, slot.layout):
+                self._note_lost(slot, moved.lost)
+            return True
         if slot.state == "draining" and slot.record.until:
             self._look_at_draining(slot)
             return True
@@ -50,20 +54,24 @@ class Supervisor(NamedTuple):
         is_idle = self.idle_seconds(slot.record.port) >= self.session_seconds
         counts = count_sessions(machine, slot)
         late = int(machine.clock.now()) - slot.record.until
-        is_unused, has_run = is_standby(files, slot), has_live_run(machine, slot.layout.lock_file)
-        if self._is_short_of_memory() and not is_suspended(files, read_other(files, slot)):
+        other, is_shared = read_other(files, slot), handover.is_shared(files, slot)
+        is_unused = is_shared or is_standby(files, slot)
+        has_run = has_live_run(machine, slot.layout.lock_file)
+        is_empty = has_no_session(counts, is_idle) or is_vacant(machine, slot, counts)
+        if self._is_short_of_memory() and not is_suspended(files, other):
             self._stop(slot, "stops, because the host is short of memory")
             if not is_unused:
                 self._note_lost(slot, counts.live)
         elif is_unused:
-            if not has_run:
+            # While the active slot is down, its visitors come here.
+            if not has_run and (not is_shared or self._serves(other)):
                 self._stop(slot, "stops, because the run that kept it for a rollback has ended")
         elif EARLIEST_RESTART <= late <= LATEST_RESTART and not slot.record.is_past:
             # A later run has planned with the slot as it is, and may be leaving the active release.
             if not has_run or is_alive(machine, slot.layout.lock_file, slot.record.drained_by):
                 self._move_to_active_revision(slot, counts)
         # A run may want the slot back.
-        elif abs(late) > NO_STOP_SECONDS and not has_run and has_no_session(counts, is_idle):
+        elif abs(late) > NO_STOP_SECONDS and not has_run and is_empty:
             self._stop(slot, "has no sessions left, and stops")
 
     def _move_to_active_revision(self, slot: Slot, counts: Counts) -> None:
@@ -100,7 +108,8 @@ class Supervisor(NamedTuple):
 
     def _stop(self, slot: Slot, message: str) -> None:
         self.machine.say(f"{slot.name} {message}")
-        changes.empty(self.machine, slot)
+        if moved := changes.empty(self.machine, slot):
+            self._note_lost(slot, moved.lost)
 
     def _note_outcome(self, slot: Slot) -> None:
         if sessions := outcome(self.machine, slot):
@@ -112,6 +121,10 @@ class Supervisor(NamedTuple):
         if count != 0:
             self.machine.say(f"{slot.name}: sessions lost: {count or 'unknown'}")
             self.machine.files.write(slot.path("lost"), f"{count or 'unknown'}\n")
+
+    def _serves(self, slot: Slot) -> bool:
+        listens = self.machine.network.listens(slot.record.port)
+        return listens and not is_suspended(self.machine.files, slot)
 
     def _is_abandoned(self, slot: Slot) -> bool:
         owner = self.machine.files.line(slot.path("suspended"))

@@ -8,7 +8,7 @@ from typing import NamedTuple, NoReturn
 
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import changes
+from roles.agent.slots import changes, handover
 from roles.agent.slots.candidate import (
     NewRevision,
     RedisToday,
@@ -98,6 +98,8 @@ class Actions:
         # With loaded sessions, its size would not tell what a start needs.
         start_mb = slot.record.start_mb if machine.files.exists(slot.path("saved")) else 0
         record = Record(order.revision, order.store, order.id, order.port, start_mb)
+        if order.id == slot.record.id:
+            record = record._replace(families=slot.record.families)
         self._start(changes.begin_candidate(machine.files, slot, folder, record))
 
     def accept(self) -> None:
@@ -130,10 +132,21 @@ class Actions:
             with_record(self._machine.files, self._slot, record)
             self._supervise()
 
+    def share(self) -> None:
+        if reason := handover.share(self._machine, self._slot):
+            raise FailedError(f"failure {reason}")
+
     def stop(self) -> None:
-        if (live := count_sessions(self._machine, self._slot).live) is not None:
-            self._machine.say(f"sessions 0 {live}")
-        changes.empty(self._machine, self._slot)
+        machine, slot = self._machine, self._slot
+        counts, is_shared = count_sessions(machine, slot), handover.is_shared(machine.files, slot)
+        moved = changes.empty(machine, slot)
+        if not is_shared and counts.live is not None:
+            machine.say(f"sessions 0 {0 if counts.visitors == 0 else counts.live}")
+        elif is_shared and moved:
+            machine.say(f"sessions {moved.kept} {moved.lost}")
+        elif is_shared:
+            # The other slot is down. It loads them when it is back.
+            self._supervise()
 
     def log(self) -> None:
         since = int(self._began) - self._order.seconds

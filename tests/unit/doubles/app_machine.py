@@ -8,6 +8,7 @@ from roles.agent.machine.clock import Clock
 from roles.agent.machine.machine import Machine
 from roles.agent.machine.network import Answer
 from roles.agent.services.supervisor import look_at_slots
+from roles.agent.slots.handover import read_order
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS
 from roles.agent.slots.readiness import Checks
@@ -17,6 +18,7 @@ from roles.app.paths import AppPaths
 from roles.engine.facts import facts_in, read_facts
 from tests.unit.doubles.memory_files import MemoryFiles
 from tests.unit.doubles.slot_units import SlotUnits
+from tests.unit.doubles.tomcat import sessions_in
 
 SESSION_SECONDS = 1800
 CHECKS = Checks("127.0.0.1", ":8080/ready", start_timeout=30, readiness_timeout=60)
@@ -142,6 +144,12 @@ class AppMachine:
 
     def has_suspended_slot(self):
         return any(self.files.exists(f"{self.layout.slots}/{name}/suspended") for name in SLOTS)
+
+    def shared_sessions(self):
+        order = read_order(self.files, self.layout)
+        if order.phase not in ("share", "take"):
+            return set()
+        return sessions_in(self.files, f"{self.layout.shared_sessions}/{order.folder}/sessions")
 
     def supervise(self):
         """Let the supervisor look once, unless it has ended, or still waits for a start."""

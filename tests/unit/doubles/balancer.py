@@ -1,6 +1,6 @@
 """A load balancer: nginx routes as upstream.conf.j2 says, and asks the real hold service's code."""
 
-from roles.agent.hold.backends import backends_in
+from roles.agent.hold.backends import STANDBY, backends_in
 from roles.agent.hold.choosing import Question, address_for
 from roles.agent.hold.holds import held, next_holds
 from roles.lb.backends import balancing_of
@@ -18,6 +18,10 @@ class Balancer:
         self.backends = backends
         self._lines = backends_in("".join(f"# Backend: {each}\n" for each in backends))
         self._servers = [each for each in backends if each.state in ("active", "out")]
+
+    def reboot(self):
+        """Keep nginx's files, and forget what the hold service has seen."""
+        self.holds = {}
 
     def look(self, moment):
         self._moment = moment
@@ -39,10 +43,12 @@ class Balancer:
         return set(filter(self._is_served, found))
 
     def _slots_for(self, slot_id):
-        in_memory = [each.id for each in self.backends if each.store == "sticky"]
+        in_memory = [s for s in self.backends if s.store == "sticky" and s.state != STANDBY]
         in_redis = [s.id for s in self.backends if s.store == "clustered" and s.state != "out"]
-        if slot_id in in_memory:
-            return [slot_id]
+        own = [each.id for each in in_memory if each.id == slot_id]
+        heirs = [each.id for each in in_memory if slot_id and slot_id.startswith(each.families)]
+        if own or heirs:
+            return (own + heirs)[:1]
         if slot_id == "" and in_redis and balancing_of(self.backends, "cookie") != "round_robin":
             return in_redis
         first = min(self._servers, key=lambda each: (not each.in_rotation, not each.held_by))

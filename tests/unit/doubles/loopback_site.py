@@ -13,7 +13,7 @@ from typing import Any
 import httpx
 from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 
-from roles.lb.backends import Balancing
+from roles.lb.backends import Backend, Balancing
 from roles.lb.nginx_features import HostNginx
 from roles.lb.settings import LbSettings
 from roles.lb.site import (
@@ -24,6 +24,7 @@ from roles.lb.site import (
     render_own_site,
     render_site,
 )
+from roles.lb.upstream import ProxiedApp, render_upstream
 from tests.unit.doubles.edge_app import EdgeApp
 from tests.unit.doubles.lb import SERVERS, lb_settings, nginx, site_text, upstream_text
 from tests.unit.doubles.loopback_nginx import reload_nginx, running_nginx, unused_port
@@ -71,6 +72,16 @@ class Edge:
         lines = upstream.read_text().splitlines()
         marked = [f"{line[:-1]} down;" if there in line else line for line in lines]
         upstream.write_text("\n".join(marked))
+        reload_nginx(self.folder)
+
+    def load(self, *changes: dict[str, Any]) -> None:
+        """Make the apps slots in `sticky`, each with these fields."""
+        backends = [
+            Backend(f"{number:010}", f"127.0.0.1:{app.server_port}", "sticky", **fields)
+            for number, (app, fields) in enumerate(zip(self.apps, changes, strict=True), start=1)
+        ]
+        upstream = render_upstream(self.settings, backends, ProxiedApp())
+        (self.folder / "upstream.conf").write_text(upstream)
         reload_nginx(self.folder)
 
     def log(self, count: int) -> list[dict[str, str]]:

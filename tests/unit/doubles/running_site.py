@@ -5,8 +5,10 @@ from functools import cache
 from itertools import count
 
 from roles.agent.deploy_lock import is_alive
+from roles.agent.hold.backends import STANDBY
 from roles.agent.hold.holds import Moment
 from roles.agent.limits import SILENCE_SECONDS, STOP_SECONDS
+from roles.agent.slots.handover import read_order
 from tests.unit.doubles.app_machine import CHECKS, AppMachine, SteppingClock
 from tests.unit.doubles.balancer import HELD, Balancer
 from tests.unit.doubles.tomcat import Session, sessions_in
@@ -30,7 +32,7 @@ class RunningSite:
         # The JVMs that a run has started and not accepted; the releases that have passed.
         self.unchecked, self.passed = set(), set()
         # The servers that have crashed, until all their slots are back.
-        self.recovering = set()
+        self.recovering, self._orphans = set(), set()
         self.clock.listeners.append(self._tick)
 
     def add_host(self, name):
@@ -43,6 +45,8 @@ class RunningSite:
     def in_memory(self, without=""):
         """Return the place of each session that a JVM has, or may still load."""
         found = {}
+        for name, host in self.hosts.items():
+            found |= dict.fromkeys(host.shared_sessions(), (name, "both"))
         for name, unit in self.units():
             files, folder = self.hosts[name].files, unit.sessions_folder
             # A damaged session counts as a new one once it is loaded.
@@ -96,7 +100,14 @@ class RunningSite:
 
     def expire_sessions(self, jvm):
         self._alive -= jvm.sessions
+        self._ended |= jvm.sessions
         jvm.expire_sessions()
+        self._share_changes()
+
+    def _share_changes(self):
+        for _, unit in self.units():
+            if unit.jvm:
+                unit.jvm.follow_handover()
 
     def _jvm_at(self, address):
         name, _, port = address.partition(":")
@@ -121,9 +132,11 @@ class RunningSite:
                     for each in lb.backends
                 ):
                     continue
-                session = Session(next(self.numbers), jvm.id, is_saveable)
+                # Another known limit: an attribute that can't be serialized appears in a handover.
+                session = Session(next(self.numbers), jvm.id, is_saveable or jvm.is_sharing)
                 (jvm.begin if jvm.store == "sticky" else self.in_redis.add)(session)
                 self.visitors[session] = lb
+                self._share_changes()
         self._alive = set(self.in_memory())
 
     def check(self):
@@ -131,6 +144,14 @@ class RunningSite:
         assert not places.keys() & self._ended, "a session has returned"
         gone, self._alive = self._alive - places.keys(), set(places)
         self._ended |= gone
+        # If the only JVM has crashed, it is luck that the folder of a handover is still there.
+        gone -= self._orphans
+        self._orphans = {
+            session
+            for name in self.recovering
+            if len(read_order(self.hosts[name].files, self.hosts[name].layout).ids) == 1
+            for session in self.hosts[name].shared_sessions()
+        }
         lost = {"on {} ({})".format(*self._places.get(session, "??")) for session in gone}
         is_counted = len(gone) <= self.spare or lost <= self.given_up
         assert is_counted, "sessions end that the plan has not counted"
@@ -156,7 +177,7 @@ class RunningSite:
             is_checked = jvm not in self.unchecked and (name, jvm.release) in self.passed
             assert is_checked, "a visitor meets a candidate"
             jvms.append(jvm)
-            if slot_id == jvm.id and (jvm.sessions or (not slot_id and self.in_redis)):
+            if (slot_id and jvm.sessions) or (slot_id == jvm.id == "" and self.in_redis):
                 self.hosts[name].kernel.note_request(jvm.port)
         return None if addresses == {HELD} else jvms
 
@@ -170,7 +191,12 @@ class RunningSite:
             if jvms and all(session in jvm.sessions for jvm in jvms):
                 return
             name, slot = place
-            is_excused = name not in self.inventory or name in self.recovering
+            # In a handover, a crash is no excuse while the other JVM stands by.
+            is_covered = session in self.hosts[name].shared_sessions() and any(
+                each.host == name and each.state == STANDBY and self._jvm_at(each.address)
+                for each in self.visitors[session].backends
+            )
+            is_excused = name not in self.inventory or (name in self.recovering and not is_covered)
             assert f"on {name} ({slot})" in self.doomed or is_excused, "it is cut off"
         # The visitor's next session replaces the cookie.
         del self.visitors[session]

@@ -53,6 +53,8 @@ class SlotUnit:
         self._files.remove(self._runtime)
 
     def tick(self):
+        if self.jvm:
+            self.jvm.tick()
         if self.due is None or self._systemd.clock.now() < self.due:
             return
         self.due = None
@@ -82,7 +84,7 @@ class SlotUnit:
         text = "".join(files.text(path.lstrip("-")) for path in self._options["EnvironmentFile"])
         environment = dict(re.findall(r'^(\w+)="?(.*?)"?$', text, re.MULTILINE))
         release = re.search(r"-jar \S+/(\S+)/app.jar", unit)[1]
-        app = systemd.apps.get(release, App())
+        app = systemd.apps.get(release, systemd.usual_app)
         self.jvm = Jvm(files, next(systemd.processes), release, app, environment, self._say)
         self.due = systemd.clock.now() + START_SECONDS
 
@@ -105,6 +107,7 @@ class SlotUnits:
     def __init__(self, clock, files, layout):
         self.clock, self.files, self.layout = clock, files, layout
         self.apps, self.processes, self.running = {}, count(100), set()
+        self.usual_app = App()
         self.slots = {name: SlotUnit(self, name) for name in SLOTS}
         self._units = {each.unit: each for each in self.slots.values()}
 

@@ -27,6 +27,8 @@ class App(NamedTuple):
     hides_sessions: bool = False
     # It runs without the library, and reports in one line.
     is_of_earlier_kit: bool = False
+    # Its state outside the sessions would not move.
+    keeps_tokens: bool = False
 
 
 def sessions_in(files, path):
@@ -46,6 +48,7 @@ class Jvm:
         self._folder = self._variables.get("SERVER_SERVLET_SESSION_STOREDIR")
         self.sessions, self._loaded, self._expired = set(), 0, 0
         self.listens, self.oom_score = False, 0
+        self.test_sessions, self._answered, self._shared = 0, [], None
 
     def finish_start(self, is_port_free):
         """Return whether it goes on running."""
@@ -62,18 +65,61 @@ class Jvm:
         elif self.app.starts:
             self._report()
             self.listens = True
+            self.follow_handover()
         return self.listens
 
+    @property
+    def is_sharing(self):
+        return bool(self._shared)
+
     def begin(self, session):
-        self.sessions.add(session)
-        self._report()
+        self._set(self.sessions | {session})
 
     def expire_sessions(self):
         self._expired += len(self.sessions)
-        self.sessions = set()
+        self._set(set())
+
+    def _set(self, sessions):
+        self.sessions = sessions
+        if self._shared:
+            self._files.write(self._shared, json.dumps(list(sessions)))
         self._report()
 
+    def follow_handover(self):
+        """Answer the agent's order. One file stands for the folder's file per session."""
+        order = self._files.line(self._variables.get("SLOT_HANDOVER", "/none")).split()
+        self._shared = None
+        if not (self.listens and self.id in order[2:]):
+            return
+        phase, name, receiver, *_ = order
+        folder = f"{self._variables['SLOT_SHARED']}/{name}"
+        path, answer = f"{folder}/sessions", ""
+        stored = sessions_in(self._files, path)
+        if phase == "copy":
+            self._files.write(path, json.dumps(list(stored | self.sessions)))
+        elif phase == "rehearse":
+            if receiver == self.id and stored - self.sessions and not self.app.loads_sessions:
+                answer = "stays the release cannot load the class shop.Cart\n"
+        elif self._files.exists(folder):
+            self._set(stored)
+            self._shared = path if phase == "share" else None
+            if phase == "take":
+                self._files.remove(folder)
+                answer = f"kept {len(stored)}\nlost 0\n"
+        if order != self._answered:
+            self._answered = order
+            answers = f"{self._variables['SLOT_REPORT']}.handover"
+            self._files.write(answers, f"{phase} {name}\n{answer}")
+
+    def tick(self):
+        self.follow_handover()
+        # The library does that for any number, but the report's time matters only for none.
+        if self.listens and not self.sessions:
+            self._report()
+
     def shut_down(self):
+        if self._shared:
+            self.sessions = set()
         if not (self.listens and self._folder and self.app.saves_sessions):
             return
         if self.sessions:
@@ -89,7 +135,11 @@ class Jvm:
         return [each for each in self.sessions if not each.is_saveable]
 
     def _report(self):
-        app, live, unsaveable = self.app, len(self.sessions), len(self._unsaveable())
+        app, live, unsaveable = (
+            self.app,
+            len(self.sessions) + self.test_sessions,
+            len(self._unsaveable()),
+        )
         report = f"loaded {self._loaded}\nlive {live}\nexpired {self._expired}\n"
         if app.hides_sessions:
             report = "hidden the app has its own session repository\n"
@@ -97,6 +147,8 @@ class Jvm:
             saves = str(app.saves_sessions).lower()
             report = f"{self._loaded} {live} {self._expired} {unsaveable} {saves}\n"
         elif app.saves_sessions:
-            report += f"unsaveable {unsaveable}\n"
+            report += f"unsaveable {unsaveable}\nvisitors {len(self.sessions)}\n"
+            report += "stays of its state\n" if unsaveable or app.keeps_tokens else "handover 1\n"
         if path := self._variables.get("SLOT_REPORT"):
+            self._files.remove(path)
             self._files.write(path, report)

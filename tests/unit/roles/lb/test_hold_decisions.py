@@ -33,8 +33,10 @@ def held_seconds(slot, closed=(), alive=(), first=0):
 
 
 @pytest.mark.parametrize("held_by", ["", "run"])
-def test_reads_the_lines_that_a_run_writes(held_by):
-    fields = ("id", "[::1]:8080", "sticky", "draining", 5, held_by)
+@pytest.mark.parametrize("families", [(), ("a", "b")])
+def test_reads_the_lines_that_a_run_writes(held_by, families):
+    fields = ("id", "[::1]:8080", "sticky", "draining", 5, held_by, families)
+    assert written.Backend.parse(str(written.Backend(*fields))) == written.Backend(*fields)
     assert backends_in(f"# Backend: {written.Backend(*fields)}\n# Servers\n") == [fields]
 
 
@@ -129,3 +131,9 @@ def test_next_group_waits_until_the_backend_has_emptied_its_queue():
     closed = {f"127.0.0.1:{unused_port()}"}
     assert queues.with_room(closed) and queues.with_room(closed)
     queues.with_room(set())
+
+
+def test_old_worker_that_asks_for_a_stopped_slot_gets_the_one_with_its_sessions():
+    backends = [backend("other"), backend("abc2")._replace(families=("abc",))]
+    moment = Moment(0, lambda _: True, lambda _: False)
+    assert address_for(Question("abc1", has_failed=True), backends, (), moment) == "abc2"

@@ -74,3 +74,21 @@ def test_asset_while_a_server_is_dead(tmp_path, dead, status):
         site.apps[0].lacks = "/"
         site.stop(dead)
         assert client.get("/assets/a", headers=ON_FIRST).status_code == status
+
+
+@pytest.mark.parametrize("state", ["draining", "standby"])
+def test_asset_of_the_previous_release_is_served_without_cookies(tmp_path, state):
+    with edge(tmp_path, "cookie", asset_paths=["/assets/"]) as site, visitor(site) as client:
+        site.load({}, {"state": state})
+        site.apps[0].lacks = "/assets/old"
+        assert client.get("/assets/old").json()["server"] == "app2"
+        assert {client.get("/").json()["server"] for _ in range(4)} == {"app1"}
+
+
+@pytest.mark.parametrize("cookie", ["JSESSIONID=1.{}", "image_studio_server={}"])
+def test_id_of_a_stopped_slot_leads_to_the_one_that_has_its_sessions(tmp_path, cookie):
+    with edge(tmp_path, "cookie", sticky_by="cookie") as site, visitor(site) as client:
+        site.load({}, {"families": ("000000",)})
+        for slot, server in (("000000beef", "app2"), (FIRST, "app1")):
+            headers = {"Cookie": cookie.format(slot)}
+            assert {client.get("/", headers=headers).json()["server"] for _ in range(4)} == {server}

@@ -4,11 +4,13 @@ from contextlib import suppress
 from dataclasses import replace
 
 from roles.agent.limits import LATEST_RESTART
+from session_cluster.rollout.goals import recovery_goal
 from session_cluster.rollout.observing import slot_of
 from session_cluster.rollout.planner import plan_rollout
 from session_cluster.rollout.servers import could_drain_instead
 from session_cluster.rollout.site import AFTER_LINGER, Goal, Server, Site
 from tests.unit.doubles.running_site import RunningSite
+from tests.unit.doubles.tomcat import App
 
 LINGER = 1800
 PORTS = (8080, 18080)
@@ -26,11 +28,14 @@ def _present(backends):
 class Model(RunningSite):
     """`servers` has each one's obstacle or drawback for a second JVM, by its name."""
 
-    def __init__(self, servers, lbs=1, batch=1):
+    def __init__(self, servers, lbs=1, batch=1, lingers=False):
         super().__init__(lbs)
+        self.lingers = lingers
         self.objections, self.batch, self.history = servers, batch, []
         # An event, and after how many changes it happens.
         self.fuse = None
+        # An event in the next watch, which gets the watched slot.
+        self.in_watch = None
         for name in servers:
             self.add_host(name)
 
@@ -58,14 +63,24 @@ class Model(RunningSite):
 
     def _has_reason_to_lose(self, goal):
         is_saveable = all(each.is_saveable for each in self.in_memory())
-        # A swap needs a slot for Redis, and both may have sessions in memory.
+        # A swap needs a second slot for Redis, which only a handover can free.
         is_swap = any(store == "clustered" for _, store in goal.revisions.values())
-        return goal.draining == "stop" or is_swap or not is_saveable
+        is_stuck = (
+            any("obstacle" in each for each in self.objections.values())
+            or any(unit.jvm and unit.jvm.app.keeps_tokens for _, unit in self.units())
+            or self.recovering
+            or goal.staying
+        )
+        return goal.draining == "stop" or (is_swap and is_stuck) or not is_saveable
 
     def _act(self, action, slot, can_drain=False):
         """Return whether an action, or a check from the control machine, succeeds."""
         host, facts = self.hosts[slot.server], self.facts[slot.server]
         unit = host.systemd.slots[slot.name]
+        if action == "watch" and self.in_watch:
+            event, self.in_watch = self.in_watch, None
+            self.arrive()
+            event(slot)
         if action in ("check", "recheck", "watch"):
             return bool(unit.jvm and unit.jvm.listens) or action == "recheck"
         if action == "accept":
@@ -87,6 +102,21 @@ class Model(RunningSite):
             self.unchecked.discard(unit.jvm)
         return has_succeeded
 
+    def _allow(self, losses, goal):
+        lost = sum(n or 0 for where, n in losses.items() if where != "in Redis")
+        assert not lost or self._has_reason_to_lose(goal), "the plan gives up sessions"
+        self.spare += lost
+        self.doomed |= losses.keys()
+
+    def _share(self, slots):
+        """Return the slots that keep their sessions."""
+        staying = set()
+        for slot in slots:
+            if not self._act("share", slot):
+                staying.add(str(slot))
+            self._changed()
+        return staying
+
     def _carry_out(self, goal, fails_on=()):
         def timed(each):
             return replace(each, until=linger_ends) if each.until == AFTER_LINGER else each
@@ -96,11 +126,24 @@ class Model(RunningSite):
             for slot in unfinished:
                 self._act("revert", slot)
             plan = plan_rollout(site := self.site(), goal)
-        is_exact, failing = not (self.fuse or self.recovering), "watch" if goal.watches else "check"
-        self.spare = sum(n or 0 for where, n in plan.losses.items() if where != "in Redis")
-        assert not self.spare or self._has_reason_to_lose(goal), "the plan gives up sessions"
-        self.doomed |= plan.losses.keys()
-        for step in plan.steps:
+        is_exact, failing = (
+            not (self.fuse or self.in_watch or self.recovering),
+            "watch" if goal.watches else "check",
+        )
+        self.spare, done = 0, 0
+        self._allow(plan.losses, goal)
+        while done < len(plan.steps):
+            step, done = plan.steps[done], done + 1
+            if step.action == "share":
+                if staying := self._share(step.slots):
+                    goal = replace(goal, staying=goal.staying | staying)
+                    before, plan = plan, plan_rollout(site, goal)
+                    assert plan.steps[: done - 1] == before.steps[: done - 1]
+                    done -= len(staying) == len(step.slots)
+                    more = {at: n for at, n in plan.losses.items() if at not in before.losses}
+                    self._allow(more, goal)
+                    is_exact = False
+                continue
             if step.action == "route":
                 linger_ends = self.clock.now() + LINGER
                 for lb in self.lbs:
@@ -129,32 +172,38 @@ class Model(RunningSite):
 
     def _run(self, goal, fails_on):
         before = self._active()
-        is_disturbed = any((self.fuse, self.recovering, fails_on, not goal.revisions))
+        is_disturbed = any(
+            (self.fuse, self.in_watch, self.recovering, fails_on, not goal.revisions)
+        )
         began, ends = self.clock.now(), {each.until for each in self.lbs[0].backends}
         if self._carry_out(goal, fails_on):
             # Unless a JVM has crashed or a `linger` has ended meanwhile, nothing is left to do.
             is_disturbed |= any(began - LATEST_RESTART <= end <= self.clock.now() for end in ends)
-            routes = {_present(step.backends) for step in self.plan(goal).steps}
+            # A rollback would try a handover again.
+            again = self.plan(replace(goal, draining="keep"))
+            routes = {_present(step.backends) for step in again.steps}
             assert is_disturbed or routes == {_present(self.lbs[0].backends)}
             return True
         assert is_disturbed, "the run does not complete"
         active = self._active()
         back = {name: old for name, old in before.items() if old != active.get(name)}
-        self._carry_out(Goal(goal.run, goal.ports, back, "move" if back else "keep"))
+        self._carry_out(recovery_goal(replace(goal, suspends="", resumes=""), back))
         return False
 
     def run(self, revision=None, fails_on=(), then=None, **options):
         """Carry out a run and its recovery; return whether it has succeeded."""
         revisions = dict.fromkeys(self.inventory, revision) if revision else {}
         goal = Goal(f"run{next(self.numbers)}", PORTS, revisions, batch=self.batch, **options)
-        has_succeeded = False
+        goal, has_succeeded = replace(goal, lingers=self.lingers), False
         with suppress(KilledError), self.locked(goal.run):
             has_succeeded = self._run(goal, fails_on) and (not then or then(goal))
         self.fuse, self.spare, self.given_up = None, 0, set(self.doomed)
         return has_succeeded
 
-    def deploy(self, store, fails_on=(), watches=False, migrates=""):
+    def deploy(self, store, fails_on=(), watches=False, migrates="", **behaviour):
         revision = (f"r{next(self.numbers)}", store)
+        for host in self.hosts.values() if behaviour else ():
+            host.systemd.apps[revision[0]] = App(**behaviour)
         if self.run(revision, fails_on, watches=watches, migrates=migrates):
             self.history.append(revision)
         return revision[0]
@@ -173,6 +222,10 @@ class Model(RunningSite):
 
     def kill(self):
         raise KilledError
+
+    def crash(self, slot):
+        with self.accident(slot.server):
+            self.hosts[slot.server].systemd.slots[slot.name].crash()
 
     def cut_power(self, name, changes):
         """Let a server reboot after this many changes of its files; that also ends the run."""

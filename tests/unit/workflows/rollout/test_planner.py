@@ -8,8 +8,8 @@ from tests.unit.doubles.examples import cluster
 from tests.unit.workflows.rollout.model import LINGER, Model
 
 
-def site_after(*stores, servers=1, **host):
-    site = Model({f"app{number}": host for number in range(1, servers + 1)})
+def site_after(*stores, servers=1, lingers=False, **host):
+    site = Model({f"app{number}": host for number in range(1, servers + 1)}, lingers=lingers)
     for store in stores:
         site.deploy(store)
         site.arrive()
@@ -17,14 +17,17 @@ def site_after(*stores, servers=1, **host):
 
 
 def plan(site, store, ports=(8080, 18080), **options):
-    return site.plan(Goal("run", ports, dict.fromkeys(site.inventory, ("new", store)), **options))
+    revisions = dict.fromkeys(site.inventory, ("new", store))
+    return site.plan(Goal("run", ports, revisions, lingers=site.lingers, **options))
 
 
 @pytest.mark.parametrize(
     ("before", "store", "host", "method", "waits", "losses"),
     [
         ("sticky", "sticky", {}, "blue-green", False, {}),
-        ("sticky sticky", "sticky", {}, "blue-green", True, {}),
+        ("sticky sticky", "sticky", {}, "blue-green", False, {}),
+        ("sticky sticky", "sticky", {"lingers": True}, "blue-green", True, {}),
+        ("sticky sticky", "clustered", {"lingers": True}, "blue-green", False, {}),
         ("clustered sticky", "sticky", {}, "in place", True, {}),
         ("clustered sticky", "clustered", {}, "blue-green", True, {}),
         ("sticky", "sticky", {"drawback": "log"}, "in place", True, {}),
@@ -128,7 +131,7 @@ def test_server_that_leaves_redis_in_place_gets_no_requests_after_a_compatible_m
 
 
 def test_breaking_migration_holds_everybody_once_and_needs_no_spare_server():
-    site = site_after("sticky", "sticky", servers=2)
+    site = site_after("sticky", "sticky", servers=2, lingers=True)
     planned = plan(site, "sticky", migrates="breaking", keep=2)
     assert all(backend.held_by for backend in planned.steps[0].backends)
     assert actions(planned)[:2] == [("suspend", 4), ("start", 1)]
@@ -141,7 +144,7 @@ def test_server_that_fails_the_journey_gets_no_new_visitors():
 
 
 def test_requests_wait_at_the_end_of_linger_also_if_a_dead_run_has_held_that_slot():
-    site = site_after("sticky", "sticky")
+    site = site_after("sticky", "sticky", lingers=True)
     site.fuse = (1, site.kill)
     site.deploy("sticky")
     assert any(each.held_by and each.state == "draining" for each in site.lbs[0].backends)

@@ -89,9 +89,9 @@ def test_memory_for_a_second_jvm_follows_the_heap_options(hosts, options, variab
 
 
 def test_host_of_a_newer_format_is_refused(hosts):
-    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "host_format 4", "kit_version 9.0"]
+    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "host_format 9", "kit_version 9.0"]
     run = hosts.run()
-    with pytest.raises(RefusedError, match=r"format 4.*install version 9\.0"):
+    with pytest.raises(RefusedError, match=r"format 9.*install version 9\.0"):
         run.found_lock(run.cluster.app[0])
 
 

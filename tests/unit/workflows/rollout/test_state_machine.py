@@ -33,10 +33,11 @@ class Rollouts(RuleBasedStateMachine):
         lbs=st.integers(1, 2),
         batch=st.integers(1, 2),
         store=STORES,
+        lingers=st.sampled_from([False, False, True]),
     )
-    def first_deploy(self, kinds, lbs, batch, store):
+    def first_deploy(self, kinds, lbs, batch, store, lingers):
         hosts = {f"app{number}": kind for number, kind in enumerate(kinds, start=1)}
-        self.site = Model(hosts, lbs, batch)
+        self.site = Model(hosts, lbs, batch, lingers)
         self.site.deploy(store)
 
     @rule(store=STORES, watches=st.booleans(), migrates=MIGRATES)
@@ -50,6 +51,25 @@ class Rollouts(RuleBasedStateMachine):
     @rule(store=STORES)
     def break_the_previous_release(self, store):
         self.site.deploy(store, ["previous"], migrates="compatible")
+
+    @rule(watches=st.booleans())
+    def deploy_a_release_that_refuses_the_handover(self, watches):
+        self.site.deploy("sticky", watches=watches, keeps_tokens=True)
+
+    @rule(crashes=st.booleans(), is_killed=st.booleans(), log_out=st.booleans())
+    def disturb_a_watch(self, crashes, is_killed, log_out):
+        def disturb(slot):
+            if log_out and (jvm := self.site.hosts[slot.server].systemd.slots[slot.name].jvm):
+                self.site.expire_sessions(jvm)
+            self.site.lbs[0].reboot()
+            if crashes:
+                self.site.crash(slot)
+            if is_killed:
+                self.site.kill()
+
+        self.site.in_watch = disturb
+        self.site.deploy("sticky", watches=True)
+        self.site.in_watch = None
 
     @rule()
     def rollback(self):
