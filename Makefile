@@ -10,6 +10,7 @@ SAMPLE_JAR := sample-app/target/sample-app.jar
 SAMPLE_JARS := $(SAMPLE_JAR) sample-app/target-boot3/sample-app.jar
 APP_JARS := $(foreach app,$(APPS),tests/apps/$(app)/target/$(app).jar)
 OLD_BOOT_JARS := $(foreach boot,2.7.18 3.1.12,tests/apps/notes/target/$(boot)/notes.jar)
+COUNTER_JARS := $(foreach boot,2.7.18 4.1.2,tests/apps/counter/target/$(boot)/counter.jar)
 # Let Python cache its bytecode: compiling takes half of a short run.
 unexport PYTHONDONTWRITEBYTECODE
 # The tests of one kind of lab.
@@ -122,6 +123,9 @@ $(foreach app,$(APPS),$(eval $(call app-jar,$(app))))
 tests/apps/notes/target/%/notes.jar: tests/apps/notes/pom.xml $(shell find tests/apps/notes/src -type f)
 	@setup/maven.sh --file $< -Dboot=$* -DskipTests package
 
+tests/apps/counter/target/%/counter.jar: tests/apps/counter/pom.xml $(shell find tests/apps/counter/src -type f)
+	@setup/maven.sh --file $< -Dboot=$* -DskipTests package
+
 define sample-jar
 $(1)/sample-app.jar: sample-app/pom.xml $$(shell find sample-app/src/main -type f)
 	@setup/sample-app.sh package $(2)
@@ -134,7 +138,7 @@ sample-app: $(SAMPLE_JARS) ## Build the sample app's JARs
 library: python ## Rebuild the committed JARs of the Java library
 	@$(PYTHON) -m setup.library
 
-jars: $(SAMPLE_JARS) $(APP_JARS) $(OLD_BOOT_JARS)
+jars: $(SAMPLE_JARS) $(APP_JARS) $(OLD_BOOT_JARS) $(COUNTER_JARS)
 
 core-jars: $(SAMPLE_JAR) tests/apps/shop/target/shop.jar
 
@@ -144,7 +148,7 @@ lab-up: set-up engine ## Start bare hosts
 lab-down: set-up ## Remove the lab's hosts
 	@$(PYTHON) -m lab down
 
-bench: set-up engine sample-app ## Run the benchmarks; BENCH="growth batches" selects parts
+bench: set-up engine sample-app $(COUNTER_JARS) ## Run the benchmarks; BENCH="growth batches" selects parts
 	@setup/packages.sh bench
 	@setup/venv.sh $(ANSIBLE) setup/requirements/ansible.txt
 	@$(PYTHON) -m bench $(BENCH)

@@ -15,6 +15,7 @@ from uuid import uuid4
 from bench import floors
 from bench.figures import Aim, Figure, Round
 from bench.measure import MeasurementError, measure_together
+from bench.pictures import upload_picture
 from bench.repeating import repeat
 from bench.site import Site, fresh_hosts, removed_afterwards
 from lab.lab import Lab
@@ -123,7 +124,8 @@ def service_figures(phases: Phases) -> list[Figure]:
             floors.wait_for_archives(site)
         held = repeat(phases, "Hold requests", ROUNDS, partial(_hold, site))
         with phases.phase("Let a slot drain, so that the supervisor runs"):
-            _deploy(site, "restarts=side_by_side")
+            upload_picture(Lab(site.topology).url, 1024)
+            _deploy(site, "restarts=side_by_side", "linger=1h")
         memory = repeat(phases, "Read the memory", ROUNDS, partial(_idle_memory, site))
     seconds, attempts = zip(*held, strict=True)
     name, unheld = f"{REQUESTS} held requests", f"not held, {RELEASED_AT_ONCE} at a time"

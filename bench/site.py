@@ -42,18 +42,22 @@ class Kit:
             raise MeasurementError(f"The swap to {profile} changed nothing.")
         return measured
 
+    def timed_lines(self, *arguments: str, script: str = "deploy.py") -> list[tuple[float, str]]:
+        """Run a script, and return each line of its output with its time."""
+        return listen(self._command("-v", script, *arguments), lab_environment(self.topology))
+
     def step_times(self, *arguments: str, script: str = "deploy.py") -> dict[str, float]:
         """Return the seconds from the command to the first "start", the "cutover" and the "end"."""
         began = monotonic()
-        lines = listen(self._command("-v", script, *arguments), lab_environment(self.topology))
+        lines = self.timed_lines(*arguments, script=script)
         times = {"end": monotonic() - began}
         for (moment, line), (following, _) in pairwise(lines):
             name = line.strip().partition(":")[0]
             if name == "- Start":
                 times.setdefault("start", moment - began)
             elif name == "- Cut over":
-                times["cutover"] = following - began
-        if "start" not in times:
+                times.setdefault("cutover", following - began)
+        if "start" not in times and script == "deploy.py":
             raise MeasurementError("The deploy started no slot, so there is nothing to measure.")
         return times
 
@@ -112,6 +116,15 @@ def fresh_hosts(topology: Topology) -> Iterator[Site]:
     _start(topology)
     with _target(topology) as target:
         yield Site(topology, target=target)
+
+
+@contextmanager
+def bare_kit(name: str, counts: Mapping[str, int]) -> Iterator[Kit]:
+    """Return bare hosts of these groups, and remove them at the end."""
+    topology = Topology(name, SUITES[0], counts, bare=ALL)
+    with removed_afterwards(name):
+        _start(topology)
+        yield Kit(topology)
 
 
 def light_kit(name: str, counts: Mapping[str, int]) -> Kit:

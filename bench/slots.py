@@ -9,6 +9,7 @@ import httpx
 from bench import floors, rounds
 from bench.figures import Aim, Figure, Round
 from bench.measure import measure_together
+from bench.pictures import upload_picture
 from bench.plain_start import plain_start
 from bench.repeating import alternating, repeat
 from bench.site import Site, bare_site
@@ -39,10 +40,13 @@ def _cutover(site: Site, is_busy: bool = False) -> float:
 
 def _rollback(site: Site) -> tuple[Round, Round]:
     """Measure until the bad release gets no more requests, and until the end."""
-    _cutover(site)
+    # Only `linger` and a visitor keep the previous release running.
+    upload_picture(Lab(site.topology).url, 1024)
+    site.deploy(*ALONE, "--data=linger=1h", f"--data=release_label=r{uuid4().hex[:6]}")
+    floors.wait_for_archives(site)
     times = site.step_times(*ALONE, script="rollback.py")
     no_op = site.deploy(*ALONE)[0].seconds
-    return Round(times["start"], no_op), Round(times["end"], no_op)
+    return Round(times["cutover"], no_op), Round(times["end"], no_op)
 
 
 def _hold(site: Site) -> Round:

@@ -9,7 +9,9 @@ from bench.against_ansible import four_hosts_figures, twelve_hosts_figures
 from bench.edge import edge_figures, second_hop_figures
 from bench.figures import Aim, Figure, Round
 from bench.growth import growth_figures
+from bench.handover import handover_figures
 from bench.host_services import service_figures
+from bench.library import library_figures
 from bench.many_servers import many_servers_figures
 from bench.new_release import release_figures
 from bench.profiles import profile_figures
@@ -109,6 +111,8 @@ PARTS: Mapping[str, Callable[[Phases], list[Figure]]] = {
     "release": release_figures,
     "rehearsal": rehearsal_figures,
     "slots": slot_figures,
+    "handover": handover_figures,
+    "library": library_figures,
     "services": service_figures,
     "watch": watch_figures,
     "growth": growth_figures,

@@ -1,0 +1,77 @@
+"""Measures what the Java library costs between releases, with two JVMs on this machine."""
+
+import os
+import re
+import signal
+import subprocess
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from tempfile import TemporaryDirectory
+
+from bench.figures import Aim, Figure, Round
+from bench.load import load
+from bench.measure import MeasurementError
+from bench.repeating import alternating, repeat
+from lab.counting import User, counter_jar
+from lab.phases import Phases
+from setup.library import COMMITTED
+
+# Two JVMs with the same code differ by some percent, so there are several pairs.
+PAIRS, ROUNDS, SECONDS, WARM_UP_SECONDS = 3, 10, 1, 5
+SESSIONS, CONNECTIONS = 200, 8
+PAGE = "/ballast?bytes=10240"
+IN_MEMORY = (
+    "org.springframework.boot.session.data.redis.autoconfigure.SessionDataRedisAutoConfiguration"
+)
+
+
+@contextmanager
+def _app(variables: Mapping[str, str]) -> Iterator[Callable[[], float]]:
+    """Start the app; provide a function that measures its responses per second."""
+    command = ["java", "-XX:TieredStopAtLevel=1", "-jar", str(counter_jar("4")), "--server.port=0"]
+    command += ["--server.address=127.0.0.1", f"--spring.autoconfigure.exclude={IN_MEMORY}"]
+    environment = {**os.environ, **variables}
+    with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as app:
+        try:
+            lines = (re.search(r"started on port (\d+)", line) for line in app.stdout or ())
+            if not (started := next(filter(None, lines), None)):
+                raise MeasurementError(f"The app did not start: {' '.join(command)}")
+            users = [User(f"127.0.0.1:{started[1]}").log_in() for _ in range(SESSIONS)]
+            for user in users:
+                user.ask("GET", PAGE)
+            url, cookie = f"http://{users[0].address}{PAGE}", users[0].cookie
+            load(url, cookie, CONNECTIONS, WARM_UP_SECONDS)
+
+            def measure() -> float:
+                app.send_signal(signal.SIGCONT)
+                loaded = load(url, cookie, CONNECTIONS, SECONDS)
+                # Its background work must not slow the other JVM down.
+                app.send_signal(signal.SIGSTOP)
+                return loaded.per_second
+
+            yield measure
+        finally:
+            app.kill()
+
+
+def _pair() -> list[Round]:
+    with TemporaryDirectory() as folder:
+        slot = {
+            "JDK_JAVA_OPTIONS": f"-javaagent:{COMMITTED}/loader.jar",
+            "SLOT_ID": "0123456789",
+            "SLOT_REPORT": f"{folder}/report",
+            "SLOT_HANDOVER": f"{folder}/order",
+            "SLOT_SHARED": folder,
+            "SERVER_SERVLET_SESSION_STOREDIR": folder,
+        }
+        with _app(slot) as with_library, _app({}) as without:
+            if not os.path.exists(slot["SLOT_REPORT"]):
+                raise MeasurementError("The app has not loaded the library.")
+            measure = alternating(with_library, without)
+            return [measure() for _ in range(ROUNDS)]
+
+
+def library_figures(phases: Phases) -> list[Figure]:
+    rounds = [each for pair in repeat(phases, "Compare two JVMs", PAIRS, _pair) for each in pair]
+    aim = Aim(0.98, "ratio", at_least=True)
+    return [Figure("Responses with the library", "answers/s", "without it", rounds, aim)]

@@ -1,0 +1,133 @@
+"""Visitors of tests/apps/counter, who log in and count up with parallel requests."""
+
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from http.client import HTTPConnection, HTTPException
+from itertools import count
+from pathlib import Path
+from threading import Event, Thread
+from time import monotonic
+
+from lab.topology import PROJECT
+
+JOURNEY = [
+    {"post": "/login", "form": {"username": "{unique}", "password": "secret"}},
+    {"get": "/", "shows": "{unique}"},
+]
+PAUSE_SECONDS, PATIENCE_SECONDS = 1, 300
+_numbers = count()
+
+
+def counter_jar(boot: str) -> Path:
+    (jar,) = PROJECT.glob(f"tests/apps/counter/target/{boot}.*/counter.jar")
+    return jar
+
+
+def counter_data(boot: str) -> tuple[str, ...]:
+    """Return the settings that deploy the app, and spread visitors of one address."""
+    app = (f"app_jar={counter_jar(boot)}", f"journey={json.dumps(JOURNEY)}")
+    return *app, "session_profile=sticky", "sticky_by=cookie", "readiness_timeout=280"
+
+
+@dataclass
+class User:
+    """A client that keeps only the session cookie; `counts` are the confirmed values."""
+
+    address: str
+    name: str = field(default_factory=lambda: f"user{next(_numbers)}")
+    cookie: str = ""
+    counts: list[int] = field(default_factory=list)
+    edition: str = ""
+    is_lost: bool = False
+
+    def ask(self, method: str, path: str, form: str = "") -> str:
+        """Return a page; raises OSError or HTTPException. httpx would need too much CPU time."""
+        connection = HTTPConnection(self.address, timeout=PATIENCE_SECONDS)
+        headers = {"Cookie": self.cookie, "Content-Type": "application/x-www-form-urlencoded"}
+        try:
+            connection.request(method, path, form, headers)
+            response = connection.getresponse()
+            if response.status >= 400:
+                raise HTTPException(f"status {response.status}")
+            for cookie in response.headers.get_all("Set-Cookie", []):
+                if "SESSION" in cookie and not self.cookie:
+                    self.cookie = cookie.partition(";")[0]
+            return response.read().decode()
+        finally:
+            connection.close()
+
+    def log_in(self) -> "User":
+        self.ask("POST", "/login", f"username={self.name}&password=secret")
+        return self
+
+    def is_logged_in(self) -> bool:
+        return self.ask("GET", "/") == f"Hello {self.name}"
+
+    def count_up(self) -> None:
+        number, _, self.edition = self.ask("POST", "/count").partition(" ")
+        if number.isdigit():
+            self.counts.append(int(number))
+        else:
+            self.is_lost = True
+
+
+class Counting:
+    """Users who count until `stop`. `failures` has each failed request's start, end and error."""
+
+    def __init__(self, address: str) -> None:
+        self.address, self.users = address, list[User]()
+        self.waits, self.failures = list[float](), list[tuple[float, float, str]]()
+        self._threads, self._is_over = list[Thread](), Event()
+
+    def __str__(self) -> str:
+        return (
+            f"{len(self.users)} visitors, {len(self.waits)} requests, {len(self.failures)} failed, "
+            f"{self.lost_sessions} sessions lost, {self.lost_updates} updates lost, "
+            f"longest wait {max(self.waits, default=0):.2f} s"
+        )
+
+    @property
+    def lost_sessions(self) -> int:
+        return sum(user.is_lost for user in self.users)
+
+    @property
+    def lost_updates(self) -> int:
+        """After a lost update, a user gets a value for the second time."""
+        return sum(len(each) - len(set(each)) for each in (u.counts[:] for u in self.users))
+
+    def join(self, users: int, parallel: int) -> None:
+        for number in range(users):
+            self.users.append(User(self.address).log_in())
+            for _ in range(parallel):
+                offset = PAUSE_SECONDS * number / users
+                self._threads.append(Thread(target=self._stay, args=(self.users[-1], offset)))
+                self._threads[-1].start()
+
+    def stop(self) -> None:
+        self._is_over.set()
+        for thread in self._threads:
+            thread.join()
+
+    def _stay(self, user: User, offset: float) -> None:
+        is_last = False
+        while not is_last:
+            # A user's requests begin at the same moment.
+            is_last = self._is_over.wait((offset - monotonic()) % PAUSE_SECONDS)
+            began = monotonic()
+            try:
+                user.count_up()
+            except (OSError, HTTPException) as error:
+                self.failures.append((began, monotonic(), repr(error)))
+            self.waits.append(monotonic() - began)
+
+
+@contextmanager
+def counting(address: str, users: int, parallel: int = 2) -> Iterator[Counting]:
+    visitors = Counting(address)
+    try:
+        visitors.join(users, parallel)
+        yield visitors
+    finally:
+        visitors.stop()

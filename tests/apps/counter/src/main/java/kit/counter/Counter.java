@@ -1,0 +1,92 @@
+package kit.counter;
+
+import static org.springframework.web.context.request.RequestAttributes.SCOPE_SESSION;
+
+import java.io.Serializable;
+import java.security.Principal;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.context.annotation.Bean;
+import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.core.userdetails.User;
+import org.springframework.security.core.userdetails.UserDetailsService;
+import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.context.request.WebRequest;
+
+/** Anybody can log in, once at a time, and count up in the session. It names no servlet type, to suit every Boot. */
+@SpringBootApplication
+@RestController
+public class Counter {
+
+    private final AtomicInteger requests = new AtomicInteger();
+
+    @Value("${edition:first}")
+    private String edition;
+
+    @Value("${crash.after:0}")
+    private int crashAfter;
+
+    public static void main(String[] arguments) {
+        SpringApplication.run(Counter.class, arguments);
+    }
+
+    @Bean
+    UserDetailsService users() {
+        return name -> User.withUsername(name).password("{noop}secret").roles("VISITOR").build();
+    }
+
+    @Bean
+    SecurityFilterChain security(HttpSecurity http) throws Exception {
+        return http.csrf(csrf -> csrf.disable())
+                .formLogin(login -> login.defaultSuccessUrl("/", true))
+                .sessionManagement(sessions -> sessions.maximumSessions(1).expiredUrl("/"))
+                .build();
+    }
+
+    @GetMapping("/")
+    String home(Principal user) {
+        return user == null ? "nobody" : "Hello " + user.getName();
+    }
+
+    @PostMapping("/count")
+    String count(Principal user, WebRequest request) {
+        if (user == null) {
+            return "nobody";
+        }
+        if (requests.incrementAndGet() == crashAfter) {
+            Runtime.getRuntime().halt(3);
+        }
+        synchronized (request.getSessionMutex()) {
+            Tally found = (Tally) request.getAttribute("tally", SCOPE_SESSION);
+            Tally tally = found == null ? new Tally() : found;
+            tally.count++;
+            request.setAttribute("tally", tally, SCOPE_SESSION);
+            return tally.count + " " + edition;
+        }
+    }
+
+    /** Gives the session this many bytes, unless it has some; returns their number. */
+    @GetMapping("/ballast")
+    int ballast(@RequestParam("bytes") int bytes, WebRequest request) {
+        byte[] ballast = (byte[]) request.getAttribute("ballast", SCOPE_SESSION);
+        if (ballast == null) {
+            ballast = new byte[bytes];
+            ThreadLocalRandom.current().nextBytes(ballast);
+            request.setAttribute("ballast", ballast, SCOPE_SESSION);
+        }
+        return ballast.length;
+    }
+}
+
+class Tally implements Serializable {
+    private static final long serialVersionUID = 1;
+
+    int count;
+}
