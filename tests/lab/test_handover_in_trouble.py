@@ -30,10 +30,11 @@ def assert_next_login_displaces(user):
     assert again.is_logged_in() and not user.is_logged_in()
 
 
-def test_slot_with_only_test_visitors_does_not_drain(rig):
+def test_draining_slot_with_only_test_visitors_is_free_for_the_next_release(rig):
     rig.verify_well(*APP)
-    rig.deploy_well(*APP, *edition("a"), "linger=1h")
-    wait_until(lambda: list(rig.slots()) == ["active"])
+    rig.deploy_well(*APP, *edition("first"), "linger=1h")
+    output = rig.deploy_well(*APP, *edition("a"), "linger=1h").output
+    assert "Requests for " not in output and ", 0 lost." in output, output
 
 
 def test_killed_run_a_crash_and_a_reboot_of_the_load_balancer_lose_nothing(rig):

@@ -109,8 +109,9 @@ def test_releases_on_one_vm_of_1_gb_keep_requests_and_sessions(kit, rig):
     run(kit, "drain -y", STICKY, "allow_session_loss=true")
     with regulars(rig):
         run(kit, "deploy -y", STICKY, "release_label=small")
-        # Now there is no room for a handover.
-        rig.run("app1", "head -c 200M /dev/zero >>/run/system")
+        # Leave 200 MB, which is no room for a handover.
+        spare = "awk '/MemAvailable/ { print $2 - 200 * 1024 }' /proc/meminfo"
+        rig.run("app1", f"head -c $({spare})K /dev/zero >>/run/system")
         output = run(kit, "rollback -y", STICKY)
     assert "MB of memory are needed" in output, output
     rig.run("app1", "rm /run/system")

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from roles.agent.machine.commands import Commands
 
-# Marks the kit's own requests, whose sessions keep no slot running.
+# Marks the kit's own requests, whose sessions don't keep a release from using a slot.
 TEST_HEADER = "Session-Cluster-Test"
 # Pretends that the visitor uses TLS, so that an app that redirects http to https answers too.
 CURL = (

@@ -7,7 +7,7 @@ from roles.agent.deploy_lock import has_live_run, is_alive
 from roles.agent.limits import EARLIEST_RESTART, LATEST_RESTART, LEAST_MB, NO_STOP_SECONDS
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import changes, handover
-from roles.agent.slots.counts import Counts, count_sessions, is_vacant
+from roles.agent.slots.counts import Counts, count_sessions
 from roles.agent.slots.installing import install_slot
 from roles.agent.slots.readiness import Checks, await_readiness
 from roles.agent.slots.saved_sessions import outcome, saved_count
@@ -57,7 +57,6 @@ class Supervisor(NamedTuple):
         other, is_shared = read_other(files, slot), handover.is_shared(files, slot)
         is_unused = is_shared or is_standby(files, slot)
         has_run = has_live_run(machine, slot.layout.lock_file)
-        is_empty = has_no_session(counts, is_idle) or is_vacant(machine, slot, counts)
         if self._is_short_of_memory() and not is_suspended(files, other):
             self._stop(slot, "stops, because the host is short of memory")
             if not is_unused:
@@ -71,7 +70,7 @@ class Supervisor(NamedTuple):
             if not has_run or is_alive(machine, slot.layout.lock_file, slot.record.drained_by):
                 self._move_to_active_revision(slot, counts)
         # A run may want the slot back.
-        elif abs(late) > NO_STOP_SECONDS and not has_run and is_empty:
+        elif abs(late) > NO_STOP_SECONDS and not has_run and has_no_session(counts, is_idle):
             self._stop(slot, "has no sessions left, and stops")
 
     def _move_to_active_revision(self, slot: Slot, counts: Counts) -> None:

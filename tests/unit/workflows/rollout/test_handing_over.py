@@ -95,7 +95,6 @@ def test_slot_without_real_visitors_is_free_after_a_swap(before, after):
     site.deploy(before)
     jvms(site)[0].test_sessions = 2
     site.deploy(after)
-    with site.locked("next"):
-        site.wait(2)
-        planned = plan(site, after)
+    site.wait(2)
+    planned = plan(site, after)
     assert (list(planned.methods), planned.held, planned.losses) == (["blue-green"], [], {})
