@@ -38,6 +38,8 @@ class Record:
     # The sessions that each restart, stop or crash has ended; None is an unknown number.
     lost_sessions: list[int | None] = field(default_factory=list)
     lost_by_candidate: dict[str, int | None] = field(default_factory=dict)
+    # The JVMs that the run has stopped for good, by server and process. Its facts still list them.
+    stopped: set[tuple[str, int]] = field(default_factory=set)
     # Whether a release has been started, and what became of each migration, by host and name.
     started: bool = False
     migrations: dict[tuple[str, str], str] = field(default_factory=dict)

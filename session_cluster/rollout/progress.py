@@ -21,7 +21,10 @@ def count_lost_sessions(
 ) -> None:
     """Note the sessions that a successful action has ended."""
     lost = next((int(counts.split()[1]) for counts in output["sessions"]), None)
-    has_run = before.listens or before.is_suspended
+    jvm = (slot.server, before.process)
+    has_run = (before.listens and jvm not in record.stopped) or before.is_suspended
+    if action == "stop":
+        record.stopped.add(jvm)
     had_sessions = before.store == "sticky" and has_run and before.sessions != 0
     if lost is None and not had_sessions:
         lost = 0

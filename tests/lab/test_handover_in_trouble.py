@@ -79,7 +79,8 @@ def test_swaps_after_a_release_with_linger_and_a_restart_in_place_end_no_session
     app, idle = (*APP, "linger=1h", "firewall=on"), User(rig.address("lb1")).log_in()
     with counting(idle.address, users=4) as visitors:
         for more in (edition("d"), ["session_profile=clustered"], edition("d")):
-            assert "0 sessions lost." in rig.deploy_well(*app, *more).output
+            output = rig.deploy_well(*app, *more).output
+            assert "0 sessions lost." in output and ", 0 lost." in output, output
             assert "draining" in rig.slots()
             visitors.join(users=2, parallel=1)
         in_place = (*app, *edition("e"), "restarts=in_place")

@@ -25,3 +25,10 @@ def test_sessions_without_a_count_are_an_unknown_loss(actions, before, lost):
     for action in actions:
         count_lost_sessions(record, action, Slot("app1", "blue"), before, defaultdict(list))
     assert record.lost_sessions == [lost]
+
+
+def test_start_in_a_slot_that_the_run_has_freed_loses_nothing():
+    record, before = Record(), SlotFacts(store="sticky", listens=True, process=7, sessions=3)
+    for action, counts in (("stop", ["3 0"]), ("start", []), ("accept", [])):
+        count_lost_sessions(record, action, Slot("app1", "blue"), before, {"sessions": counts})
+    assert record.lost_sessions == [0, 0]
