@@ -12,6 +12,8 @@ from time import monotonic
 
 from lab.topology import PROJECT
 
+# As in the Makefile. `make test` collects the tests without building these JARs.
+BOOT_VERSIONS = {"2.7": "2.7.18", "4": "4.1.2"}
 JOURNEY = [
     {"post": "/login", "form": {"username": "{unique}", "password": "secret"}},
     {"get": "/", "shows": "{unique}"},
@@ -21,8 +23,7 @@ _numbers = count()
 
 
 def counter_jar(boot: str) -> Path:
-    (jar,) = PROJECT.glob(f"tests/apps/counter/target/{boot}.*/counter.jar")
-    return jar
+    return PROJECT / f"tests/apps/counter/target/{BOOT_VERSIONS[boot]}/counter.jar"
 
 
 def counter_data(boot: str) -> tuple[str, ...]:
