@@ -5,12 +5,12 @@ from collections.abc import Iterable, Iterator
 from lab.errors import LabError
 from tests.lab.rig import APP, Rig
 
-LINES = 15
+LINES = 30
 WIDTH = 300
 LOGS = {
     "lb": "cat /var/log/nginx/*error.log",
     "app": f"journalctl -q -o cat -u {APP} | grep -E ' (WARN|ERROR) |Exception'",
-    "redis": "cat /var/log/redis/redis-*.log",
+    "redis": f"tail -qn {LINES // 2} /var/log/redis/redis-*.log",
 }
 
 

@@ -88,13 +88,12 @@ class RedisHosts:
         sentinels = [self.ask(host, "-p", "26379", "info", "sentinel") for host in hosts]
         agreed = {self.rig.run(host, PRIMARY).strip() for host in hosts}
         replicas = self.ask(primary, "info", "replication").count("state=online")
+        # Sentinels learn of replicas only every ten seconds.
+        known = f"slaves={len(hosts) - 1},sentinels={len(hosts)}"
         return (
             agreed == {self.rig.address(primary)}
             and replicas == len(hosts) - 1
-            and all(
-                "sentinel_tilt:0" in info and f"sentinels={len(hosts)}" in info
-                for info in sentinels
-            )
+            and all("sentinel_tilt:0" in info and known in info for info in sentinels)
         )
 
     @retry(
