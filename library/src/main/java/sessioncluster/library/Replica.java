@@ -20,7 +20,7 @@ import org.springframework.util.ReflectionUtils;
 final class Replica {
 
     interface Writer {
-        void write(byte[] content) throws IOException;
+        void write(Snapshot content) throws IOException;
     }
 
     // Travels like an attribute.
@@ -78,7 +78,7 @@ final class Replica {
                 next.values.put(name, values.get(name));
             }
         });
-        file.write(next.toBytes());
+        file.write(next);
         agreeWith(next, current);
         return true;
     }
@@ -145,6 +145,11 @@ final class Replica {
     private Map<String, Long> checksumsOf(Map<String, Object> values) {
         Map<String, Long> found = new HashMap<>();
         values.forEach((name, value) -> {
+            if (TIMEOUT.equals(name)) {
+                // Every session has it, and a trial would cost as much as that of a small attribute.
+                found.put(name, Integer.toUnsignedLong((Integer) value));
+                return;
+            }
             Trial trial = new Trial();
             Trial.Result result = trial.of(value);
             if (result == Trial.Result.CHANGING) {

@@ -1,6 +1,7 @@
 package sessioncluster.library;
 
 import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.File;
 import java.io.FileInputStream;
@@ -98,10 +99,10 @@ final class SessionFolder {
     }
 
     /** A reader gets the old content or the new one, also after a crash of this JVM. */
-    void write(String id, byte[] content, long accessed) throws IOException {
+    void write(String id, Snapshot content, long accessed) throws IOException {
         File next = file(id, "." + writer);
-        try (OutputStream file = new FileOutputStream(next)) {
-            file.write(content);
+        try (OutputStream file = new BufferedOutputStream(new FileOutputStream(next))) {
+            content.write(file);
         }
         next.setLastModified(accessed);
         Files.move(next.toPath(), file(id, "").toPath(), StandardCopyOption.ATOMIC_MOVE);

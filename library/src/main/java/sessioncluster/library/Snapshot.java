@@ -1,6 +1,5 @@
 package sessioncluster.library;
 
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -8,6 +7,7 @@ import java.io.InputStream;
 import java.io.InvalidClassException;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
+import java.io.OutputStream;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -48,12 +48,11 @@ final class Snapshot {
         return snapshot;
     }
 
-    byte[] toBytes() throws IOException {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        DataOutputStream head = new DataOutputStream(bytes);
+    void write(OutputStream file) throws IOException {
+        DataOutputStream head = new DataOutputStream(file);
         head.writeLong(version);
         head.writeLong(created);
-        try (ObjectOutputStream stream = new ObjectOutputStream(bytes)) {
+        try (ObjectOutputStream stream = new ObjectOutputStream(file)) {
             stream.writeInt(stamps.size());
             for (Map.Entry<String, Long> stamp : stamps.entrySet()) {
                 Object value = values.get(stamp.getKey());
@@ -63,7 +62,6 @@ final class Snapshot {
                 stream.writeObject(value);
             }
         }
-        return bytes.toByteArray();
     }
 
     private void readAttribute(ObjectInputStream stream) throws IOException {

@@ -8,7 +8,7 @@ import org.apache.catalina.Session;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardSession;
 
-/** Tells real visitors from the kit's test visitors, whose sessions keep no slot running and don't move. */
+/** Tells real visitors from the kit's test visitors, whose sessions don't move, and keep no run from using the slot. */
 final class Visitors {
 
     static final String TEST_HEADER = "Session-Cluster-Test";
