@@ -2,22 +2,24 @@
 
 import os
 import re
-import signal
 import subprocess
 from collections.abc import Callable, Iterator, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from operator import call
+from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from bench.figures import Aim, Figure, Round
 from bench.load import load
 from bench.measure import MeasurementError
-from bench.repeating import alternating, repeat
+from bench.repeating import repeat
 from lab.counting import User, counter_jar
 from lab.phases import Phases
 from setup.library import COMMITTED
 
 # Two JVMs with the same code differ by some percent, so there are several pairs.
-PAIRS, ROUNDS, SECONDS, WARM_UP_SECONDS = 3, 10, 1, 5
+PAIRS, ROUNDS, SECONDS, WARM_UP_SECONDS = 5, 3, 5, 5
 SESSIONS, CONNECTIONS = 200, 8
 PAGE = "/ballast?bytes=10240"
 IN_MEMORY = (
@@ -25,9 +27,14 @@ IN_MEMORY = (
 )
 
 
+def _processor_seconds(process: int) -> float:
+    user, system = Path(f"/proc/{process}/stat").read_text().split()[13:15]
+    return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
+
+
 @contextmanager
 def _app(variables: Mapping[str, str]) -> Iterator[Callable[[], float]]:
-    """Start the app; provide a function that measures its responses per second."""
+    """Start the app; provide a function that measures its responses per processor second."""
     command = ["java", "-XX:TieredStopAtLevel=1", "-jar", str(counter_jar("4")), "--server.port=0"]
     command += ["--server.address=127.0.0.1", f"--spring.autoconfigure.exclude={IN_MEMORY}"]
     environment = {**os.environ, **variables}
@@ -43,11 +50,9 @@ def _app(variables: Mapping[str, str]) -> Iterator[Callable[[], float]]:
             load(url, cookie, CONNECTIONS, WARM_UP_SECONDS)
 
             def measure() -> float:
-                app.send_signal(signal.SIGCONT)
+                before = _processor_seconds(app.pid)
                 loaded = load(url, cookie, CONNECTIONS, SECONDS)
-                # Its background work must not slow the other JVM down.
-                app.send_signal(signal.SIGSTOP)
-                return loaded.per_second
+                return loaded.answers / (_processor_seconds(app.pid) - before)
 
             yield measure
         finally:
@@ -64,11 +69,11 @@ def _pair() -> list[Round]:
             "SLOT_SHARED": folder,
             "SERVER_SERVLET_SESSION_STOREDIR": folder,
         }
-        with _app(slot) as with_library, _app({}) as without:
+        with _app(slot) as with_library, _app({}) as without, ThreadPoolExecutor() as pool:
             if not os.path.exists(slot["SLOT_REPORT"]):
                 raise MeasurementError("The app has not loaded the library.")
-            measure = alternating(with_library, without)
-            return [measure() for _ in range(ROUNDS)]
+            # At the same time: the machine's speed changes by more than the library costs.
+            return [Round(*pool.map(call, (with_library, without))) for _ in range(ROUNDS)]
 
 
 def library_figures(phases: Phases) -> list[Figure]:
