@@ -122,6 +122,10 @@ redis_connect_timeout_ms: int | None = None
 # worse than the previous one; 0 turns that off.
 watch_seconds = 60
 
+# Paths that have worked, and now refuse visitors on purpose, such as ["/old-shop/*"]. The watch and
+# the status then accept 4xx there. They are the app's paths, and * stands for any text.
+removed_pages: list[str] = []
+
 # Time limits for updating one server, in seconds: for its open requests to finish; for systemd to
 # start the unit; for the readiness path to answer 200; for a test visitor to complete the journey;
 # for a session written by the previous release to be readable. The last two are retried until then,

@@ -41,7 +41,7 @@ class User:
     cookie: str = ""
     counts: list[int] = field(default_factory=list)
     edition: str = ""
-    is_lost: bool = False
+    lost_at: float = 0
 
     def ask(self, method: str, path: str, form: str = "") -> str:
         """Return a page; raises OSError or HTTPException. httpx would need too much CPU time."""
@@ -71,15 +71,16 @@ class User:
         if number.isdigit():
             self.counts.append(int(number))
         else:
-            self.is_lost = True
+            self.lost_at = self.lost_at or monotonic()
 
 
 class Counting:
-    """Users who count until `stop`. `failures` has each failed request's start, end and error."""
+    """Users who count until `stop`."""
 
     def __init__(self, address: str) -> None:
         self.address, self.users = address, list[User]()
-        self.waits, self.failures = list[float](), list[tuple[float, float, str]]()
+        # Each one's start, end, and error or "".
+        self.requests = list[tuple[float, float, str]]()
         self._threads, self._is_over = list[Thread](), Event()
 
     def __str__(self) -> str:
@@ -90,8 +91,16 @@ class Counting:
         )
 
     @property
+    def waits(self) -> list[float]:
+        return [ended - began for began, ended, _ in self.requests]
+
+    @property
+    def failures(self) -> list[tuple[float, float, str]]:
+        return [each for each in self.requests if each[2]]
+
+    @property
     def lost_sessions(self) -> int:
-        return sum(user.is_lost for user in self.users)
+        return sum(bool(user.lost_at) for user in self.users)
 
     @property
     def lost_updates(self) -> int:
@@ -120,8 +129,9 @@ class Counting:
             try:
                 user.count_up()
             except (OSError, HTTPException) as error:
-                self.failures.append((began, monotonic(), repr(error)))
-            self.waits.append(monotonic() - began)
+                self.requests.append((began, monotonic(), repr(error)))
+            else:
+                self.requests.append((began, monotonic(), ""))
 
 
 @contextmanager

@@ -6,6 +6,7 @@ from roles.redis.paths import RedisPaths
 from session_cluster.cluster import packages
 
 COMMON = (
+    *packages.BASE_PACKAGES,
     *packages.APP_PACKAGES,
     *packages.FIREWALL_PACKAGES,
     *packages.REDIS_CLIENT_PACKAGES,

@@ -38,6 +38,8 @@ PROBE_SECONDS, UNREACHABLE_SECONDS = 0.3, 2
 RECENT_ERRORS_SECONDS = 300
 # A slot is unhealthy if it has crashed this often within this time.
 MANY_CRASHES, CRASH_SECONDS = 2, 600
+# For so long, the status mentions a JVM that has hung.
+HUNG_SECONDS = 24 * 3600
 # With less available memory, a host stops its second JVM.
 LEAST_MB = 48
 # Settings change more often than releases, so `keep_releases` doesn't limit the revisions.

@@ -104,13 +104,18 @@ class AppFacts(SystemFacts):
     healthy: str | None = text()
     revision: str | None = text()
     previous: str | None = text()
-    # An unfinished run has updated this server.
+    # An unfinished run has updated this server: when, and whether with other migrations.
     moved: bool = flag()
+    moved_at: int = number(0)
+    has_migrated: bool = flag()
     revisions: tuple[Revision, ...] = all_of("kept", _revision)
     # The revisions that have a list of their migrations.
     with_migrations: tuple[str, ...] = all_of()
     # The version of static_folder of each revision that has one.
     static_of: dict[str, str] = by_name()
+    # By revision: a Java that is gone, and the names of passwords and URLs that have changed since.
+    missing_java: dict[str, str] = by_name()
+    other_access: dict[str, str] = by_name()
     history: tuple[str, ...] = all_of()
     rolled_back: tuple[str, ...] = all_of("rolled-back")
 
@@ -146,6 +151,11 @@ class AppFacts(SystemFacts):
         """Return whether a slot runs from the files that passed its health checks."""
         is_unchanged = self.fingerprint == self.healthy and self.release in self.whole
         return slot.is_fresh and (slot.state != "active" or (is_unchanged and not self.exposed))
+
+    @property
+    def unwatched_since(self) -> int:
+        """Return when a deploy that has not ended replaced a revision here; 0 if none has."""
+        return self.moved_at if self.previous and self.previous not in self.rolled_back else 0
 
     @property
     def ready(self) -> bool:

@@ -31,11 +31,13 @@ def root_cause(log: str) -> str:
 
 
 def masked(text: str, secrets: Iterable[str]) -> str:
+    """Return a part of a log that is safe to print."""
     # A log may have the lines of a secret one by one.
     lines = {line.strip() for secret in secrets for line in secret.splitlines()}
     for secret in sorted(filter(None, lines), key=len, reverse=True):
         text = text.replace(secret, "***").replace(quote(secret), "***")
-    return text
+    # Logs quote visitors, and a terminal would obey their escape sequences.
+    return "".join(c if c.isprintable() or c in "\n\t" else ascii(c)[1:-1] for c in text)
 
 
 def log_summary(lines: Iterable[str], secrets: Iterable[str]) -> list[str]:

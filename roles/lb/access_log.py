@@ -1,45 +1,31 @@
 """Reads what visitors got from a load balancer's access log."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime
 from time import time
-from urllib.parse import unquote
 
-from roles.engine.facts import facts_in
+from roles.agent.access_log.pages import Requests
+from roles.engine.facts import all_of, facts_in, number, read_facts
 from roles.engine.member import Member
 from roles.engine.steps.run import Hosts
 
 READ_SECONDS = 15
+# About 5,000 requests, which show how pages have answered before a run.
+BASELINE_BYTES = 2 * 2**20
 # Earlier kits logged this page instead of a request that no server has answered.
 UNKNOWN_PAGE = "GET /_errors/502.html"
 
 
 @dataclass(frozen=True)
-class Requests:
-    """Similar requests in one second. Only failed and abandoned ones have their own status."""
+class OpenRequests:
+    """The output of the query open_requests."""
 
-    # A Unix time by this machine's clock.
-    time: float
-    # The slot's address and port; "-" if nginx has answered by itself.
-    upstream: str
-    status: int
-    client: str
-    method: str
-    # With a * for each ID; `example` is one of the real paths. Both are percent-encoded.
-    path: str
-    example: str
-    count: int
-    longest_seconds: float
-
-    @property
-    def has_failed(self) -> bool:
-        return self.status >= 500
-
-    @property
-    def page(self) -> str:
-        """The method and the path, as text that is safe to print."""
-        text = f"{self.method} {unquote(self.path)}"
-        return text if text.isprintable() else f"{self.method} {self.path}"
+    # The seconds for which each has waited for a server.
+    waits: tuple[float, ...] = all_of(read=float)
+    held: int = number(0)
+    # For how long nginx has run.
+    nginx_seconds: int | None = number()
 
 
 def parse_log(lines: list[str], now: float) -> tuple[list[Requests], str]:
@@ -64,15 +50,26 @@ class AccessLog:
     def __init__(self, hosts: Hosts, lb: Member, position: str) -> None:
         self.hosts, self.lb, self.position = hosts, lb, position
 
-    def read(self, back: int = 0, since: int = 0) -> list[Requests] | None:
+    def read(self, back: int = 0, since: int = 0, until: int = 0) -> list[Requests] | None:
         """Return the new requests, or those of `back` bytes before; None if the host is down.
 
-        Only requests after `since` count, a Unix time by the host's clock.
+        Only requests after `since` and before `until` count, Unix times by the host's clock.
         """
-        variables = {"position": self.position, "back": str(back), "since": str(since)}
+        variables = {
+            "position": self.position,
+            "back": str(back),
+            "since": str(since),
+            "until": str(until),
+        }
         result = self.hosts.ask(self.lb, "read_log", variables, READ_SECONDS)
         if not result.succeeded or not result.lines:
             return None
         requests, position = parse_log(result.lines, time())
         self.position = self.position if back else position
         return requests
+
+    def open_requests(self, ports: Iterable[int], patience: int = 0) -> OpenRequests:
+        """Return the requests that are open now, and still are after so many seconds."""
+        variables = {"ports": " ".join(map(str, ports)), "patience": str(patience)}
+        result = self.hosts.ask(self.lb, "open_requests", variables, READ_SECONDS + 2 * patience)
+        return read_facts(OpenRequests, facts_in(result.lines))

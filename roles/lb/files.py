@@ -18,6 +18,8 @@ from roles.lb.site import (
     render_site,
 )
 
+LOG_LIMIT = ("logrotate.conf", "systemd/system/logs.service", "systemd/system/logs.timer")
+
 
 def lb_paths(settings: LbSettings) -> list[str]:
     """Return the paths of a load balancer's files, in the order of their checksum."""
@@ -25,7 +27,8 @@ def lb_paths(settings: LbSettings) -> list[str]:
     pages = [f"{paths.error_pages}/{status}.html" for status in ERROR_PAGES]
     defaults = [nginx_default_file(port) for port in _managed_ports(settings)]
     hold = [paths.hold_unit_file, paths.hold_script, paths.earlier_hold_script]
-    services = [LbPaths.nginx_unit_options, *hold]
+    logs = [paths.log_limit_file, paths.log_limit_service, paths.log_limit_timer]
+    services = [LbPaths.nginx_unit_options, *hold, *logs]
     own = [paths.own_site_file, paths.socket_unit_options]
     return [paths.upstream_file, paths.site_file, *pages, *defaults, *services, *own]
 
@@ -63,6 +66,7 @@ def lb_files(
         render("nginx/systemd/system/hold.service.j2", **settings.paths.variables, python=PYTHON),
         hold_program(settings.paths.variables, settings.readiness_timeout),
         None,
+        *(render(f"nginx/{name}.j2", **settings.paths.variables) for name in LOG_LIMIT),
         own.text if own else None,
         render(socket_options, **settings.paths.variables) if own else None,
     ]

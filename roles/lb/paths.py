@@ -30,6 +30,10 @@ class LbPaths(CertificatePaths):
     hold_socket = AppPath("/run/session-cluster-{app}-hold/socket")
     access_log = AppPath("/var/log/nginx/{app}.access.json.log")
     error_log = AppPath("/var/log/nginx/{app}.error.log")
+    # The timer that rotates both when they are large.
+    log_limit_file = AppPath("/usr/share/{app}/session-cluster-logrotate.conf")
+    log_limit_service = AppPath("/etc/systemd/system/session-cluster-{app}-logs.service")
+    log_limit_timer = AppPath("/etc/systemd/system/session-cluster-{app}-logs.timer")
     # The host name for health checks of nginx. It is short because nginx has only 64 bytes for a
     # name and its own data.
     check_name = AppPath("{app}.invalid")

@@ -30,6 +30,10 @@ class RedisPaths(SitePaths):
     redis_state = "/var/lib/session-cluster/redis"
     # The checksum of the files that Redis last loaded.
     redis_loaded = "/var/lib/session-cluster/redis/loaded"
+    # Cuts a damaged end off the append-only file, and keeps a copy of the last one. Not in
+    # /etc/redis, where Redis could change it.
+    redis_repair_script = "/var/lib/session-cluster/redis/repair.sh"
+    redis_damaged_file = "/var/lib/redis/damaged.aof"
 
     # The service that deletes the copies of a rehearsal that was interrupted.
     rehearsal_unit = AppPath("session-cluster-{app}-rehearsal")

@@ -7,6 +7,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.installed_files import MASK, InstalledFile, Line, plain, plain_files
 from roles.engine.member import Member
 from roles.engine.steps.changes import step_variables
+from roles.engine.templates import render
 from roles.redis.files import (
     redis_rights,
     render_redis,
@@ -56,6 +57,7 @@ def redis_variables(
         "originals": " ".join(foreign_settings(group, redis.facts(member))),
         "seed": render_redis_seed(),
         "unit_options": render_redis_unit_options(group),
+        "repair_script": render("redis/repair.sh", **redis.paths.variables),
         "address": member.address,
         "port": str(group.settings.redis_port),
         "app_port": str(group.settings.redis_app_port),

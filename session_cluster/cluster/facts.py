@@ -13,7 +13,7 @@ from roles.monitoring.facts import MonitoringFacts
 from roles.redis.facts import RedisFacts
 from roles.virtual_ip.facts import VirtualIpFacts
 from session_cluster.cluster.old_apps import FoundApp, found_apps
-from session_cluster.cluster.symptoms import Symptom
+from session_cluster.cluster.symptoms import Symptom, parse_warning
 
 
 @dataclass(frozen=True)
@@ -22,6 +22,8 @@ class HostFacts(
 ):
     """A host's facts; None stands for what doesn't exist yet."""
 
+    # They need the operator, but visitors notice nothing yet.
+    warnings: tuple[str, ...] = all_of("warning", parse_warning)
     # Only if the health was checked.
     symptoms: tuple[Symptom, ...] = all_of("symptom", Symptom.parse)
     redis_accepts_writes: bool = flag()

@@ -23,7 +23,7 @@ APP_PACKAGES = ("curl", "dbus", PYTHON_PACKAGE)
 ACL_PACKAGES = ("acl",)
 # App servers query an external Redis, or Sentinel for the primary.
 REDIS_CLIENT_PACKAGES = (RedisPaths.redis_tools,)
-BASE_PACKAGES = ("iproute2", "procps")
+BASE_PACKAGES = ("iproute2", "procps", "logrotate")
 FIREWALL_PACKAGES = ("nftables",)
 # Any of these synchronizes the clock; session timeouts depend on the app servers' clocks.
 TIME_PACKAGES = ("systemd-timesyncd", "chrony", "ntpsec", "ntp", "openntpd")

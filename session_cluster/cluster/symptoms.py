@@ -1,19 +1,58 @@
-"""Symptoms of an unhealthy host, as each role's health.sh reports them."""
+"""Symptoms of an unhealthy host, from each role's health.sh, and warnings of what may come."""
 
 from dataclasses import dataclass
 
 SENTENCES = {
     "not_serving": "nginx does not serve the site",
+    "not_serving_rejected": (
+        "nginx does not serve the site, and rejects its files: `nginx -t` says which, and a deploy "
+        "writes the kit's again"
+    ),
     "request": "a request through nginx gets {0}",
     "errors": "{0} of the last {1} requests have failed",
     "page": "the last {0} requests for {1} {2} have failed",
+    "refuses": (
+        "{0} {1} has worked, and now refuses its visitors with {2} (if that is intended, add it to "
+        "removed_pages)"
+    ),
     "not_ready_active": "the app is not ready",
     "not_ready_draining": "the draining slot is not ready",
     "slot_fails": "a request to the {0} slot gets {1}",
     "crashes": "the {0} slot has crashed {1} times within ten minutes",
     "no_answer": "Redis does not answer",
     "refuses_writes": "Redis refuses writes ({0})",
+    "no_answer_damaged": (
+        "Redis does not answer, because its data is damaged: read {0}, and "
+        "`session-cluster docs accidents`"
+    ),
 }
+WARNINGS = {
+    "disk": (
+        "the disk of {0} has only {1} MB left: `du -xh {0} | sort -h | tail` shows what fills it, "
+        "and `journalctl --vacuum-size=100M; apt-get clean` makes some room"
+    ),
+    "inodes": (
+        "the disk of {0} has used {1} of its inodes: `du -x --inodes {0} | sort -n | tail` shows "
+        "where"
+    ),
+    "old_java": (
+        "Java was replaced under the JVM of {0}, which may fail to start programs or load "
+        "libraries: `session-cluster patch` restarts it"
+    ),
+    "hung": (
+        "the JVM of {0} was {1}, and was restarted {2} minutes ago: `journalctl -u {3}` has its "
+        "thread dump, if it could write one"
+    ),
+    "repaired": (
+        "the end of Redis's append-only file was damaged, and was cut off: delete the copy with "
+        "`rm {0}` if no data is missing"
+    ),
+}
+
+
+def parse_warning(value: str) -> str:
+    name, *details = value.split()
+    return WARNINGS[name].format(*details)
 
 
 @dataclass(frozen=True)

@@ -27,6 +27,12 @@ Servers = Annotated[int | str, number_or_share("servers", 1, 1000)]
 TIME = "([01][0-9]|2[0-3]):[0-5][0-9]"
 
 
+def _page(path: str) -> str:
+    if not (path.startswith("/") and path.isprintable()) or "?" in path:
+        raise ValueError('paths without a query, such as ["/old-shop/*"]')
+    return path
+
+
 class RolloutSettings(SiteSettings):
     """The release, the size of a batch, the health checks, and the operator's hooks."""
 
@@ -44,6 +50,7 @@ class RolloutSettings(SiteSettings):
     smoke_timeout: Seconds
     session_gate_timeout: Seconds
     watch_seconds: SecondsOrZero
+    removed_pages: list[Annotated[str, AfterValidator(_page)]]
     before_roll: ShellCommand
     after_deploy: ShellCommand
     hook_timeout: Seconds

@@ -16,7 +16,7 @@ from session_cluster.cluster.journey import StartPage
 from session_cluster.cluster.secrets import journey_secrets
 from session_cluster.cluster.settings import Settings
 from session_cluster.run.run import Run
-from session_cluster.visits.clients import lb_client
+from session_cluster.visits.clients import AS_TEST, lb_client
 from session_cluster.visits.in_redis import forget
 from session_cluster.visits.sessions import session_cookies, session_keys
 from session_cluster.visits.visitor import Visitor
@@ -56,6 +56,7 @@ def visitors_with_sessions(run: Run) -> Iterator[list[Visitor]]:
     visitors = _new_visitors(run)
     try:
         for visitor in visitors:
+            visitor.client.headers.update(AS_TEST)
             visitor.arrive()
         visitors[-1].look()
         staying = visitors[-1:]

@@ -1,20 +1,32 @@
 """Measures at the end of a run what its visitors got."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from time import time
 
-from gevent import Timeout, spawn
+from gevent import Timeout
+from gevent.pool import Group
 
-from roles.agent.access_log.requests import ABANDONED
+from roles.app.facts import SlotFacts
+from roles.app.revisions import ORIGINAL
 from roles.engine.member import Member
-from roles.lb.access_log import AccessLog, Requests
+from roles.lb.access_log import BASELINE_BYTES, AccessLog
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.reports.record import record_of
+from session_cluster.reports.requests import (
+    Visited,
+    counts_of,
+    needs_earlier_requests,
+    sort_requests,
+)
 from session_cluster.run.run import Run
 
 # The run may have failed because a host doesn't respond.
 WAIT_SECONDS = 15
+# For the requests that are open at the end, such as those that were held.
+OPEN_SECONDS = 5
+NEW_SITE = "The site is new, so there are no requests or sessions to compare."
 
 
 @dataclass(frozen=True)
@@ -23,11 +35,19 @@ class Measured:
 
     before: Mapping[Member, HostFacts]
     after: Mapping[Member, HostFacts]
-    logs: Mapping[Member, Sequence[Requests] | None]
+    logs: Mapping[Member, Visited | None]
+    # What the logs lack; each continues "unknown …".
+    gaps: Sequence[str] = ()
 
     @property
-    def requests(self) -> list[Requests]:
-        return [each for log in self.logs.values() for each in log or ()]
+    def visited(self) -> Visited:
+        logs = list(filter(None, self.logs.values()))
+        return Visited(
+            [each for log in logs for each in log.served],
+            [each for log in logs for each in log.failed],
+            sum(log.abandoned for log in logs),
+            max((log.longest_wait_seconds for log in logs), default=0),
+        )
 
 
 def _facts_now(run: Run) -> dict[Member, HostFacts]:
@@ -41,26 +61,47 @@ def _facts_now(run: Run) -> dict[Member, HostFacts]:
     return found
 
 
-def measure(run: Run, has_worked: bool) -> Measured:
+def _read_log(run: Run, lb: Member, began: float) -> tuple[Visited | None, list[str]]:
+    """Return a load balancer's requests, and what its log lacks."""
+    # Without a position, the whole log would count.
+    if not (first := run.first_facts.get(lb)):
+        return None, [f"on {lb.name}"]
+    settings, log = run.settings, AccessLog(run, lb, first.log_end)
+    still = log.open_requests((settings.app_port, settings.second_port), OPEN_SECONDS)
+    if still.nginx_seconds is None or (requests := log.read()) is None:
+        return None, [f"on {lb.name}"]
+    log.position = first.log_end
+    earlier = (needs_earlier_requests(requests) and log.read(BASELINE_BYTES)) or []
+    gaps = []
+    if count := len(still.waits) + still.held:
+        gaps.append(f"for {count} still open on {lb.name}")
+    if first.upstream and still.nginx_seconds < int(time() - began) - 1:
+        gaps.append(f"while nginx was down on {lb.name}")
+    refusing = record_of(run).refusing
+    return sort_requests(requests, earlier, began, settings.removed_pages, refusing), gaps
+
+
+def measure(run: Run, has_worked: bool, began: float) -> Measured:
     """Read the hosts again, unless the run has changed nothing."""
     first = dict(run.first_facts)
-    # Without a position, the whole log would count.
-    lbs = run.cluster.lb if has_worked else ()
-    jobs = {lb: spawn(AccessLog(run, lb, first[lb].log_end).read) for lb in lbs if lb in first}
     last = _facts_now(run) if has_worked else first
     before, after = ({m: each.get(m, HostFacts()) for m in run.members} for each in (first, last))
-    return Measured(before, after, {lb: jobs[lb].get() if lb in jobs else None for lb in lbs})
+    lbs = run.cluster.lb if has_worked else ()
+    read = Group().map(lambda lb: _read_log(run, lb, began), lbs)
+    logs = {lb: visited for lb, (visited, _) in zip(lbs, read, strict=True)}
+    return Measured(before, after, logs, [gap for _, gaps in read for gap in gaps])
 
 
-def count_requests(log: Sequence[Requests] | None) -> dict[str, float | None]:
-    if log is None:
-        return dict.fromkeys(("served", "failed", "abandoned", "longest_wait_seconds"))
-    return {
-        "served": sum(each.count for each in log if each.status < ABANDONED),
-        "failed": sum(each.count for each in log if each.has_failed),
-        "abandoned": sum(each.count for each in log if each.status == ABANDONED),
-        "longest_wait_seconds": max((each.longest_seconds for each in log), default=0),
-    }
+def _crashed(run: Run, measured: Measured) -> Iterator[SlotFacts]:
+    """Yield the active slots whose JVM has ended without the run's doing, as they were before."""
+    for server in run.cluster.app:
+        old, after = measured.before[server].slot("active"), measured.after[server]
+        is_gone = after != HostFacts() and old.process not in (
+            0,
+            *(each.process for each in after.slots),
+        )
+        if is_gone and (server.name, old.name) not in record_of(run).changed:
+            yield old
 
 
 def in_memory(facts: HostFacts) -> int | None:
@@ -89,13 +130,30 @@ def _sessions(run: Run, hosts: Mapping[Member, HostFacts]) -> str:
     return _sum([*old, *map(in_memory, servers), in_redis(hosts.values()) if uses_redis else 0])
 
 
+def _requests(visited: Visited, gaps: Iterable[str]) -> str:
+    found = counts_of(visited)
+    kinds = (f"{found[k]} {k.replace('_', ' ')}" for k in ("given_up", "refused") if found[k])
+    details = f" ({named})" if (named := ", ".join(kinds)) else ""
+    return (
+        f"{found['served']} served, {found['failed']} failed{details}, longest wait "
+        f"{visited.longest_wait_seconds:.1f} s{''.join(f', unknown {gap}' for gap in gaps)}"
+    )
+
+
 def sentence(run: Run, measured: Measured) -> str:
     """Return the numbers that a run ends with."""
-    found = count_requests(measured.requests)
-    unread = [lb.name for lb, log in measured.logs.items() if log is None]
+    record, before = record_of(run), measured.before.values()
+    if not any(e.upstream or e.release or e.old_apps or e == HostFacts() for e in before):
+        return NEW_SITE
+    crashed, gaps = list(_crashed(run, measured)), list(measured.gaps)
+    if crashed or record.has_crashed:
+        gaps.append("for responses that a crash cut off")
+    is_adopting = any(each.old_apps and each.adoption != "done" for each in before)
+    if is_adopting or run.settings.release == ORIGINAL:
+        gaps.append("for the old site")
+    uncounted = [None for slot in crashed if slot.store == "sticky" and not slot.is_shared]
     return (
-        f"Requests: {found['served']} served, {found['failed']} failed, longest wait "
-        f"{found['longest_wait_seconds']:.1f} s{''.join(f', unknown on {lb}' for lb in unread)}. "
+        f"Requests: {_requests(measured.visited, gaps)}. "
         f"Sessions: {_sessions(run, measured.after)} kept ({_sessions(run, measured.before)} "
-        f"before), {_sum(record_of(run).lost_sessions)} lost."
+        f"before), {_sum([*record.lost_sessions, *uncounted])} lost."
     )

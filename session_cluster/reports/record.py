@@ -40,6 +40,11 @@ class Record:
     lost_by_candidate: dict[str, int | None] = field(default_factory=dict)
     # The JVMs that the run has stopped for good, by server and process. Its facts still list them.
     stopped: set[tuple[str, int]] = field(default_factory=set)
+    # The slots that it has started or stopped, by server and name.
+    changed: set[tuple[str, str]] = field(default_factory=set)
+    # What the watch has found: a crash, and pages that refuse their visitors.
+    has_crashed: bool = False
+    refusing: list[str] = field(default_factory=list)
     # Whether a release has been started, and what became of each migration, by host and name.
     started: bool = False
     migrations: dict[tuple[str, str], str] = field(default_factory=dict)

@@ -12,13 +12,13 @@ from roles.engine.templates import render
 from roles.engine.version import VERSION
 from session_cluster.reports.measuring import (
     Measured,
-    count_requests,
     in_memory,
     in_redis,
     measure,
     sentence,
 )
 from session_cluster.reports.record import record_of
+from session_cluster.reports.requests import counts_of
 from session_cluster.reports.timeline import failed_pages, timeline
 from session_cluster.run.run import Run
 
@@ -42,7 +42,7 @@ def _tables(run: Run, measured: Measured, began: float) -> dict[str, list[Row]]:
             }
             for number, each in enumerate(record.phases, start=1)
         ],
-        "failed_pages": failed_pages(measured.requests),
+        "failed_pages": failed_pages(measured.visited.failed),
         "exercises": record.exercises,
         "revisions": [
             {"host": m.name, "before": before[m].revision, "after": after[m].revision}
@@ -50,7 +50,7 @@ def _tables(run: Run, measured: Measured, began: float) -> dict[str, list[Row]]:
         ],
         "health_checks": [asdict(each) for each in sorted(record.checks, key=lambda c: c.host)],
         "requests": [
-            {"load_balancer": lb.name, **count_requests(log)} for lb, log in measured.logs.items()
+            {"load_balancer": lb.name, **counts_of(log)} for lb, log in measured.logs.items()
         ],
         "sessions": [
             {"store": store, "before": old, "after": new} for store, (old, new) in sessions.items()
@@ -72,7 +72,7 @@ def write_report(run: Run, outcome: Outcome) -> None:
     """Print what was measured, and write both files; if that fails, print a warning."""
     lock, failure, has_worked = outcome.lock, outcome.failure, outcome.has_worked
     settings, began = run.settings, datetime.fromisoformat(lock.since)
-    measured = measure(run, has_worked)
+    measured = measure(run, has_worked, began.timestamp())
     seconds, numbers = int((datetime.now(UTC) - began).total_seconds()), sentence(run, measured)
     if has_worked:
         logger.info(numbers, extra={MEASURED: True})
@@ -89,7 +89,7 @@ def write_report(run: Run, outcome: Outcome) -> None:
         "kit_version": VERSION,
     }
     tables = _tables(run, measured, began.timestamp())
-    bars = timeline(measured.requests, _releases(run, measured), began.timestamp(), seconds)
+    bars = timeline(measured.visited, _releases(run, measured), began.timestamp(), seconds)
     name = f"{settings.app_name}-{began:%Y%m%dT%H%M%SZ}-{run.work}.html"
     page = Path(settings.report_folder) / name
     try:

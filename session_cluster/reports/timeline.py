@@ -5,8 +5,8 @@ from collections.abc import Iterable, Sequence
 from math import ceil
 from typing import Any
 
-from roles.agent.access_log.requests import ABANDONED
-from roles.lb.access_log import Requests
+from roles.agent.access_log.pages import Requests
+from session_cluster.reports.requests import Visited
 
 MOST_BARS, MOST_PAGES = 120, 10
 # Stands for the release of requests that no app server has answered.
@@ -14,7 +14,7 @@ NGINX = "nginx alone"
 
 
 def timeline(
-    requests: Iterable[Requests],
+    visited: Visited,
     releases: Sequence[tuple[float, str, str]],
     began: float,
     seconds: int,
@@ -28,9 +28,8 @@ def timeline(
     counts = defaultdict[str, dict[str, list[int]]](
         lambda: {"served": [0] * bars, "failed": [0] * bars}
     )
-    for each in sorted(requests, key=lambda each: each.time):
-        if each.status == ABANDONED:
-            continue
+    failed = set(visited.failed)
+    for each in sorted([*visited.served, *visited.failed], key=lambda each: each.time):
         # The log has whole seconds.
         served = (
             name
@@ -38,15 +37,14 @@ def timeline(
             if to == each.upstream and at < each.time + 1
         )
         bar = min(bars - 1, max(0, int(each.time - began) // step))
-        counts[next(served, NGINX)]["failed" if each.has_failed else "served"][bar] += each.count
+        counts[next(served, NGINX)]["failed" if each in failed else "served"][bar] += each.count
     return {"step_seconds": step, "releases": dict(counts)}
 
 
 def failed_pages(requests: Iterable[Requests]) -> list[dict[str, object]]:
     failed = Counter[tuple[str, int]]()
     for each in requests:
-        if each.has_failed:
-            failed[each.page, each.status] += each.count
+        failed[each.page, each.status] += each.count
     return [
         {"page": page, "status": status, "failed": count}
         for (page, status), count in failed.most_common(MOST_PAGES)

@@ -140,6 +140,8 @@ class Announcer:
         if rehearses(settings, self.work) and rehearsed_slots(site, plan):
             most = settings.rehearsal_sessions
             yield f"Rehearses with copies of up to {most} live sessions first."
+        if any(slot.unwatched_since for slot in plan.slots("watch")):
+            yield "The last deploy of this release was interrupted."
         if plan.slots("watch"):
             yield _watch(settings, self.changes)
 

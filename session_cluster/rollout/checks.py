@@ -29,7 +29,7 @@ class Checks:
     cluster: Cluster
     visitors: Visitors
     rehearse: Callable[[Instance, Instance | None], Verdict]
-    begin_watch: Callable[[Sequence[Watched], Sequence[Watched]], Watch]
+    begin_watch: Callable[[Sequence[Watched], Sequence[Watched], int], Watch]
     log: Callable[[Slot, int], tuple[str, ...]]
     progress: Progress
     _verdict: Verdict | None = None
@@ -79,12 +79,14 @@ class Checks:
             for slot in replaced
             if slot.runs and str(slot) not in map(str, slots)
         ]
-        watch = self.begin_watch(list(new), [*previous, *map(watched_old_app, old)])
+        cutover = min((slot.unwatched_since for slot in slots if slot.unwatched_since), default=0)
+        watch = self.begin_watch(list(new), [*previous, *map(watched_old_app, old)], cutover)
         verdict = watch.verdict(self.cluster.settings.watch_seconds)
         suspect = new[watch.suspect]
         self.progress.record.note_check(suspect.server, "watch", began, not verdict)
         if verdict is None:
             return []
+        self.progress.record.refusing += verdict.refusing
         # Only the cause, because other lines may be about visitors.
         lines = (*verdict.pages, *self.log(suspect, _seconds_since(began))[-1:])
         return [Problem(suspect.server, f"watch: {verdict.fault}", lines, stays=verdict.stays)]

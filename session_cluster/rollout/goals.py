@@ -16,6 +16,7 @@ from session_cluster.run.run import Work
 
 # A recovery undoes a rollout that has failed.
 Purpose = Work | Literal["recovery"]
+WEAK_JOURNEY = "the journey proves too little to tell whether the previous one fits the database"
 
 
 def batch_and_kept(settings: Settings, servers: int) -> tuple[int, int]:
@@ -53,5 +54,5 @@ def rehearses(settings: Settings, purpose: Purpose) -> bool:
 def reason_to_stay(settings: Settings, changes: Changes) -> str | None:
     """Return why a release that fails after its cutover won't be rolled back, if that is known."""
     if changes.method == "breaking" and not proves_sessions(settings.journey):
-        return "the journey proves too little to tell whether the previous one fits the database"
+        return WEAK_JOURNEY
     return None

@@ -43,6 +43,7 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         can_share=found.can_share,
         reason_to_stay=found.reason_to_stay,
         is_shared=found.is_shared,
+        unwatched_since=facts.unwatched_since if found.state == "active" else 0,
     )
 
 
@@ -109,6 +110,10 @@ class Observer:
     def releases(self) -> dict[str, str | None]:
         """Return each server's active release."""
         return {member.name: self.facts(member).release for member in self.cluster.app}
+
+    def has_unfinished_migration(self) -> bool:
+        """Return whether a deploy that has not ended has brought other migrations."""
+        return any(self.facts(member).has_migrated for member in self.cluster.app)
 
     def previous_revisions(self) -> dict[str, tuple[str, str]]:
         """Return the revision and store that each server had before a deploy updated it."""

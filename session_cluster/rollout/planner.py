@@ -125,9 +125,9 @@ class Planner(PlanSteps):
                 stopping.append(slot)
             elif moves:
                 moving.append(running(replace(slot, revision=revision, until=0)))
-        watches = self.goal.watches and bool(self.plan.replaced)
+        watched = self._watched()
         replaced = {str(slot) for slot in self.plan.replaced if slot.runs}
-        standby = [slot for slot in stopping if watches and slot.runs and str(slot) in replaced]
+        standby = [slot for slot in stopping if watched and slot.runs and str(slot) in replaced]
         stopping = [slot for slot in stopping if slot not in standby]
         if moving:
             self._start(moving)
@@ -138,9 +138,8 @@ class Planner(PlanSteps):
         self._stop(stopping, is_final=True)
         # Only now may a host end them: no load balancer takes them for active any more.
         self.add("drain", [self.slots[str(slot)] for slot in untimed])
-        if watches:
-            accepted = set(map(str, self.plan.slots("accept")))
-            self.add("watch", [slot for slot in self.having("active") if str(slot) in accepted])
+        if watched:
+            self.add("watch", [self.slots[str(slot)] for slot in watched])
             emptied = [self.vacate(slot) for slot in standby]
             # Load balancers know only those that share sessions in memory.
             if any(slot.is_shared for slot in standby):
@@ -148,6 +147,16 @@ class Planner(PlanSteps):
             self.add("stop", emptied)
         if self.had_redis and all(slot.store != "clustered" for slot in self.slots.values()):
             self._count("in Redis", self.site.sessions_in_redis)
+
+    def _watched(self) -> list[Slot]:
+        """Return the slots with a new revision, also from a run that ended before its watch had."""
+        if not self.goal.watches:
+            return []
+        active = self.having("active")
+        others = [self.other(slot) for slot in active if slot.unwatched_since]
+        self.plan.replaced += [slot for slot in others if slot.answers]
+        accepted = set(map(str, self.plan.slots("accept") if self.plan.replaced else ()))
+        return [slot for slot in active if slot.unwatched_since or str(slot) in accepted]
 
     def _batches(self, targets: list[Slot]) -> Iterator[list[Slot]]:
         """Yield the slots that aren't in rotation, all at once, and then the others."""

@@ -60,6 +60,8 @@ class Progress:
 
     def action_ran(self, action: str, slot: Slot, output: Found) -> None:
         """Report what counts also if the action has failed."""
+        if action in ("suspend", "start", "revert", "stop", "share"):
+            self.record.changed.add((slot.server, slot.name))
         self.record.started |= action == "start"
         for name, outcome in outcomes(output["migration"]).items():
             self.record.migrations[slot.server, name] = outcome

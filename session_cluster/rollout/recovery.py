@@ -10,7 +10,7 @@ from session_cluster.migrations.comparison import Changes
 from session_cluster.migrations.log import FAILED, RAN, UNFINISHED
 from session_cluster.migrations.wording import names
 from session_cluster.reports.record import Record
-from session_cluster.rollout.goals import reason_to_stay, recovery_goal
+from session_cluster.rollout.goals import WEAK_JOURNEY, reason_to_stay, recovery_goal
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.problems import StepError
 from session_cluster.rollout.runner import Runner
@@ -48,8 +48,14 @@ class Recovery:
         has_cut_over = bool(self.record.releases)
         if has_cut_over:
             stays = stays or reason_to_stay(self.settings, self.changes)
+        elif (
+            action == "watch"
+            and self._has_migrated_earlier
+            and not proves_sessions(self.settings.journey)
+        ):
+            stays = stays or WEAK_JOURNEY
         try:
-            with self.fresh_caches() if self.record.started else nullcontext():
+            with self.fresh_caches() if self.record.started or action == "watch" else nullcontext():
                 yield self._restore(failed, goes_back, stays)
             if self._has_migrated:
                 yield from _migrations(self.record.migrations)
@@ -68,17 +74,23 @@ class Recovery:
         """Whether the database may differ from what the previous release knows."""
         return bool(self.record.started and (self.changes.method or self.record.migrations))
 
+    @property
+    def _has_migrated_earlier(self) -> bool:
+        """Whether an interrupted run has; it is no longer known if that was compatible."""
+        return self.settings.migrations != "compatible" and self.observer.has_unfinished_migration()
+
     def _restore(self, failed: Goal, goes_back: bool, stays: str | None) -> str:
         """Carry out a recovery, and describe its result; raises StepError."""
         self.observer.read_again()
         revisions = self.observer.previous_revisions() if goes_back and not stays else {}
         goal = recovery_goal(failed, revisions)
+        has_migrated = self._has_migrated or self._has_migrated_earlier
         if stays and self.changes.method == "breaking":
             goal = replace(goal, draining="move")
         try:
             self.runner_for(goal).carry_out()
         except StepError as error:
-            if not (revisions and self._has_migrated and error.step.action in ("start", "check")):
+            if not (revisions and has_migrated and error.step.action in ("start", "check")):
                 raise
             cause = error.problems[0].reason
             reason = f"the previous one fails with the migrated database ({cause})"

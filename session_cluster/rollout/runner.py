@@ -86,7 +86,7 @@ class Runner:
         return any(
             member in self.lbs.outdated(self.routing(step))
             if step.action == "route"
-            else step.action not in ("probe", "recheck", "watch")
+            else step.action not in ("probe", "recheck")
             and member.name in {slot.server for slot in step.slots}
             for step in self.plan.steps
         )

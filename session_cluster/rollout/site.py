@@ -38,6 +38,7 @@ class Slot:
     can_share: bool = False
     reason_to_stay: str = ""
     is_shared: bool = False
+    unwatched_since: int = 0
 
     def __str__(self) -> str:
         return f"{self.server} ({self.name})"
@@ -47,6 +48,9 @@ class Slot:
         if not self.runs or self.store == "clustered" or self.is_shared:
             return 0
         is_saved = store == self.store == "sticky" and self.unsaveable is not None
+        if is_saved and self.unsaveable and self.sessions is not None:
+            # Test visitors' sessions may be among the unsaveable ones.
+            return min(self.unsaveable, self.sessions)
         return self.unsaveable if is_saved else self.sessions
 
 

@@ -92,7 +92,9 @@ class SlotStates:
         if self.runs_as(new):
             return new
         # Whether a new JVM can take sessions shows only when it runs.
-        new = replace(new, can_share=store == "sticky", reason_to_stay="", is_vacant=False)
+        new = replace(
+            new, can_share=store == "sticky", reason_to_stay="", is_vacant=False, unwatched_since=0
+        )
         if store == slot.store and len(slot.id) == ID_LENGTH:
             return new
         # With a new ID, cookies of the slot's earlier sessions lead nowhere.
@@ -114,7 +116,7 @@ class SlotStates:
     def _cost(self, old: Slot, new: Slot) -> float:
         """Return the sessions that a restart ends; more may begin until then."""
         is_saved = old.store == new.store and old.unsaveable is not None
-        if old not in self.in_use(old.server) or (is_saved and not old.loss(new.store)):
+        if old not in self.in_use(old.server) or (is_saved and not (old.runs and old.unsaveable)):
             return 0
         loss = self.site.sessions_in_redis if old.store == "clustered" else old.loss(new.store)
         return float("inf") if loss is None else loss + 1

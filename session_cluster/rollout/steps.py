@@ -20,6 +20,7 @@ from roles.redis.steps import announced_restart, announced_versions
 from roles.system.steps import mark_format
 from session_cluster.adoption.steps import announced_old_apps
 from session_cluster.hooks.steps import announced_command
+from session_cluster.provision.accidents import announced_old_revision, announced_warnings
 from session_cluster.provision.differences import show_differences
 from session_cluster.provision.firewall import announced_firewall
 from session_cluster.provision.redis_moves import replaced_at_once
@@ -42,6 +43,12 @@ def _other_plans(run: Run) -> list[str]:
     is_deploy = run.work == "deploy"
     return [
         *announced_doubts(run),
+        *announced_warnings(run.cluster, run.facts),
+        *(
+            announced_old_revision(run.cluster, run.facts, run.decision.revision)
+            if run.work == "rollback"
+            else []
+        ),
         *announced_edits(run),
         *(announced_restart(run.redis) if is_deploy else []),
         *announced_versions(run.redis),

@@ -58,6 +58,7 @@ def fact_variables(
         "health_of": " ".join(cluster.roles(member)) if checks_health else "",
         "site_url": f"{settings.scheme}://{host}",
         "health_page": settings.public_path(next(pages, f"{settings.actuator.site}/")),
+        "removed_pages": "\n".join(settings.removed_pages),
         "visitor_port": str(settings.visitor_port),
         "by_proxy": "--haproxy-protocol" if settings.proxy_protocol else "",
         "old_ports": " ".join(map(str, old_ports(cluster, member))),

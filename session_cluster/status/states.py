@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
+from roles.engine.steps.lock import FoundLock
 from session_cluster.backups.stored import backed_up, backup_problem
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.facts import HostFacts
@@ -33,6 +34,18 @@ def service_problem(role: str, facts: HostFacts | RefusedError) -> str | None:
 def symptoms(role: str, facts: HostFacts | RefusedError) -> list[str]:
     found = facts.symptoms if isinstance(facts, HostFacts) else ()
     return [each.sentence for each in found if each.role == role]
+
+
+def _main_role(cluster: Cluster, member: Member) -> str:
+    return "app" if member in cluster.app else cluster.roles(member)[0]
+
+
+def _warnings(facts: HostFacts | RefusedError) -> list[str]:
+    if isinstance(facts, RefusedError):
+        return []
+    is_unwatched = facts.unwatched_since and not FoundLock(facts.lock, facts.lock_age).holder
+    unwatched = "its last deploy was interrupted, perhaps before the watch: deploy again"
+    return [*facts.warnings, *([unwatched] if is_unwatched else [])]
 
 
 def role_problem(
@@ -87,6 +100,7 @@ def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> li
             *symptoms(row.role, facts),
             "it is out of rotation" if row.in_rotation is False else None,
             *(row.drift or ()),
+            *(_warnings(facts) if row.role == _main_role(cluster, member) else ()),
             "its Java has no class archive: patch or deploy" if is_slow else None,
             backup if [member] == backed_up(cluster)[:1] else None,
         )

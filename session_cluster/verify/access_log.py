@@ -42,7 +42,11 @@ def parse_log(lines: Iterable[str], cluster: Cluster) -> list[LogEntry]:
     names = {f"{each.url_address}:{port}": each.name for each in cluster.app for port in ports}
     entries = []
     for line in lines:
-        fields = json.loads(line)
+        try:
+            fields = json.loads(line.rpartition("\0")[2])
+        except ValueError:
+            # A power cut or a full disk has cut the line off.
+            continue
         tried = SEPARATOR.split(fields["upstream"])
         servers = tuple(names.get(server, server) for server in tried)
         entries.append(

@@ -11,6 +11,7 @@ from time import monotonic
 
 import httpx
 
+from roles.agent.machine.network import Answer
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import transport_of
 from session_cluster.cluster.journey import StartPage, may_have_session
@@ -206,19 +207,19 @@ class Visits:
             self.forget()
         return None
 
-    def fails(self, path: str) -> bool:
-        """Return whether a visitor without a session gets a server error, or no response."""
+    def answer(self, path: str) -> Answer:
+        """Return what a visitor without a session gets."""
         client = self._visitor(self.port, self.settings.smoke_timeout).client
         try:
             # The path is from the log: it must not be taken for another host's URL.
             with client.stream(
                 "GET", client.base_url.copy_with(raw_path=path.encode())
             ) as response:
-                return response.is_server_error
+                return Answer(response.status_code, response.headers.get("Location", ""))
         except httpx.InvalidURL:
-            return False
+            return Answer(httpx.codes.BAD_REQUEST)
         except httpx.HTTPError:
-            return True
+            return Answer(0)
         finally:
             self.forget()
 

@@ -1,11 +1,13 @@
-"""Decides from two releases' requests whether the new one has clearly more server errors."""
+"""Decides from two releases' requests whether the new one has clearly more errors."""
 
 from collections import Counter
-from collections.abc import Collection, Iterable
-from dataclasses import dataclass, field
-from math import exp, lgamma
+from collections.abc import Callable, Collection, Iterable
+from dataclasses import dataclass, field, replace
+from math import exp, inf, lgamma
+from operator import attrgetter
 
-from roles.lb.access_log import UNKNOWN_PAGE, Requests
+from roles.agent.access_log.pages import SLOW_SHARE, Requests
+from roles.lb.access_log import UNKNOWN_PAGE
 
 # The most probability that equally good releases give such a result, at one of many looks.
 SIGNIFICANCE = 1e-4
@@ -25,12 +27,28 @@ class Tally:
 
     requests: Counter[str] = field(default_factory=Counter)
     errors: Counter[tuple[str, str]] = field(default_factory=Counter)
+    slow: Counter[str] = field(default_factory=Counter)
+    is_error: Callable[[Requests], bool] = attrgetter("has_failed")
+    # The times of its first and last request.
+    first: float = inf
+    last: float = -inf
 
     def add(self, seen: Iterable[Requests]) -> None:
         for each in seen:
             self.requests[each.page] += each.count
-            if each.has_failed:
+            self.first, self.last = min(self.first, each.time), max(self.last, each.time)
+            if self.is_error(each):
                 self.errors[each.page, each.client] += each.count
+            elif each.is_slow:
+                self.slow[each.page] += each.count
+
+    @property
+    def seconds(self) -> float:
+        return max(self.last - self.first, 0) + 1
+
+    def usual(self, page: str, seconds: float) -> int:
+        """Return how many requests a page has had in so many seconds, on average."""
+        return round(self.requests[page] * seconds / self.seconds)
 
     def errors_by_page(self, without_client: str | None = None) -> Counter[str]:
         found = Counter[str]()
@@ -73,13 +91,20 @@ def _failing_together(errors: Counter[str], new: Tally, old: Tally) -> list[str]
     return [p for p, _ in errors.most_common() if p not in failed] if _is_worse(*totals) else []
 
 
+def _with_open_requests(new: Tally, old: Tally) -> Tally:
+    """Estimate the long polls that the log still lacks: those that fail are logged sooner."""
+    slow = (page for page in new.requests if old.slow[page] > SLOW_SHARE * old.requests[page])
+    usual = Counter({page: old.usual(page, new.seconds) for page in slow})
+    return replace(new, requests=new.requests | usual)
+
+
 def failing_pages(new: Tally, old: Tally, untried: Collection[str] = ()) -> list[str]:
     """Return the pages that make the new release clearly worse, those with the most errors first.
 
     The client with the most errors doesn't count: anyone can provoke some. `untried` pages need
     less evidence, because the previous release can still be asked for them.
     """
-    clients = Counter[str]()
+    new, clients = _with_open_requests(new, old), Counter[str]()
     for (_, client), count in new.errors.items():
         clients[client] += count
     errors = new.errors_by_page(max(clients, key=clients.__getitem__, default=None))

@@ -2,34 +2,15 @@
 
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass
-from typing import Protocol
 
-from roles.lb.access_log import UNKNOWN_PAGE, Requests
+from roles.agent.access_log.pages import Requests
+from roles.lb.access_log import UNKNOWN_PAGE
 from session_cluster.watch.error_rates import Tally, failing_pages
+from session_cluster.watch.verdict import Verdict, Witness
 
 # With fewer requests, even a page that always fails would go unnoticed.
 LEAST_REQUESTS = 30
 SHOWN_PAGES = 5
-
-
-class Witness(Protocol):
-    """Tests that tell a bad release from an outage that hits both."""
-
-    def outage(self) -> str | None:
-        """Report that the previous release fails too; None if it works."""
-
-    def fails(self, path: str) -> tuple[bool, bool]:
-        """Return whether the new release fails a page, and whether the previous one does."""
-
-
-@dataclass(frozen=True)
-class Verdict:
-    """A release's fault. It `stays` for this reason if the previous one would be no better."""
-
-    fault: str
-    pages: Sequence[str] = ()
-    stays: str | None = None
 
 
 class Judge:

@@ -1,8 +1,10 @@
 """Looks at the slots of a release and of the previous one, on their hosts and as a visitor."""
 
-from collections.abc import Sequence
+import re
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from roles.agent.machine.network import Answer
 from roles.engine.facts import facts_in, number, read_facts
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED
@@ -11,6 +13,7 @@ from session_cluster.visits.health_checks import Visits
 
 LOOK_SECONDS = 10
 UNAVAILABLE = 503
+LOGIN = re.compile(r"log-?[io]n|sign[-_]?in|\b(oauth2?|auth|authorize|sso|saml2?)\b", re.IGNORECASE)
 
 
 @dataclass(frozen=True)
@@ -53,6 +56,14 @@ def look_at(run: Run, instance: Watched, is_thorough: bool = False) -> Look:
     return read_facts(Look, facts_in(result.lines))
 
 
+def _needs_login(answer: Answer) -> bool:
+    return answer.status in (401, 403) or bool(LOGIN.search(answer.location))
+
+
+def _is_refusal(answer: Answer) -> bool:
+    return 400 <= answer.status < 500 or _needs_login(answer)
+
+
 class Slots:
     """The new release's slots, and those that still run the previous one, as a witness."""
 
@@ -76,11 +87,21 @@ class Slots:
         return None
 
     def fails(self, path: str) -> tuple[bool, bool]:
-        if self.old is None:
+        new, old = self._try(path, lambda answer: not answer.is_from_app)
+        return new, bool(old and not old.is_from_app)
+
+    def refuses(self, path: str) -> tuple[bool, bool]:
+        new, old = self._try(path, _is_refusal)
+        # Without its session or its query, a page tells nothing about real visitors.
+        if not old or _needs_login(old) or old.status == 400 or not old.is_from_app:
             return False, False
+        return new, _is_refusal(old)
+
+    def _try(self, path: str, is_bad: Callable[[Answer], bool]) -> tuple[bool, Answer | None]:
+        """Return whether the new release's answer is bad, and the previous one's answer."""
+        if self.old is None:
+            return False, None
         # The new release first: an outage that begins meanwhile then hits the previous one too.
         # And last: one that has ended meanwhile no longer hits it.
-        first, old, last = (
-            self.visits(each).fails(path) for each in (self.new[0], self.old, self.new[0])
-        )
-        return first and last, old
+        first, old = (self.visits(each).answer(path) for each in (self.new[0], self.old))
+        return is_bad(first) and is_bad(self.visits(self.new[0]).answer(path)), old

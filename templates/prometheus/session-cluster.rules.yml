@@ -24,6 +24,12 @@ groups:
       labels: {severity: warning}
       annotations:
         summary: "Visitors of {{ $labels.app }} get errors on {{ $labels.instance }}. Run session-cluster status."
+    - alert: SessionClusterWarning
+      expr: session_cluster_warnings > 0
+      for: 5m
+      labels: {severity: warning}
+      annotations:
+        summary: "{{ $labels.instance }} needs attention, for example for a full disk. Run session-cluster status."
     - alert: SessionClusterServiceDown
       expr: session_cluster_up == 0
       for: 5m

@@ -12,6 +12,7 @@ import httpx
 from session_cluster.visits.clients import lb_client
 from session_cluster.visits.visitor import Visitor
 from session_cluster.visits.walk import StepFailedError
+from tests.lab.agreement import assert_runs_agree
 from tests.lab.regulars import PATIENCE_SECONDS
 
 VISITORS = 40
@@ -25,21 +26,26 @@ class Noted:
     waits: list = field(default_factory=list)
     # What went wrong each time: a status, CUT_OFF, or the error of a request without a response.
     faults: list = field(default_factory=list)
-    requests: int = 0
+    # Each request's start, end and fault.
+    times: list = field(default_factory=list)
     sessions_lost: int = 0
+
+    @property
+    def requests(self):
+        return len(self.times)
 
     def __str__(self):
         first = min(self.errors, default=0)
         last = max(self.errors, default=0)
         held = max((each for each in self.waits if each > last > 0), default=last)
         return (
-            f"{VISITORS} visitors, {self.requests} requests, failed: {dict(Counter(self.faults))}, "
+            f"{self.requests} requests, failed: {dict(Counter(self.faults))}, "
             f"{self.sessions_lost} sessions lost; after the first error, the last came at "
             f"{last - first:.1f} s, and the last held request ended at {held - first:.1f} s"
         )
 
 
-def _fault_of(client, page):
+def _fault_of(client, page, is_strict):
     response = None
     try:
         with client.stream("GET", page) as response:
@@ -49,10 +55,11 @@ def _fault_of(client, page):
             return repr(error)
         if not response.is_server_error:
             return CUT_OFF
-    return response.status_code if response.is_server_error else None
+    has_failed = not response.is_success if is_strict else response.is_server_error
+    return response.status_code if has_failed else None
 
 
-def _browse(visitor, pages, noted, is_over, number):
+def _browse(visitor, pages, noted, is_over, number, is_strict):
     # Spread over a second, and over the pages.
     is_over.wait(number / VISITORS)
     for page in islice(cycle(pages), number // 2, None):
@@ -60,24 +67,27 @@ def _browse(visitor, pages, noted, is_over, number):
         if number % 2 and page == pages[-1]:
             visitor.client.cookies.clear()
         began = monotonic()
-        if fault := _fault_of(visitor.client, page):
+        if fault := _fault_of(visitor.client, page, is_strict):
             noted.faults.append(fault)
             noted.errors.append(monotonic())
         elif monotonic() - began > 3:
             noted.waits.append(monotonic())
-        noted.requests += 1
+        noted.times.append((began, monotonic(), fault))
         if is_over.wait(1):
             return
 
 
 @contextmanager
-def browsing(target, pages):
-    """Let visitors with a session, and as many new ones, request pages; then check the sessions."""
+def browsing(target, pages, patience=PATIENCE_SECONDS, count=VISITORS, is_strict=False):
+    """Let visitors with a session, and as many new ones, request pages; then check the sessions.
+
+    With `is_strict`, redirects and refusals are faults too.
+    """
     settings, lb = target.cluster.settings, target.cluster.lb[0]
     sources, noted, is_over = cycle(target.visitor_addresses(lb)), Noted(), Event()
     clients = [
-        lb_client(settings, target.visitors_address(lb), next(sources), PATIENCE_SECONDS)
-        for _ in range(VISITORS)
+        lb_client(settings, target.visitors_address(lb), next(sources), patience)
+        for _ in range(count)
     ]
     visitors = [Visitor(client, settings.journey, {}) for client in clients]
     for visitor in visitors:
@@ -85,7 +95,7 @@ def browsing(target, pages):
     for visitor in visitors[::2]:
         visitor.arrive()
     threads = [
-        Thread(target=_browse, args=(visitor, pages, noted, is_over, number))
+        Thread(target=_browse, args=(visitor, pages, noted, is_over, number, is_strict))
         for number, visitor in enumerate(visitors)
     ]
     for thread in threads:
@@ -104,3 +114,5 @@ def browsing(target, pages):
     for client in clients:
         client.close()
     print(noted)
+    # They look at their sessions only now, so it is unknown which run has lost one.
+    assert_runs_agree(noted.times, [])

@@ -5,6 +5,7 @@ A fixture with the scope `session` lasts for one batch of tests (tests/batches.p
 
 import os
 from collections.abc import Generator, Iterator
+from time import monotonic
 from typing import cast
 from unittest.mock import patch
 
@@ -13,9 +14,11 @@ import pytest
 
 from lab import commands
 from lab.ledger import exchange, stay
+from lab.ledger.judgement import Verdict
 from lab.ledger.traffic import Traffic
 from lab.topology import PROJECT
 from session_cluster.verify.target import Target, open_target
+from tests.lab import agreement
 from tests.lab.findings import write_findings
 from tests.lab.host_logs import last_lines, rigs_among
 from tests.lab.knocking import MATRIX
@@ -132,6 +135,30 @@ def pytest_runtest_makereport(
         for rig in rigs_among(getattr(item, "funcargs", {}).values()):
             report.sections.append((f"logs of {rig.topology.name}", last_lines(rig)))
     return report
+
+
+@pytest.fixture(autouse=True)
+def _compared_runs(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Note each run, and compare it with the ledger's visitors. The others do that themselves."""
+    run_process, stop = commands.run_process, Traffic.stop
+
+    def noted_run(command, environment):
+        began, ended = monotonic(), run_process(command, environment)
+        agreement.note_run(ended.stdout + ended.stderr, ended.returncode, began)
+        return ended
+
+    def compared_stop(traffic):
+        totals, start = stop(traffic), monotonic() - traffic.elapsed
+        seen = [(start + each.began, each.seconds, each.verdict) for each in traffic.entries]
+        agreement.assert_runs_agree(
+            [(began, began + wait, verdict == Verdict.FAILED) for began, wait, verdict in seen],
+            [began for began, _, verdict in seen if verdict == Verdict.LOST],
+        )
+        return totals
+
+    agreement.RUNS.clear()
+    monkeypatch.setattr(commands, "run_process", noted_run)
+    monkeypatch.setattr(Traffic, "stop", compared_stop)
 
 
 @pytest.fixture(autouse=True)

@@ -7,8 +7,10 @@ import subprocess
 import sys
 from dataclasses import dataclass
 from pathlib import Path
+from time import monotonic
 
 from lab.topology import PROJECT
+from tests.lab.agreement import note_run
 from tests.lab.rig import APP, JAR_BOOT4, Rig
 
 PIP = [sys.executable, "-m", "pip", "--quiet", "--disable-pip-version-check"]
@@ -27,6 +29,7 @@ class InstalledKit:
         # At least as long as on macOS.
         temporary = self.folder.parent / "var/folders/zz/zyxvpxvq6csfxvn_n0000000000000/T"
         temporary.mkdir(parents=True, exist_ok=True)
+        began = monotonic()
         ended = subprocess.run(
             [self.command, *arguments],
             cwd=self.folder,
@@ -39,6 +42,7 @@ class InstalledKit:
         )
         output = ended.stdout + ended.stderr
         print(output)
+        note_run(output, ended.returncode, began, self.folder)
         assert ended.returncode == exit_code, output
         assert "Traceback" not in output
         return output

@@ -12,6 +12,7 @@ from session_cluster.verify.target import open_target
 from session_cluster.visits.clients import lb_client
 from session_cluster.visits.visitor import Visitor
 from session_cluster.visits.walk import StepFailedError
+from tests.lab.agreement import assert_runs_agree
 
 PAUSE_SECONDS, PATIENCE_SECONDS = 0.7, 300
 
@@ -20,6 +21,7 @@ class Regulars:
     def __init__(self, target, sources):
         self.target, self.sources, self.threads, self.is_over = target, sources, [], Event()
         self.waits, self.failed, self.lost = [], [], []
+        self.requests, self.losses = [], []
 
     def __str__(self):
         return (
@@ -50,11 +52,15 @@ class Regulars:
                 for name in visitor.cookies:
                     if name.endswith("_server") and not is_browser:
                         visitor.client.cookies.delete(name)
+                has_failed = False
                 try:
                     visitor.look()
                 except StepFailedError as error:
                     (self.failed if error.is_passing else self.lost).append(str(error))
+                    has_failed = error.is_passing
+                    self.losses += [monotonic()] * (not has_failed)
                     is_last |= not error.is_passing
+                self.requests.append((began, monotonic(), has_failed))
                 self.waits.append(monotonic() - began)
 
     def assert_unharmed(self):
@@ -76,3 +82,4 @@ def regulars(rig, *data, lost=0, inventory=commands.LAB_INVENTORY):
                 thread.join()
     print(visitors)
     assert (visitors.failed, len(visitors.lost)) == ([], lost), str(visitors)
+    assert_runs_agree(visitors.requests, visitors.losses)

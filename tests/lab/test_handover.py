@@ -4,8 +4,9 @@ import json
 
 import pytest
 
-from lab.counting import User, counter_data, counting
+from lab.counting import User, counter_data
 from tests.lab.conftest import SEEN
+from tests.lab.counters import counting
 from tests.lab.rig import WORKER, Rig
 
 FIVE_MB = 5 * 2**20

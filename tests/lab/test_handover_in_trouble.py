@@ -2,8 +2,9 @@
 
 import pytest
 
-from lab.counting import User, counter_data, counter_jar, counting
+from lab.counting import User, counter_data, counter_jar
 from tests.lab import releases
+from tests.lab.counters import counting
 from tests.lab.interrupting import killed_at
 from tests.lab.rig import WORKER, Rig, wait_until
 from tests.lab.test_handover import assert_all_have_moved, edition

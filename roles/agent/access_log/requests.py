@@ -8,7 +8,7 @@ from typing import NamedTuple
 # No JSON parser: nginx writes any bytes, and a status such as 009.
 TEXT = rb'"([^"\\]*(?:\\.[^"\\]*)*)"'
 FIELD = re.compile(
-    rb'"(visitor_request_id|client|method|uri|status|seconds|upstream)":(?:%b|(\d+(?:\.\d+)?))'
+    rb'"(visitor_request_id|test|client|method|uri|status|seconds|upstream)":(?:%b|(\d+(?:\.\d+)?))'
     % TEXT
 )
 TIME = re.compile(rb'\{"time":"(\d{4}-[\d-]{5}T[\d:]{8}[+-][\d:]{5})"')
@@ -20,6 +20,9 @@ LONGEST_WORD = 200
 HEALTH_CHECK = b"session-cluster-health"
 # nginx's statuses for a WebSocket, and for a request that the visitor gave up.
 WEBSOCKET, ABANDONED = 101, 499
+# Those that may lead to a login.
+REDIRECTS = (302, 303, 307)
+SLOW_SECONDS = 0.9
 NOTHING = "-"
 
 
@@ -40,7 +43,7 @@ class Request(NamedTuple):
 
 
 def requests_after(since: float, lines: Iterable[bytes]) -> Iterator[Request]:
-    """Yield the requests after a Unix time, without damaged lines and the kit's health checks."""
+    """Yield the requests after a Unix time, without damaged lines and the kit's own requests."""
     for line in lines:
         try:
             request = _parse(line)
@@ -53,7 +56,7 @@ def requests_after(since: float, lines: Iterable[bytes]) -> Iterator[Request]:
 def _parse(line: bytes) -> Request | None:
     time = TIME.match(line)
     fields = {name: text or number for name, text, number in FIELD.findall(line)}
-    if not time or fields.get(b"visitor_request_id") == HEALTH_CHECK:
+    if not time or fields.get(b"visitor_request_id") == HEALTH_CHECK or fields.get(b"test"):
         return None
     status = int(fields.get(b"status", b""))
     path = QUERY.split(_unescaped(fields.get(b"uri", b"")), maxsplit=1)[0]

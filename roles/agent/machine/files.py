@@ -109,6 +109,7 @@ class Files:
         self.remove(new)
         with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
             file.write(content)
+        _sync(new)
         self.permit(new, mode, group)
         # An unchanged file keeps its time: systemd uses it to decide if units need a daemon-reload.
         if self.read(path) == content:
@@ -140,7 +141,7 @@ class Files:
     def copy_folder(self, source: str, destination: str) -> None:
         """Replace a folder with a copy of another, with its modes and times."""
         self.remove(destination)
-        shutil.copytree(source, destination, symlinks=True)
+        shutil.copytree(source, destination, symlinks=True, copy_function=_copy)
 
     def remove(self, *paths: str) -> None:
         """Delete files, links and whole folders, without following links."""
@@ -158,6 +159,16 @@ class Files:
             yield lambda: _try_to_lock(descriptor)
         finally:
             os.close(descriptor)
+
+
+def _sync(path: str) -> None:
+    """After a power cut, a file could otherwise have its final name, but no content."""
+    with open(path, "rb") as file:
+        os.fsync(file.fileno())
+
+
+def _copy(source: str, destination: str) -> None:
+    _sync(shutil.copy2(source, destination))
 
 
 def _try_to_lock(descriptor: int) -> bool:

@@ -31,6 +31,17 @@ class Processes:
         status = self._files.text(f"/proc/{process}/status")
         return not re.search(r"^State:\s*[^Z\s]", status, re.MULTILINE)
 
+    def is_stopped(self, process: int) -> bool:
+        """Return whether a signal has stopped it; a debugger doesn't count."""
+        return self._statistics(process)[:1] == ["T"]
+
+    def ticks(self, process: int) -> int:
+        """Return a number that grows while a process runs, or is read back from swap."""
+        return sum(map(int, self._statistics(process)[9:13]))
+
+    def has_replaced_program(self, process: int) -> bool:
+        return self._files.link_target(f"/proc/{process}/exe").endswith(" (deleted)")
+
     def has_open_file_in(self, process: int, folder: str) -> bool:
         return self._files.has_link_into(f"/proc/{process}/fd", folder)
 
@@ -52,6 +63,9 @@ class Processes:
         """If memory runs out, the kernel ends the process with the higher score."""
         with suppress(OSError), open(f"/proc/{process}/oom_score_adj", "w") as file:
             file.write(str(score))
+
+    def _statistics(self, process: int) -> list[str]:
+        return self._files.text(f"/proc/{process}/stat").rpartition(")")[2].split()
 
     def _megabytes(self, path: str, name: str) -> int:
         found = re.search(rf"^{name}:\s*(\d+)", self._files.text(path), re.MULTILINE)

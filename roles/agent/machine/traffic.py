@@ -10,7 +10,7 @@ LOOPBACK = re.compile(rb"127\.0\.0\.1[]:]|\[::1]")
 
 
 class Traffic:
-    """Watches each port from the first question about it, until this process ends."""
+    """Watches each port from the first question about it, until `stop`."""
 
     def __init__(self, clock: Clock, counts_loopback: bool) -> None:
         self._clock, self._counts_loopback = clock, counts_loopback
@@ -27,6 +27,11 @@ class Traffic:
         elif self._has_news(watcher):
             self._last_request[port] = self._clock.now()
         return self._clock.now() - self._last_request[port]
+
+    def stop(self) -> None:
+        while self._watchers:
+            with self._watchers.popitem()[1] as watcher:
+                watcher.kill()
 
     def _has_news(self, watcher: "subprocess.Popen[bytes]") -> bool:
         connections = (watcher.stdout and watcher.stdout.read()) or b""

@@ -4,6 +4,7 @@ import re
 from os.path import basename
 from typing import NamedTuple
 
+from roles.agent.limits import HUNG_SECONDS
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.actuator import url_of
@@ -64,9 +65,19 @@ def _slots(machine: Machine, layout: Layout, asked: Asked) -> Facts:
         if slot.state != "empty":
             process = machine.systemd.main_process(slot.unit)
             yield from _running(machine, slot, asked, process, _is_fresh(files, slot))
+            yield from _warnings(machine, slot, process)
     if files.exists(layout.slots) and machine.systemd.is_enabled(layout.unit):
         paths = asked.shared_paths.split()
         yield "shared_by_slots", shared_sum({path: files.read(path) for path in paths})
+
+
+def _warnings(machine: Machine, slot: Slot, process: int) -> Facts:
+    if machine.processes.has_replaced_program(process):
+        yield "warning", f"old_java {slot.name}"
+    hung = machine.files.status(slot.runtime(".hung"))
+    if hung and (seconds := int(machine.clock.now() - hung.modified)) < HUNG_SECONDS:
+        cause = machine.files.line(slot.runtime(".hung"))
+        yield "warning", f"hung {slot.name} {cause} {seconds // 60} {slot.unit}"
 
 
 def _is_fresh(files: Files, slot: Slot) -> bool:
@@ -90,7 +101,7 @@ def _running(machine: Machine, slot: Slot, asked: Asked, process: int, is_fresh:
         "mb": machine.processes.megabytes(process),
         "is_fresh": is_fresh,
         "fingerprint": app_fingerprint(environment, properties, unit, release),
-        "sessions": counts.live,
+        "sessions": counts.real,
         "unsaveable": counts.unsaveable,
         "is_vacant": is_vacant(machine, slot, counts),
         "can_share": counts.can_share,
@@ -100,7 +111,7 @@ def _running(machine: Machine, slot: Slot, asked: Asked, process: int, is_fresh:
     }
     yield from ((f"{slot.name}_{name}", value) for name, value in own.items())
     if slot.state == "active":
-        yield from (("fresh", is_fresh), ("sessions_in_memory", counts.live))
+        yield from (("fresh", is_fresh), ("sessions_in_memory", counts.real))
         yield from _active(machine, slot, asked, process)
         yield from _settings(environment)
 

@@ -23,7 +23,7 @@ class Look(NamedTuple):
 def main(machine: Machine, layout: Layout, look: Look) -> None:
     slot = read_slot(machine.files, layout, look.name)
     has_only_copy = slot.record.store == "sticky" and not is_shared(machine.files, slot)
-    live = count_sessions(machine, slot).live if has_only_copy else 0
+    live = count_sessions(machine, slot).real if has_only_copy else 0
     machine.say(f"process {machine.systemd.main_process(slot.unit)}")
     machine.say(f"sessions {live}")
     if look.thorough:

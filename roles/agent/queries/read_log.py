@@ -3,25 +3,38 @@
 roles/lb/access_log.py describes the output.
 """
 
+from bisect import bisect_left
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from roles.agent.access_log.requests import ABANDONED, NOTHING, Request, requests_after
+from roles.agent.access_log.requests import (
+    ABANDONED,
+    NOTHING,
+    REDIRECTS,
+    SLOW_SECONDS,
+    WEBSOCKET,
+    Request,
+    requests_after,
+)
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 
-CHUNK = 1024 * 1024
+CHUNK, FEW_LINES = 1024 * 1024, 16 * 1024
 # Scanners ask for thousands of paths.
 MOST_PATHS = 500
 
 
 class Part(NamedTuple):
-    """What follows `position`, an inode and an offset; or with `back`, that many bytes before."""
+    """What follows `position`, an inode and an offset; or with `back`, that many bytes before.
+
+    With `until`, a Unix time, these bytes end there instead.
+    """
 
     access_log: str
     position: str
     back: int
     since: int
+    until: int
 
 
 class Reader:
@@ -45,6 +58,20 @@ class Reader:
                 yield line
             self.position = f"{status.inode} {start}"
 
+    def lines_until(self, time: int) -> Iterator[bytes]:
+        for path in (self._part.access_log, f"{self._part.access_log}.1"):
+            if end := self._offset_of(path, time):
+                yield from self._between(path, max(0, end - self._part.back), end + FEW_LINES)
+                return
+
+    def _offset_of(self, path: str, time: int) -> int:
+        def is_later(offset: int) -> bool:
+            first = next(requests_after(0, self._between(path, offset, offset + FEW_LINES)), None)
+            return not first or first.time.timestamp() >= time
+
+        status = self._files.status(path)
+        return bisect_left(range(status.size if status else 0), True, key=is_later)
+
     def _between(self, path: str, start: int, end: int) -> Iterator[bytes]:
         rest = b""
         while start < end and (chunk := self._files.read(path, start, min(CHUNK, end - start))):
@@ -55,21 +82,27 @@ class Reader:
 
 def main(machine: Machine, part: Part) -> None:
     reader = Reader(machine.files, part)
-    for line in _summed_up(requests_after(part.since, reader.lines())):
+    lines = reader.lines_until(part.until) if part.until else reader.lines()
+    requests = requests_after(part.since, lines)
+    for line in _summed_up(r for r in requests if not 0 < part.until <= r.time.timestamp()):
         machine.say(f"requests {line}")
     machine.say(f"position {reader.position}")
     machine.say(f"now {int(machine.clock.now())}")
 
 
 def _summed_up(requests: Iterable[Request]) -> list[str]:
-    paths: set[str] = set()
-    sums: dict[str, tuple[str, int, float]] = {}
+    # Refused ones have their own limit, so that a scanner can't hide the pages that work.
+    paths: dict[bool, set[str]] = {True: set(), False: set()}
+    sums: dict[tuple[str, bool], tuple[str, int, float]] = {}
     for each in requests:
-        has_failed = each.status >= ABANDONED
-        is_named = has_failed or each.group in paths or len(paths) < MOST_PATHS
-        paths.add(path := each.group if is_named else "*")
-        outcome = f"{each.status} {each.client}" if has_failed else f"200 {NOTHING}"
-        key = f"{each.time.isoformat()} {each.upstream} {outcome} {each.method} {path}"
+        named = paths[each.status < 400]
+        is_named = each.status >= ABANDONED or each.group in named or len(named) < MOST_PATHS
+        named.add(path := each.group if is_named else "*")
+        is_redirect = each.status in REDIRECTS and each.method == "GET"
+        is_special = is_named and (each.status >= 400 or each.status == WEBSOCKET or is_redirect)
+        outcome = f"{each.status} {each.client}" if is_special else f"200 {NOTHING}"
+        words = f"{each.time.isoformat()} {each.upstream} {outcome} {each.method} {path}"
+        key = words, each.seconds >= SLOW_SECONDS
         _, count, longest = sums.get(key, ("", 0, 0))
-        sums[key] = each.path if has_failed else NOTHING, count + 1, max(longest, each.seconds)
-    return [f"{key} {path} {count} {longest:.3f}" for key, (path, count, longest) in sums.items()]
+        sums[key] = each.path if is_special else NOTHING, count + 1, max(longest, each.seconds)
+    return [f"{key} {path} {n} {longest:.3f}" for (key, _), (path, n, longest) in sums.items()]

@@ -3,11 +3,15 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from roles.agent.access_log.pages import Pages, Requests
 from roles.agent.access_log.requests import ABANDONED, NOTHING, Request, requests_after
 from roles.agent.limits import RECENT_ERRORS_SECONDS
+from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 
 MOST_BYTES = 256 * 1024
+# Samples of earlier requests show which pages have worked. Each lies that many times further back.
+SAMPLE_BYTES, FURTHER = 64 * 1024, 4
 FEWEST_ERRORS, LEAST_SHARE = 3, 0.03
 # Errors are over once this many more would have been expected at their rate.
 MISSING_ERRORS = 10
@@ -22,6 +26,7 @@ class Site(NamedTuple):
     access_log: str
     site_file: str
     state: str
+    removed_pages: str
 
 
 def main(machine: Machine, site: Site) -> None:
@@ -32,18 +37,44 @@ def main(machine: Machine, site: Site) -> None:
     since = max(machine.clock.now() - RECENT_ERRORS_SECONDS, cutover.modified if cutover else 0)
     end = files.read(site.access_log, max(0, log.size - MOST_BYTES), MOST_BYTES) or b""
     in_maintenance = "\n# Maintenance: on" in f"\n{files.text(site.site_file)}"
+    last = list(requests_after(0, end.split(b"\n")))
+    recent = [each for each in last if each.time.timestamp() > since]
+    pages = Pages(site.removed_pages.splitlines())
+    if any(400 <= each.status <= ABANDONED for each in recent):
+        pages.add(map(_single, [*_samples(files, site.access_log), *last]))
     requests = [
         each
-        for each in requests_after(since, end.split(b"\n"))
-        if each.status != ABANDONED and not (in_maintenance and each.upstream == NOTHING)
+        for each in recent
+        if each.status != ABANDONED or _has_hung(_single(each), pages)
+        if not (in_maintenance and each.upstream == NOTHING)
     ]
     for symptom in (*_many_errors(requests), *_failing_page(requests)):
         machine.say(f"symptom degraded lb {symptom}")
+    for refused in [each for each in pages.refusing() if each.time > since][:3]:
+        machine.say(f"symptom degraded lb refuses {refused.method} {refused.path} {refused.status}")
+
+
+def _single(each: Request) -> Requests:
+    who = (each.time.timestamp(), each.upstream, each.status, each.client)
+    return Requests(*who, each.method, each.group, each.path, 1, each.seconds)
+
+
+def _has_hung(request: Requests, pages: Pages) -> bool:
+    return request.is_given_up and pages[request.page].is_quick
+
+
+def _samples(files: Files, log: str) -> Iterator[Request]:
+    for path, back in ((log, MOST_BYTES), (f"{log}.1", 0)):
+        size = status.size if (status := files.status(path)) else 0
+        while (end := size - back) > 0:
+            sample = files.read(path, max(0, end - SAMPLE_BYTES), min(end, SAMPLE_BYTES)) or b""
+            yield from requests_after(0, sample.split(b"\n"))
+            back = FURTHER * max(back, SAMPLE_BYTES)
 
 
 def _many_errors(requests: Sequence[Request]) -> Iterator[str]:
     total = len(requests)
-    failed = [number for number, each in enumerate(requests, 1) if each.status >= 500]
+    failed = [number for number, each in enumerate(requests, 1) if each.status >= ABANDONED]
     if len(failed) < FEWEST_ERRORS:
         return
     if (total - failed[-1]) * len(failed) / (failed[-1] - failed[0] + 1) >= MISSING_ERRORS:
@@ -59,7 +90,7 @@ def _failing_page(requests: Sequence[Request]) -> Iterator[str]:
     for each in requests:
         if not _has_reached_no_server(each):
             page = f"{each.method} {each.group}"
-            streaks[page] = streaks.get(page, 0) + 1 if each.status >= 500 else 0
+            streaks[page] = streaks.get(page, 0) + 1 if each.status >= ABANDONED else 0
     longest, page = max(((streak, page) for page, streak in streaks.items()), default=(0, ""))
     if longest >= BURST:
         yield f"page {longest} {page}"

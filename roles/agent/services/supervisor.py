@@ -1,10 +1,11 @@
-"""Looks at both slots every second, and ends when nothing is left to watch."""
+"""Looks at both slots every second."""
 
 from typing import NamedTuple
 
 from roles.agent.deploy_lock import between_steps
 from roles.agent.machine.machine import Machine
 from roles.agent.machine.traffic import Traffic
+from roles.agent.slots.hanging import Watchdog
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS
 from roles.agent.slots.readiness import Checks
@@ -24,7 +25,13 @@ def main(machine: Machine, layout: Layout, checks: Checks, sessions: Sessions) -
     # The kit's own requests come from loopback.
     traffic = Traffic(machine.clock, counts_loopback=False)
     supervisor = Supervisor(machine, checks, sessions.session_seconds, traffic.idle_seconds)
-    while look_at_slots(supervisor, layout):
+    watchdog, has_work = Watchdog(supervisor, layout), True
+    while True:
+        # A run that leaves more work restarts this service.
+        has_work = has_work and look_at_slots(supervisor, layout)
+        if not has_work:
+            traffic.stop()
+        watchdog.look()
         machine.clock.sleep(LOOK_SECONDS)
 
 

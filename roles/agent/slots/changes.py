@@ -77,7 +77,7 @@ def accept(machine: Machine, slot: Slot) -> Slot:
     if not candidate.record.start_mb:
         used = machine.processes.megabytes(machine.systemd.main_process(slot.unit))
         with_record(files, candidate, candidate.record._replace(start_mb=used))
-    files.remove(slot.path("lost"))
+    files.remove(slot.path("lost"), slot.runtime(".hung"))
     if files.exists(slot.path("checked")):
         files.move(slot.path("checked"), slot.path("former"))
     files.move(slot.path("candidate"), slot.path("checked"))

@@ -33,6 +33,12 @@ class Counts(NamedTuple):
     visitors: int | None = None
     can_share: bool = False
     reason_to_stay: str = ""
+    tests: int = 0
+
+    @property
+    def real(self) -> int | None:
+        """The sessions without those of the kit's test visitors."""
+        return None if self.live is None else max(self.live - self.tests, 0)
 
 
 def count_sessions(machine: Machine, slot: Slot) -> Counts:
@@ -52,6 +58,7 @@ def count_sessions(machine: Machine, slot: Slot) -> Counts:
         visitors=found("visitors"),
         can_share=found("handover") == HANDOVER_VERSION,
         reason_to_stay=reason_in(report),
+        tests=found("tests", 0),
     )
 
 

@@ -41,6 +41,10 @@ def with_value(text: str, pattern: str, value: str) -> str:
     return re.sub(f"^({pattern})=.*", lambda line: f'{line[1]}="{value}"', text, flags=re.MULTILINE)
 
 
+def without_variable(text: str, name: str) -> str:
+    return "".join(_without(f"^{name}=", text))
+
+
 def with_redis_password(text: str, password: str) -> str:
     """Redis accepts only today's password."""
     names = "SPRING_DATA_REDIS_(?:SENTINEL_)?PASSWORD"

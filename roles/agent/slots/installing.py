@@ -36,6 +36,7 @@ def install_variables(files: Files, slot: Slot, must_load: int = 0) -> None:
     variables: dict[str, object] = {
         JAVA_OPTIONS: f'"{options}"',
         "SERVER_PORT": record.port,
+        "SLOT_RUNTIME": slot.runtime(""),
         "SPRING_CONFIG_ADDITIONALLOCATION": f"{own_files}file:{slot.properties}",
     }
     if port := own_port(comment_in(environment, "Actuator"), environment, record.port):

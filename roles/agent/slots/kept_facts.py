@@ -7,6 +7,7 @@ from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.environment import comment_in, store_in
 from roles.agent.slots.layout import Layout
+from roles.agent.slots.outdated import missing_java, other_access
 from roles.agent.slots.releases import is_whole, jar_sums
 from roles.agent.slots.revisions import healthy_revision, read_list, visible_names
 
@@ -20,9 +21,13 @@ def revision_facts(files: Files, layout: Layout) -> Facts:
     # In version 0.1.0, it is a folder.
     previous = f"{layout.state}/previous"
     yield "previous", None if files.names(previous) else files.line(previous)
-    yield "moved", files.exists(f"{layout.state}/moved")
+    if moved := files.status(f"{layout.state}/moved"):
+        yield from (("moved", True), ("moved_at", int(moved.modified)))
+        before = files.text(f"{layout.revisions}/{files.line(previous)}/migrations")
+        yield "has_migrated", before != files.text(f"{layout.healthy}/migrations")
     for list_name in ("history", "rolled-back"):
         yield from ((list_name, name) for name in read_list(files, layout, list_name))
+    running = files.text(f"{layout.healthy}/environment")
     for name in visible_names(files, layout.revisions):
         folder = f"{layout.revisions}/{name}"
         if not (fingerprint := files.line(f"{folder}/fingerprint")):
@@ -34,6 +39,10 @@ def revision_facts(files: Files, layout: Layout) -> Facts:
             yield "static_of", f"{name} {static}"
         if files.exists(f"{folder}/migrations"):
             yield "with_migrations", name
+        if java := missing_java(files, files.text(f"{folder}/unit")):
+            yield "missing_java", f"{name} {java}"
+        if names := other_access(environment, running):
+            yield "other_access", f"{name} {' '.join(names)}"
 
 
 def release_facts(machine: Machine, layout: Layout, desired: str) -> Facts:

@@ -24,6 +24,7 @@ from roles.agent.slots.releases import matches_its_sums
 from roles.agent.slots.slot import Slot
 
 LISTS = ("history", "rolled-back", "previous")
+LONGEST_LIST = 1000
 
 
 def healthy_revision(files: Files, layout: Layout) -> str:
@@ -86,8 +87,8 @@ def _record_change(files: Files, layout: Layout, was: str, now: str, is_rollback
     else:
         # A revision from another server was never deployed here.
         history.append(now)
-    write_list(files, layout, "history", history)
-    write_list(files, layout, "rolled-back", rolled_back)
+    write_list(files, layout, "history", history[-LONGEST_LIST:])
+    write_list(files, layout, "rolled-back", rolled_back[-LONGEST_LIST:])
 
 
 def _copy_lists(files: Files, source: str, destination: str) -> None:
@@ -115,11 +116,17 @@ def remove_old(files: Files, layout: Layout, keep_releases: int) -> None:
     kept = newest_revisions(read_list(files, layout, "history"), keep_releases)
     kept += [healthy_revision(files, layout), *read_list(files, layout, "previous")]
     _remove_folders(files, layout.revisions, kept)
-    users = [f"{layout.revisions}/{name}" for name in kept]
+    remove_unused_releases(files, layout)
+
+
+def remove_unused_releases(files: Files, layout: Layout, *needed: str) -> None:
+    """Among them are those that have failed their health checks."""
+    users = [f"{layout.revisions}/{name}" for name in visible_names(files, layout.revisions)]
     users += (
         f"{layout.slots}/{name}/{each}" for name in SLOTS for each in ("checked", "candidate")
     )
-    _remove_folders(files, layout.releases, [files.line(f"{user}/release") for user in users])
+    used = [files.line(f"{user}/release") for user in users]
+    _remove_folders(files, layout.releases, [*used, *needed])
 
 
 def _remove_folders(files: Files, parent: str, kept: list[str]) -> None:

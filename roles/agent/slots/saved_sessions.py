@@ -36,10 +36,10 @@ def stop_and_save(machine: Machine, slot: Slot) -> None:
         files.move(f"{folder}/SESSIONS.ser", f"{folder}/saved.ser")
     if count := numbers_in(read_report(files, f"{folder}/SESSIONS.count")):
         saved, damaged = count.get("saved", 0), count.get("damaged", 0)
-    elif before.live is not None:
+    elif before.real is not None:
         # It was killed, saves nothing, or an earlier kit has started it.
         dropped = re.findall(DROPPED, "\n".join(machine.systemd.log(slot.unit, began)))
-        saved, damaged = before.live, max(before.unsaveable or 0, len(set(dropped)))
+        saved, damaged = before.real, max(before.unsaveable or 0, len(set(dropped)))
     else:
         return
     files.write(slot.path("saved"), f"{saved} {damaged}\n")

@@ -42,12 +42,17 @@ class Supervisor(NamedTuple):
             return True
         if handover.read_order(self.machine.files, slot.layout).ids == (slot.record.id,):
             if moved := handover.conclude(self.machine, slot.layout):
-                self._note_lost(slot, moved.lost)
+                self.note_lost(slot, moved.lost)
             return True
         if slot.state == "draining" and slot.record.until:
             self._look_at_draining(slot)
             return True
         return False
+
+    def restart(self, slot: Slot, reason: str) -> None:
+        """Restart a slot with its sessions."""
+        changes.suspend(self.machine, slot, "supervisor")
+        self._revert(slot, reason)
 
     def _look_at_draining(self, slot: Slot) -> None:
         machine, files = self.machine, self.machine.files
@@ -60,7 +65,7 @@ class Supervisor(NamedTuple):
         if self._is_short_of_memory() and not is_suspended(files, other):
             self._stop(slot, "stops, because the host is short of memory")
             if not is_unused:
-                self._note_lost(slot, counts.live)
+                self.note_lost(slot, counts.real)
         elif is_unused:
             # While the active slot is down, its visitors come here.
             if not has_run and (not is_shared or self._serves(other)):
@@ -108,15 +113,15 @@ class Supervisor(NamedTuple):
     def _stop(self, slot: Slot, message: str) -> None:
         self.machine.say(f"{slot.name} {message}")
         if moved := changes.empty(self.machine, slot):
-            self._note_lost(slot, moved.lost)
+            self.note_lost(slot, moved.lost)
 
     def _note_outcome(self, slot: Slot) -> None:
         if sessions := outcome(self.machine, slot):
-            self._note_lost(slot, sessions.lost)
+            self.note_lost(slot, sessions.lost)
         elif slot.record.store == "sticky":
-            self._note_lost(slot, None)
+            self.note_lost(slot, None)
 
-    def _note_lost(self, slot: Slot, count: int | None) -> None:
+    def note_lost(self, slot: Slot, count: int | None) -> None:
         if count != 0:
             self.machine.say(f"{slot.name}: sessions lost: {count or 'unknown'}")
             self.machine.files.write(slot.path("lost"), f"{count or 'unknown'}\n")

@@ -30,6 +30,7 @@ def main(machine: Machine, layout: Layout, upload: Upload) -> None:
     files.make_folder(unpacked, 0o700)
     machine.commands.require("tar", "-x", "--no-same-owner", "-C", unpacked, "-f", upload.incoming)
     files.remove(upload.incoming)
+    machine.commands.require("sync", "-f", unpacked)
 
     given = f"{unpacked}/{upload.revision}"
     environment = with_value(files.text(f"{given}/environment"), "SERVER_ADDRESS", upload.address)

@@ -18,7 +18,12 @@ from roles.agent.slots.candidate import (
 from roles.agent.slots.counts import count_sessions
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.readiness import Checks, await_readiness, probe
-from roles.agent.slots.revisions import has_whole, keep_as_healthy, remove_old
+from roles.agent.slots.revisions import (
+    has_whole,
+    keep_as_healthy,
+    remove_old,
+    remove_unused_releases,
+)
 from roles.agent.slots.saved_sessions import outcome, saved_count
 from roles.agent.slots.slot import Record, Slot, is_suspended, read_slot, with_record
 
@@ -141,7 +146,7 @@ class Actions:
         counts, is_shared = count_sessions(machine, slot), handover.is_shared(machine.files, slot)
         moved = changes.empty(machine, slot)
         if not is_shared and counts.live is not None:
-            machine.say(f"sessions 0 {0 if counts.visitors == 0 else counts.live}")
+            machine.say(f"sessions 0 {counts.real}")
         elif is_shared and moved:
             machine.say(f"sessions {moved.kept} {moved.lost}")
         elif is_shared:
@@ -162,8 +167,10 @@ class Actions:
             changes.copy_active_revision(files, slot, folder)
         elif self._order.how == "deploy":
             write_new_revision(files, folder, new)
+            remove_unused_releases(files, slot.layout, new.release)
         elif has_whole(self._machine, slot.layout, revision):
-            copy_kept_revision(files, slot.layout, revision, folder, redis)
+            address = self._checks.url_address.strip("[]")
+            copy_kept_revision(files, slot.layout, revision, folder, redis, address)
         else:
             self._fail(f"start: revision {revision} is missing or incomplete on this server")
         return folder

@@ -35,6 +35,7 @@ if take "$java $confined_java -XX:ArchiveClassesAtExit=$scratch/app.jsa \
     dd if=$scratch/app.jsa iflag=nofollow,nonblock bs=1M status=none" >"$made" &&
     took_all && [ -s "$made" ]; then
     chmod 0644 "$made"
+    sync "$made"
     library=$(java_library "$java")
     [ ! -e "$library" ] || touch -r "$library" "$made"
     # Replaced, not overwritten: the running JVM has the previous archive open.

@@ -56,6 +56,7 @@ rm -rf "$layers" "$scratch"
 : >"$unpacked/java.options"
 chmod -R u=rwX,go=rX "$unpacked"
 (cd "$unpacked" && find . -name '*.[jw]ar' -exec sha256sum {} + >"$unpacked.sums")
+find "$unpacked" "$unpacked.sums" -type f -exec sync {} +
 rm -rf "$release_folder"
 mv "$unpacked" "$release_folder"
 # Uploads of runs that were interrupted before they unpacked them.

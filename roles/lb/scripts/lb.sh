@@ -132,5 +132,6 @@ else
     report=$(systemctl restart nginx 2>&1) || give_up "nginx could not start" "$report"
     report=$(systemctl enable --quiet nginx 2>&1) || give_up "nginx could not be enabled" "$report"
 fi
+systemctl is-active --quiet "${log_limit_timer##*/}" || systemctl enable --quiet --now "${log_limit_timer##*/}"
 echo "$fingerprint" >"$state/lb"
 trap 'rm -rf "$work"' EXIT

@@ -65,6 +65,7 @@ is_current() {
     has_unit_options && is_seeded && [ -s "$redis_password_file" ] && [ -s "$redis_admin_password_file" ] &&
         [ "$(wanted)" = "$(present)" ] &&
         [ "$(cat "$redis_loaded" 2>/dev/null)" = "$(present)" ] &&
+        printf '%s' "$repair_script" | cmp -s - "$redis_repair_script" &&
         ready && plays_its_part && sentinel_is_current
 }
 
@@ -123,6 +124,7 @@ if [ -n "$is_newcomer" ] || ! is_seeded; then
 fi
 chown "$redis_account:$redis_account" "$redis_settings" "$redis_conf" "$redis_users"
 ! replicates || place_scripts
+place "$redis_repair_script" 0644 "$repair_script"
 if ! has_unit_options; then
     mkdir -p "$(dirname "$redis_unit_options")"
     place "$redis_unit_options" 0644 "$unit_options"

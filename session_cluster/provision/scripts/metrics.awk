@@ -18,11 +18,13 @@ function service(role, is_up, has_drift, sessions) {
 
 { fact[$1] = $2 "" }
 $1 == "symptom" { if ($2 == "down") down[$3] = 1; else degraded[$3] = 1 }
+$1 == "warning" { warnings++ }
 $1 == "upstream" { servers++; in_rotation += $3 == "up" }
 $1 ~ /^info_slave[0-9]/ && /state=online/ { online++ }
 
 END {
     metric("written_timestamp_seconds", "When these metrics were written.", fact["now"])
+    metric("warnings", "A disk is filling, Java was replaced, or the host has repaired something.", warnings + 0)
     for (n = split(needed_roles, needed); n; n--) metric("role_needed", "1 for each role of the site.", 1, needed[n])
     if (roles ~ /lb/) {
         service("lb", fact["nginx"] == "active" && fact["site_enabled"],

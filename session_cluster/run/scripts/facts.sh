@@ -40,6 +40,14 @@ print_room() {
     }
 }
 
+# A tenth of a large disk is still plenty.
+print_full_disks() {
+    df -B1M --output=avail,pcent,ipcent,target / /opt /var /var/log "$redis_data_folder" "$app_state" 2>/dev/null | awk '
+        NR == 1 || seen[$4]++ { next }
+        $1 < 50 || ($2 + 0 >= 90 && $1 < 10240) { print "warning disk", $4, $1 }
+        $3 + 0 >= 90 { print "warning inodes", $4, $3 }'
+}
+
 print_system() {
     # shellcheck source=/dev/null
     . /etc/os-release
@@ -60,6 +68,7 @@ print_system() {
         END { if (NR && !has_sftp) print "lacks_sftp yes" }'
     ! eval "$opens_ipv6_socket" 2>/dev/null || echo "ipv6 yes"
     print_room
+    print_full_disks
     # shellcheck disable=SC2086
     dpkg-query -W -f 'package ${Package} ${Status}\n' $packages 2>/dev/null
     # Version 0.1.0 left out its own.
@@ -79,6 +88,7 @@ print_neighbours
 print_app_facts
 print_redis_facts
 print_sentinel_facts
+[ ! -e "$redis_damaged_file" ] || echo "warning repaired $redis_damaged_file"
 print_nginx
 print_line adoption "$adopted/state"
 [ -z "$old_ports" ] || ask_agent queries.old_apps

@@ -3,7 +3,7 @@
 import json
 from datetime import datetime
 
-from roles.lb.access_log import Requests
+from roles.agent.access_log.pages import Requests
 
 
 def line(status=200, uri="/", upstream="192.0.2.11:8080", at=None, **changes):
@@ -22,5 +22,7 @@ def line(status=200, uri="/", upstream="192.0.2.11:8080", at=None, **changes):
     return json.dumps(fields | changes, separators=(",", ":"), ensure_ascii=False) + "\n"
 
 
-def requests(count=1, status=200, path="/", client="-", method="GET", time=0.0, to="a:1"):
-    return Requests(time, to, status, client, method, path, path, count, 0.1)
+def requests(
+    count=1, status=200, path="/", client="-", method="GET", time=0.0, to="a:1", seconds=0.1
+):
+    return Requests(time, to, status, client, method, path, path, count, seconds)

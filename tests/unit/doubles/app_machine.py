@@ -79,6 +79,9 @@ class Kernel:
     def environment(self, process):
         return next((jvm.environment for jvm in self._systemd.jvms() if jvm.process == process), {})
 
+    def has_replaced_program(self, process):
+        return False
+
     def has_open_file_in(self, process, folder):
         return False
 

@@ -56,6 +56,8 @@ place_input() { # place_input FILE MODE: the same with standard input
         chmod "$2" "$1.new"
         # An unchanged file keeps its time: systemd uses it to decide if units need a daemon-reload.
         ! cmp -s "$1.new" "$1" || touch -r "$1" "$1.new"
+        # Without sync, a power cut could leave an empty file.
+        sync "$1.new"
         mv "$1.new" "$1"
     )
 }

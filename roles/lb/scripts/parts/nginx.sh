@@ -74,6 +74,7 @@ size_workers() { # size_workers FILE CONNECTIONS OPEN_FILES: everything else in 
         say "$1 itself has no events block: add one there."
         exit 1
     fi
+    sync "$sized.new"
     mv "$sized.new" "$sized"
 }
 

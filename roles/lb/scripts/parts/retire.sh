@@ -59,6 +59,8 @@ remove_lb() {
     rm -f "$socket_unit_options"
     systemctl daemon-reload
     systemctl disable --quiet --now "${hold_unit_file##*/}" 2>/dev/null || true
+    systemctl disable --quiet --now "${log_limit_timer##*/}" 2>/dev/null || true
+    rm -f "$log_limit_file" "$log_limit_service" "$log_limit_timer"
     rm -rf "$error_pages" "$static_releases" "$hold_unit_file" "$hold_script" "$earlier_hold_script"
     rmdir "$(dirname "$error_pages")" 2>/dev/null || true
     leave_acme

@@ -9,6 +9,7 @@ print_redis_health() {
     OK) echo "redis_accepts_writes yes" ;;
     READONLY*) [ "$replicas" != 0 ] || echo "symptom down redis refuses_writes READONLY" ;;
     MISCONF* | OOM* | NOREPLICAS* | NOPERM* | BUSY*) echo "symptom down redis refuses_writes ${reply%% *}" ;;
-    *) echo "symptom down redis no_answer" ;;
+    *) echo "symptom down redis no_answer$(tail -n 20 "$redis_log" 2>/dev/null |
+        grep -qE 'redis-check-aof|AOF loading aborted|Invalid AOF' && echo "_damaged $redis_log")" ;;
     esac
 }

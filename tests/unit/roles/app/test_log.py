@@ -44,3 +44,8 @@ def test_cause_is_shown_after_many_other_lines_and_without_secrets():
 )
 def test_closed_path_names_the_setting(cause, is_a_path):
     assert ("app_folders" in log_summary([cause], [])[-1]) == is_a_path
+
+
+def test_visitors_escape_sequences_are_shown_and_not_obeyed():
+    summary = log_summary(["java.lang.NumberFormatException: \x1b[2J\r\x9b\u202e장"], [])
+    assert summary[-1].endswith(r": \x1b[2J\r\x9b\u202e장")

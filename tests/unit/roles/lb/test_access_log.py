@@ -11,9 +11,9 @@ from roles.lb.access_log import parse_log
 from tests.unit.doubles.access_logs import line
 
 
-def read(log, position="0 0", back=0, now=None, since=0):
+def read(log, position="0 0", back=0, now=None, since=0, until=0):
     variables = {"access_log": str(log), "position": position, "back": str(back)}
-    variables["since"] = str(since)
+    variables |= {"since": str(since), "until": str(until)}
     output = subprocess.check_output(["sh"], input=script_text("read_log", variables), text=True)
     return parse_log(output.splitlines(), now or time())
 
@@ -35,7 +35,7 @@ def test_each_request_is_read_once(tmp_path, rotation):
     with log.open("w" if rotation == "truncate" else "a") as stream:
         stream.write(line(499) + line(404))
     found, position = read(log, position)
-    assert statuses(found) == [200, 499, *[503] * (rotation != "truncate")]
+    assert statuses(found) == [404, 499, *[503] * (rotation != "truncate")]
     assert read(log, position) == ([], position)
 
 
@@ -71,11 +71,11 @@ def test_path_is_text_without_query_and_ids(tmp_path, uri, page):
 
 
 def test_health_checks_websockets_and_damaged_lines_distort_nothing(tmp_path):
-    own = line(502, visitor_request_id="session-cluster-health")
+    own = line(502, visitor_request_id="session-cluster-health") + line(500, test="1")
     text = own + line(101, seconds=3600) + "not JSON\n" + line(seconds=2.5)
     (tmp_path / "log").write_bytes(text.encode() + line(uri="/?").encode().replace(b"?", b"\xff"))
     found, _ = read(tmp_path / "log")
-    assert statuses(found) == [200] * 3 and max(each.longest_seconds for each in found) == 2.5
+    assert statuses(found) == [101, 200, 200] and max(each.longest_seconds for each in found) == 2.5
 
 
 def test_lines_across_chunks_are_read_whole(tmp_path):
@@ -114,6 +114,7 @@ def test_recent_errors_are_a_symptom(tmp_path, parts, symptoms):
     (tmp_path / "log").write_text("".join(line(*each) for each in parts))
     (tmp_path / "site").touch()
     places = {"access_log": tmp_path / "log", "state": tmp_path, "site_file": tmp_path / "site"}
+    places["removed_pages"] = "/old/*"
     script = script_text("recent_errors", {name: str(path) for name, path in places.items()})
 
     def found():
@@ -124,3 +125,12 @@ def test_recent_errors_are_a_symptom(tmp_path, parts, symptoms):
     # A cutover.
     (tmp_path / "lb").touch()
     assert found() == ""
+
+
+@pytest.mark.parametrize("name", ["log", "log.1"])
+def test_requests_before_an_earlier_cutover_are_found(tmp_path, name):
+    now = int(time())
+    (tmp_path / "log").write_text(line(500, at=now))
+    (tmp_path / name).write_text(line(at=now - 99) * 900 + line(500, at=now - 50) * 2000)
+    found, _ = read(tmp_path / "log", back=100 * len(line()), until=now - 60)
+    assert statuses(found) == [200] * 100

@@ -8,12 +8,19 @@ from time import time
 
 from roles.engine.steps.run import Outcome
 from session_cluster.reports.record import Check, record_of
+from session_cluster.reports.requests import sort_requests
 from session_cluster.reports.steps import write_report
 from session_cluster.reports.timeline import timeline
 from tests.unit.doubles.access_logs import requests
 from tests.unit.doubles.held_lock import HELD
 
-SERVER = ["blue_state active", "blue_release r1", "blue_port 8080", "blue_store clustered"]
+SERVER = [
+    "release r1",
+    "blue_state active",
+    "blue_release r1",
+    "blue_port 8080",
+    "blue_store clustered",
+]
 
 
 def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tmp_path, caplog):
@@ -25,6 +32,7 @@ def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tm
         f"requests {now} 192.0.2.11:8080 500 203.0.113.1 GET /%3Cscript%3E /x 1 0.1",
         *("position 1 1", f"now {time():.0f}"),
     ]
+    hosts.answers["open_requests"] = ["nginx_seconds 9999"]
     caplog.set_level(logging.INFO, "pyinfra")
     for member in run.members:
         run.facts(member)
@@ -57,6 +65,7 @@ def test_timeline_follows_an_address_from_one_release_to_the_next():
         requests(2, 503, time=101, to="-"),
         requests(7, 499, time=101),
     ]
+    seen = sort_requests(seen, [], 100)
     assert timeline(seen, [(0, "a:1", "old"), (102.5, "a:1", "new")], 100, 3)["releases"] == {
         "old": {"served": [3, 0, 0, 0], "failed": [0, 0, 0, 0]},
         "nginx alone": {"served": [0, 0, 0, 0], "failed": [0, 2, 0, 0]},

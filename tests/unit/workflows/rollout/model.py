@@ -197,6 +197,8 @@ class Model(RunningSite):
         goal, has_succeeded = replace(goal, lingers=self.lingers), False
         with suppress(KilledError), self.locked(goal.run):
             has_succeeded = self._run(goal, fails_on) and (not then or then(goal))
+            for host in self.hosts.values() if revision else ():
+                host.files.remove(f"{host.layout.state}/moved")
         self.fuse, self.spare, self.given_up = None, 0, set(self.doomed)
         return has_succeeded
 

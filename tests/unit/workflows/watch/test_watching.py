@@ -32,7 +32,7 @@ class FailingRelease:
         is_seen = self.suspicions >= {"errors": 1, "journey": 2}[self.symptom]
         return Look(0) if self.crashes and is_seen else Look(4711, sessions=self.sessions)
 
-    def read(self, back, since):
+    def read(self, back, since, until):
         if back or self.symptom != "errors":
             return []
         return [requests(9, 502, client=each, time=time(), to=NEW.address) for each in "abc"]
@@ -60,6 +60,7 @@ def test_crash_between_two_looks_is_named_and_its_sessions_count(
     monkeypatch.setattr(watching, "AccessLog", lambda _, lb, end: Mock(lb=lb, read=release.read))
     monkeypatch.setattr(watching, "LOOK_SECONDS", 0)
     run = Mock(first_facts={}, cluster=Mock(lb=["lb1"]), lease=Mock(lost_on=None))
+    run.settings.removed_pages = []
 
     verdict = watching.Watch(run, [NEW], [OLD]).verdict(0)
 

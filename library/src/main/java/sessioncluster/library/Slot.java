@@ -11,6 +11,7 @@ final class Slot {
     final Report report;
     final Visitors visitors = new Visitors();
     final Logins logins = new Logins();
+    final Examination examination = new Examination();
     // State outside the sessions, which would stay behind in a handover.
     volatile Optional<String> reasonToStay = Optional.empty();
 
@@ -20,6 +21,7 @@ final class Slot {
     Slot(Map<String, String> variables) {
         this.variables = variables;
         report = new Report(variable("SLOT_REPORT").map(Path::of));
+        variable("SLOT_RUNTIME").ifPresent(folder -> examination.start(Path.of(folder + ".suspect"), Path.of(folder, "threads")));
     }
 
     /** Ends each session ID, so that nginx finds the slot. */

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -59,6 +60,8 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
     public void onApplicationEvent(ApplicationEvent event) {
         if (event instanceof ContextClosedEvent && event.getSource() == context) {
             atShutdown.run();
+        } else if (event instanceof ApplicationReadyEvent && hasWebServer) {
+            slot.examination.isReady = true;
         } else if (!hasWebServer && isOwnWebServerStart(event)) {
             meetWebServer(event.getSource());
         }

@@ -84,7 +84,12 @@ final class TomcatHooks implements LifecycleListener {
         StandardManager manager = (StandardManager) any;
         slot.id().ifPresent(manager.getSessionIdGenerator()::setJvmRoute);
         boolean saves = slot.sessionFolder().isPresent() && properties.allowsSaving();
-        // First, so that at shutdown it takes shared sessions away before they are saved.
+        manager.addLifecycleListener(event -> {
+            if (Lifecycle.BEFORE_STOP_EVENT.equals(event.getType())) {
+                slot.visitors.dropTests(manager);
+            }
+        });
+        // Before the saving, so that at shutdown it takes shared sessions away first.
         if (saves && slot.orderFile().isPresent()) {
             handover = new Handover(manager, slot);
             handover.start();
@@ -99,13 +104,17 @@ final class TomcatHooks implements LifecycleListener {
         // A session may have timed out during the restart.
         loaded = manager.getActiveSessions() + manager.getExpiredSessions();
         SessionCounts counts = new SessionCounts(manager, loaded, saves);
-        slot.report.show(() -> counts.lines().map(lines -> lines + handoverLines(manager, counts)));
+        slot.report.show(() -> counts.lines().map(lines -> lines + testLine() + handoverLines(manager, counts)));
         Tasks.everySecond("try to serialize sessions", () -> {
             // It would end sessions that are in use in the other JVM.
             if (shared() == null) {
                 counts.inspect();
             }
         });
+    }
+
+    private String testLine() {
+        return slot.visitors.tests() == 0 ? "" : "tests " + slot.visitors.tests() + "\n";
     }
 
     private String handoverLines(Manager manager, SessionCounts counts) {

@@ -8,7 +8,7 @@ import org.apache.catalina.Session;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardSession;
 
-/** Tells real visitors from the kit's test visitors, whose sessions don't move, and keep no run from using the slot. */
+/** Tells real visitors from the kit's test visitors, whose sessions are not counted, moved or saved. */
 final class Visitors {
 
     static final String TEST_HEADER = "Session-Cluster-Test";
@@ -31,6 +31,16 @@ final class Visitors {
 
     boolean isTest(Session session) {
         return tests.contains(session);
+    }
+
+    int tests() {
+        return tests.size();
+    }
+
+    /** After a restart, they would look like real ones. */
+    void dropTests(Manager manager) {
+        tests.forEach(manager::remove);
+        tests.clear();
     }
 
     /** An open request counts too, because it may be a login. */

@@ -1,0 +1,77 @@
+package sessioncluster.library;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class ThreadsTest {
+
+    private final Threads threads = new Threads();
+    private final CountDownLatch end = new CountDownLatch(1);
+
+    @AfterEach
+    void endRequests() {
+        end.countDown();
+    }
+
+    @Test
+    void requestsAreStuckUnlessAnyThreadWaitsForAnotherServer() throws Exception {
+        request(end::await);
+        App.await(() -> threads.look().contains("stuck 3\n"));
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                Socket database = new Socket(server.getInetAddress(), server.getLocalPort())) {
+            Thread worker = new Thread(() -> Tasks.attempt("read", () -> database.getInputStream().read()));
+            worker.start();
+            App.await(() -> Arrays.toString(worker.getStackTrace()).contains("SocketInputStream.read"));
+            assertNeverStuck();
+        }
+    }
+
+    @Test
+    void requestThatAwaitsAnAsynchronousClientIsNotStuck() throws Exception {
+        CompletableFuture<String> reply = new CompletableFuture<>();
+        request(reply::get);
+        assertNeverStuck();
+        reply.complete("");
+    }
+
+    @Test
+    void requestThatComputesIsNotStuck() throws Exception {
+        request(() -> {
+            while (end.getCount() > 0) {
+                Thread.yield();
+            }
+        });
+        assertNeverStuck();
+    }
+
+    private void assertNeverStuck() {
+        for (int look = 0; look < 20; look++) {
+            assertTrue(threads.look().contains("deadlocked 0\nstuck 0\n"));
+        }
+    }
+
+    private static void request(Tasks.Task work) throws Exception {
+        CountDownLatch begun = new CountDownLatch(1);
+        new Thread(() -> CoyoteAdapter.service(() -> {
+            begun.countDown();
+            work.run();
+        })).start();
+        begun.await();
+    }
+}
+
+/** Has the frame by which Tomcat's requests are recognized. */
+final class CoyoteAdapter {
+
+    static void service(Tasks.Task work) {
+        Tasks.attempt("serve", work);
+    }
+}

@@ -1,0 +1,134 @@
+"""Finds the pages that have worked, and now refuse their visitors or keep them waiting."""
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from fnmatch import fnmatchcase
+from urllib.parse import unquote
+
+from roles.agent.access_log.requests import ABANDONED, NOTHING, SLOW_SECONDS, WEBSOCKET
+
+NOT_FOUND, GONE = 404, 410
+# Each release has other names for these, and open tabs still ask for the earlier ones.
+VERSIONED_FILE = re.compile(
+    r"(\d.*|[-.][\w-]{8,}(\.\w+)*)\.(m?js|css|map|wasm|woff2?|ttf|png|jpe?g|gif|svg|webp|avif|ico)$"
+)
+# With this share of slow responses, visitors are meant to wait, as in long polling.
+SLOW_SHARE = 0.25
+# The most probability that a page which still works serves nobody for so long.
+SIGNIFICANCE = 1e-4
+LEAST_REFUSALS, LEAST_SECONDS = 5, 5
+
+
+@dataclass(frozen=True)
+class Requests:
+    """Similar requests in one second. Most that were served have the status 200, and no client."""
+
+    # A Unix time by the reader's clock.
+    time: float
+    # The slot's address and port; "-" if nginx has answered by itself.
+    upstream: str
+    status: int
+    client: str
+    method: str
+    # With a * for each ID; `example` is one of the real paths. Both are percent-encoded.
+    path: str
+    example: str
+    count: int
+    longest_seconds: float
+
+    @property
+    def has_failed(self) -> bool:
+        return self.status >= 500
+
+    @property
+    def is_slow(self) -> bool:
+        return self.longest_seconds >= SLOW_SECONDS or self.status == WEBSOCKET
+
+    @property
+    def is_given_up(self) -> bool:
+        """Whoever leaves sooner has clicked on something else."""
+        return self.status == ABANDONED and self.is_slow
+
+    @property
+    def is_refused(self) -> bool:
+        if self.status == GONE or (
+            self.status == NOT_FOUND and VERSIONED_FILE.search(self.example)
+        ):
+            return False
+        return 400 <= self.status < ABANDONED and self.upstream != NOTHING
+
+    @property
+    def page(self) -> str:
+        """The method and the path, as text that is safe to print."""
+        text = f"{self.method} {unquote(self.path)}"
+        return text if text.isprintable() else f"{self.method} {self.path}"
+
+    def is_among(self, patterns: Iterable[str]) -> bool:
+        paths = (self.example, unquote(self.example))
+        return any(fnmatchcase(path, pattern) for pattern in patterns for path in paths)
+
+
+@dataclass
+class History:
+    """A page's responses. Its times count only the seconds in which the site had a request."""
+
+    served: int = 0
+    slow: int = 0
+    served_at: int = 0
+    refused: int = 0
+    # The refusals by client since it has last served somebody, and the time of the first.
+    streak: Counter[str] = field(default_factory=Counter)
+    streak_began: int = 0
+    last_refused: Requests | None = None
+    has_stopped: bool = False
+
+    @property
+    def is_quick(self) -> bool:
+        return self.slow < SLOW_SHARE * self.served
+
+    def serve(self, requests: Requests, now: int) -> None:
+        self.served += requests.count
+        self.slow += requests.count * requests.is_slow
+        self.served_at, self.has_stopped = now, False
+        self.streak.clear()
+
+    def refuse(self, requests: Requests, now: int) -> None:
+        if not self.streak:
+            self.streak_began = now
+        self.refused += requests.count
+        self.streak[requests.client] += requests.count
+        self.last_refused = requests
+        if self.is_quick and not self.has_stopped and now - self.streak_began >= LEAST_SECONDS:
+            self.has_stopped = self._is_beyond_chance(now)
+
+    def _is_beyond_chance(self, now: int) -> bool:
+        """Anyone can provoke refusals, so the usual successes must be missing too."""
+        refusals = self.streak.total() - max(self.streak.values())
+        earlier = self.refused - self.streak.total()
+        by_refusals = ((earlier + 1) / (earlier + self.served + 2)) ** refusals
+        by_silence = (self.served_at / now) ** self.served
+        return refusals >= LEAST_REFUSALS and max(by_refusals, by_silence) < SIGNIFICANCE
+
+
+class Pages(defaultdict[str, History]):
+    """Each page's history. Those in `removed` may refuse their visitors."""
+
+    def __init__(self, removed: Iterable[str] = ()) -> None:
+        super().__init__(History)
+        self.removed, self._seconds = list(removed), set[int]()
+
+    def add(self, requests: Iterable[Requests]) -> None:
+        for each in sorted(requests, key=lambda each: each.time):
+            self._seconds.add(int(each.time))
+            if each.status < 400 and each.upstream != NOTHING:
+                self[each.page].serve(each, len(self._seconds))
+            elif each.is_refused and not each.is_among(self.removed):
+                self[each.page].refuse(each, len(self._seconds))
+
+    def refusing(self) -> list[Requests]:
+        """Return the last refusal of each page that has worked, and now refuses everybody."""
+        return [
+            each.last_refused for each in self.values() if each.has_stopped and each.last_refused
+        ]

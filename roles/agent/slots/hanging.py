@@ -1,0 +1,124 @@
+"""Restarts a JVM that hangs. No answer is no proof: it may be busy, or wait for the database."""
+
+from signal import SIGCONT, SIGQUIT
+from typing import NamedTuple
+
+from roles.agent.deploy_lock import between_steps, has_live_run
+from roles.agent.machine.waiting import waiting_requests
+from roles.agent.slots import handover
+from roles.agent.slots.actuator import url_of
+from roles.agent.slots.counts import count_sessions, numbers_in, read_report
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.slot import Slot, is_suspended, read_slots
+from roles.agent.slots.supervising import Supervisor
+
+# A request that has waited this long is the reason for a probe, which waits 4 s itself.
+WAITING_SECONDS, REST_SECONDS = 3, 3
+# Probes are counted instead of seconds, because the whole VM may have been paused. A JVM that still
+# uses the processor gets more of them, for a long garbage collection or a heap dump.
+LEAST_PROBES, PROBES_IF_BUSY = 3, 24
+# For how long no request has moved: the second if one may still wake up, or sessions are at stake.
+STUCK_SECONDS, LONG_STUCK_SECONDS = 8, 60
+DUMP_SECONDS = 2
+# A probe must not make the supervisor miss the end of `linger`.
+BEFORE_LINGER_SECONDS = 10
+FROZEN = "frozen"
+
+
+class Silence(NamedTuple):
+    """A JVM after a probe without an answer; `threads` is its report (library/README.md)."""
+
+    process: int
+    is_stopped: bool
+    ticks: int
+    threads: dict[str, int]
+
+
+def cause_of(silences: list[Silence], has_sessions: bool) -> str:
+    """Return a word for why a JVM hangs; "" unless that is certain."""
+    if len(silences) < LEAST_PROBES:
+        return ""
+    recent, threads = silences[-LEAST_PROBES:], silences[-1].threads
+    if all(each.is_stopped for each in recent):
+        return "stopped"
+    if threads.get("deadlocked"):
+        return "deadlocked"
+    is_patient = has_sessions or threads.get("timed")
+    if threads.get("stuck", 0) >= (LONG_STUCK_SECONDS if is_patient else STUCK_SECONDS):
+        return "stuck"
+    unchanged = sum(each.threads == threads for each in silences)
+    needed = LEAST_PROBES if recent[0].ticks == recent[-1].ticks else PROBES_IF_BUSY
+    return FROZEN if threads and unchanged >= needed else ""
+
+
+class Watchdog:
+    """Sends no request while those of visitors get their answers."""
+
+    def __init__(self, supervisor: Supervisor, layout: Layout) -> None:
+        self._supervisor, self._machine, self._layout = supervisor, supervisor.machine, layout
+        self._silences: dict[str, list[Silence]] = {}
+        self._last_look = 0.0
+
+    def look(self) -> None:
+        files, now = self._machine.files, self._machine.clock.now()
+        if not self._silences and abs(now - self._last_look) < REST_SECONDS:
+            return
+        self._last_look, slots = now, read_slots(files, self._layout)
+        if any(abs(slot.record.until - now) < BEFORE_LINGER_SECONDS for slot in slots):
+            return
+        for slot in slots:
+            is_silent = slot.state != "empty" and self._is_silent(slot)
+            if not is_silent or self._examine(slot):
+                self._silences.pop(slot.name, None)
+                files.remove(slot.runtime(".suspect"))
+
+    def _is_silent(self, slot: Slot) -> bool:
+        machine, checks, port = self._machine, self._supervisor.checks, slot.record.port
+        if is_suspended(machine.files, slot):
+            return False
+        waits = waiting_requests(machine.commands, "server", [port])
+        if slot.name not in self._silences and max(waits, default=0) < WAITING_SECONDS:
+            return False
+        readiness = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
+        # At the visitors' port, since Actuator's own has other threads. A GET may create a session.
+        url = f"http://{checks.url_address}:{port}/{readiness.split('/', 3)[3]}"
+        answer = machine.network.ask_from_loopback(url, "OPTIONS")
+        return not answer.status and machine.network.listens(port)
+
+    def _examine(self, slot: Slot) -> bool:
+        """Return whether it was restarted."""
+        machine, processes = self._machine, self._machine.processes
+        machine.files.write(slot.runtime(".suspect"), "")
+        process = machine.systemd.main_process(slot.unit)
+        threads = numbers_in(read_report(machine.files, slot.runtime("/threads")))
+        earlier = [each for each in self._silences.get(slot.name, []) if each.process == process]
+        last = Silence(process, processes.is_stopped(process), processes.ticks(process), threads)
+        self._silences[slot.name] = silences = [*earlier[-PROBES_IF_BUSY:], last]
+        has_sessions = slot.record.store == "sticky" and not handover.is_shared(machine.files, slot)
+        if cause := process and cause_of(silences, has_sessions):
+            self._dump_threads(slot, process, cause)
+            self._restart(slot, process, has_sessions, can_save=cause != FROZEN)
+        return bool(cause)
+
+    def _dump_threads(self, slot: Slot, process: int, cause: str) -> None:
+        machine = self._machine
+        machine.say(f"{slot.name} is {cause}, and restarts after a thread dump")
+        # An unchanged file would keep its time.
+        machine.files.write(slot.runtime(".hung"), f"{cause}\n{process}\n")
+        for signal in (SIGQUIT, SIGCONT):
+            machine.processes.send(process, signal)
+        machine.clock.sleep(DUMP_SECONDS)
+
+    def _restart(self, slot: Slot, process: int, has_sessions: bool, can_save: bool) -> None:
+        machine = self._machine
+        with between_steps(machine, self._layout.state) as is_free:
+            if machine.systemd.main_process(slot.unit) != process:
+                return
+            # A run copes with a crash, but has planned without another's restart.
+            is_alone = is_free and not has_live_run(machine, self._layout.lock_file)
+            if has_sessions and can_save and is_alone:
+                self._supervisor.restart(slot, "it has hung")
+                return
+            lost = count_sessions(machine, slot).real if has_sessions else 0
+            machine.systemd.kill(slot.unit)
+            self._supervisor.note_lost(slot, lost)

@@ -1,0 +1,34 @@
+"""The lab's comparison of a run with its visitors can fail."""
+
+import pytest
+
+from tests.lab import agreement
+
+OUTPUT = (
+    "0 sessions lost.\nRequests: 9 served, {failed} failed, longest wait {wait} s{gap}. "
+    "Sessions: 1 kept (1 before), {lost} lost."
+)
+
+
+@pytest.mark.parametrize(
+    ("request_", "losses", "wrong", "right"),
+    [
+        ((20, 21, True), [], {}, {"failed": 1}),
+        ((20, 21, True), [], {}, {"gap": ", unknown on lb1"}),
+        ((20, 21, False), [], {"failed": 1}, {}),
+        ((80, 101, False), [], {}, {"wait": 20.0}),
+        ((20, 21, True), [21], {"failed": 1}, {"failed": 1, "lost": "an unknown number"}),
+        ((20, 21, False), [21], {"lost": 1}, None),
+        ((20, 80, False), [], {"wait": 60.0}, None),
+    ],
+)
+def test_disagreement_fails(monkeypatch, request_, losses, wrong, right):
+    def compare(said):
+        output = OUTPUT.format(**{"failed": 0, "wait": 0.7, "gap": "", "lost": 0} | said)
+        monkeypatch.setattr(agreement, "RUNS", [agreement.Run(output, True, 0, 100, 10, 97)])
+        agreement.assert_runs_agree([request_], losses)
+
+    with pytest.raises(AssertionError):
+        compare(wrong)
+    if right is not None:
+        compare(right)

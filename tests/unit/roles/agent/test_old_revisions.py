@@ -1,0 +1,26 @@
+"""A rollback on a host that has changed, and what failed releases leave there."""
+
+from roles.agent.slots.outdated import PROXIES, SECURE, for_todays_network, other_access
+from tests.unit.workflows.rollout.model import Model
+
+
+def test_revision_gets_todays_address_proxies_and_protocol():
+    old = f'SERVER_ADDRESS="192.0.2.1"\n{SECURE}="true"\n{PROXIES}="a"\nOWN="old"\n'
+    running = f'{PROXIES}="a|b\\\\.c"\nOWN="new"\n'
+    assert for_todays_network(old, running, "192.0.2.2") == (
+        f'SERVER_ADDRESS="192.0.2.2"\nOWN="old"\n{PROXIES}="a|b\\\\.c"\n'
+    )
+    assert for_todays_network(old, old, "192.0.2.1") == old
+
+
+def test_changed_passwords_are_named():
+    text = 'DB_PASSWORD="{0}"\nSPRING_DATA_REDIS_PASSWORD="{0}"\nAPI_KEY="same"\nCOLOUR="{0}"\n'
+    assert other_access(text.format("old"), text.format("new")) == ["DB_PASSWORD"]
+
+
+def test_failed_releases_do_not_pile_up():
+    site = Model({"app1": {}})
+    good = site.deploy("sticky")
+    failed = [site.deploy("sticky", fails_on=["app1"]) for _ in range(4)]
+    host = site.hosts["app1"]
+    assert set(host.files.names(host.layout.releases)) == {good, failed[-1]}

@@ -1,0 +1,92 @@
+"""A page that has worked and no longer does counts in the watch, the summary and the status."""
+
+from time import time
+from types import SimpleNamespace
+
+import pytest
+
+from roles.agent.entry import call
+from roles.agent.machine.clock import Clock
+from roles.agent.machine.files import Files
+from roles.agent.machine.machine import machine_of
+from session_cluster.cluster.facts import parse_facts
+from session_cluster.reports.requests import counts_of, sort_requests
+from session_cluster.watch.comparison import Comparison
+from tests.unit.doubles.access_logs import line, requests
+
+REMOVED = ["/old/*"]
+NO_WITNESS = SimpleNamespace(
+    outage=lambda: None, fails=lambda path: (False, False), refuses=lambda path: (False, False)
+)
+# A path, its status and seconds before and after a release, and whether that counts.
+CASES = {
+    "forbidden": ("/shop", (200, 0), (403, 0), True),
+    "missing": ("/shop", (200, 0), (404, 0), True),
+    "missing script": ("/app.js", (200, 0), (404, 0), True),
+    "hangs": ("/shop", (200, 0), (499, 10), True),
+    "left at once": ("/shop", (200, 0), (499, 0.2), False),
+    "gone": ("/shop", (200, 0), (410, 0), False),
+    "moved": ("/shop", (200, 0), (301, 0), False),
+    "removed": ("/old/shop", (200, 0), (404, 0), False),
+    "hashed script": ("/index-BxKqwRta.js", (200, 0), (404, 0), False),
+    "never worked": ("/wp-login.php", (404, 0), (403, 0), False),
+    "long poll": ("/poll", (200, 30), (499, 10), False),
+    "endless poll": ("/poll", (499, 10), (499, 10), False),
+}
+each_case = pytest.mark.parametrize(("path", "old", "new", "counts"), CASES.values(), ids=CASES)
+
+
+def visits(path, answer, seconds):
+    status, wait = answer
+    return [requests(1, status, path, c, time=s, seconds=wait) for s in seconds for c in "abcd"]
+
+
+def verdict(path, old, new, witness=NO_WITNESS, **options):
+    comparison = Comparison(witness, visits(path, old, range(30)), REMOVED, **options)
+    looks = (comparison.add(visits(path, new, [s])) or comparison.verdict() for s in range(30, 60))
+    return next(filter(None, looks), None)
+
+
+@each_case
+def test_watch(path, old, new, counts):
+    assert bool(verdict(path, old, new)) == counts
+
+
+@each_case
+def test_summary(path, old, new, counts):
+    during, before = visits(path, new, range(30, 60)), visits(path, old, range(30))
+    assert counts_of(sort_requests(during, before, 30, REMOVED))["failed"] == 120 * counts
+
+
+@each_case
+@pytest.mark.parametrize("seconds", [30, 600], ids=["just begun", "for long"])
+def test_status(tmp_path, path, old, new, counts, seconds):
+    seen = [*visits(path, old, range(-1800, -seconds)), *visits(path, new, range(-seconds, 0))]
+    lines = (
+        line(e.status, path, at=time() + e.time, client=e.client, seconds=e.longest_seconds)
+        for e in seen
+    )
+    (tmp_path / "log").write_text("".join(lines))
+    said = []
+    places = {"access_log": tmp_path / "log", "state": tmp_path, "site_file": tmp_path / "site"}
+    machine = machine_of(Clock(), Files(), None, said.append)
+    assert call("queries.recent_errors", machine, {**places, "removed_pages": REMOVED[0]}) == 0
+    assert any(path in each.sentence for each in parse_facts(said).symptoms) == counts
+
+
+def test_refusal_names_the_way_through():
+    assert 'removed_pages = ["/shop"]' in verdict("/shop", (200, 0), (404, 0)).pages[0]
+
+
+def test_visitors_whose_sessions_the_run_has_ended_are_rightly_refused():
+    assert not verdict("/api", (200, 0), (401, 0), has_ended_sessions=True)
+
+
+@pytest.mark.parametrize("new", [(404, 0), (499, 10)])
+@pytest.mark.parametrize("has_outage", [True, False])
+def test_release_stays_if_the_previous_one_is_no_better(new, has_outage):
+    both = (not has_outage,) * 2
+    witness = SimpleNamespace(
+        outage=lambda: has_outage, fails=lambda _: both, refuses=lambda _: both
+    )
+    assert not verdict("/shop", (200, 0), new, witness)
