@@ -5,8 +5,10 @@ from dataclasses import dataclass, replace
 from time import time
 from typing import TypeVar
 
+from roles.agent.slots.revisions import newest_revisions
 from roles.app.actuator import path_on_site_port
 from roles.app.environment import configured_cookie_value
+from roles.app.facts import AppFacts
 from roles.lb.backends import Backend
 from roles.lb.steps import Routing
 from roles.lb.upstream import ProxiedApp
@@ -50,7 +52,10 @@ class Router:
         settings, decision = self.cluster.settings, self.decision
         servers = [self.facts(server) for server in self.cluster.app]
         urls = {decision.actuator, *(each.actuator or "" for each in servers if not is_final)}
-        stores = {decision.profile, *(kept.profile for each in servers for kept in each.revisions)}
+        stores = {
+            decision.profile,
+            *(store for each in servers for store in self._kept_stores(each)),
+        }
         return ProxiedApp(
             settings.actuator.site,
             configured_cookie_value(settings, "name"),
@@ -58,6 +63,14 @@ class Router:
             has_lasting_cookie=(configured_cookie_value(settings, "max-age") or "-")[0] != "-",
             actuators={path for url in urls if (path := path_on_site_port(url))},
         )
+
+    def _kept_stores(self, server: AppFacts) -> set[str]:
+        """Leave out the revisions that this run deletes: the next run would change nginx again."""
+        history, new = list(server.history), self.decision.revision
+        if self.decision.artifact and server.revision != new:
+            history = [*(name for name in history if name != new), new]
+        kept = newest_revisions(history, self.cluster.settings.keep_releases)
+        return {each.profile for each in server.revisions if each.name in kept}
 
     def static_by_revision(self) -> dict[str, str]:
         servers = map(self.facts, self.cluster.app)

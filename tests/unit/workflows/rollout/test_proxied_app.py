@@ -42,3 +42,11 @@ def test_rollback_blocks_actuator_path_of_restored_revision(hosts: AnsweringHost
     run = hosts.run("rollback", spring_properties=SHOP)
     assert blocked(run) == {"/shop/actuator", "/old"}
     assert blocked(run, is_final=True) == {"/old"}
+
+
+def test_revision_that_the_run_deletes_does_not_count_as_a_swap(hosts, tmp_path):
+    kept = ["kept a.1 a x sticky", "kept b.1 b x clustered", "history a.1", "history b.1"]
+    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *kept]
+    for keep, has_swapped in ((2, False), (3, True)):
+        run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")), keep_releases=keep)
+        assert router_of(run).proxied_app(is_final=True).has_swapped == has_swapped
