@@ -23,7 +23,7 @@ class OpenRequests:
 
     # The seconds for which each has waited for a server.
     waits: tuple[float, ...] = all_of(read=float)
-    held: int = number(0)
+    held: int = number(0, "held_requests")
     # For how long nginx has run.
     nginx_seconds: int | None = number()
 

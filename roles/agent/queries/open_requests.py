@@ -35,7 +35,7 @@ def main(machine: Machine, asked: Asked) -> None:
     clock.wait_for(have_ended, asked.patience)
     for seconds in waits:
         machine.say(f"waits {seconds}")
-    machine.say(f"held {len(held())}")
+    machine.say(f"held_requests {len(held())}")
     # A reload doesn't write it.
     started = machine.files.status(PID_FILE)
     machine.say(f"nginx_seconds {max(0, int(clock.now() - started.modified)) if started else 0}")

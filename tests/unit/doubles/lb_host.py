@@ -110,7 +110,7 @@ class LbHost:
             "error_pages": f"{self.folder}/errors/pages",
             "nginx_shutdown_file": f"{self.folder}/modules-enabled/90-session-cluster.conf",
             # Stands for a service that runs, and whose files don't change.
-            **dict.fromkeys(("hold_unit_file", "hold_script"), "/dev/null"),
+            **dict.fromkeys(("hold_unit_file", "hold_script", "log_limit_timer"), "/dev/null"),
             "nginx_names_file": f"{self.folder}/conf.d/session-cluster-names.conf",
             "nginx_conf": f"{self.folder}/nginx.conf",
             "nginx_state": str(self.nginx_state),

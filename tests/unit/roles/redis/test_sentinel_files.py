@@ -61,7 +61,7 @@ def test_redis_timeout_of_app_covers_failover_unless_configured() -> None:
 
 def test_handover_and_follower_exist_only_with_several_hosts() -> None:
     assert "ExecStop=-/bin/sh /etc/redis/hand-over.sh" in render_redis_unit_options(redis_group(3))
-    assert "ExecStop" not in render_redis_unit_options(redis_group(1))
+    assert "ExecStop=" not in render_redis_unit_options(redis_group(1))
     assert follower_sum(redis_group(1)) is None and follower_sum(redis_group(3))
 
 

@@ -179,8 +179,8 @@ class Model(RunningSite):
         if self._carry_out(goal, fails_on):
             # Unless a JVM has crashed or a `linger` has ended meanwhile, nothing is left to do.
             is_disturbed |= any(began - LATEST_RESTART <= end <= self.clock.now() for end in ends)
-            # A rollback would try a handover again.
-            again = self.plan(replace(goal, draining="keep"))
+            # A rollback would try a handover again, and the run has yet to note its end.
+            again = self.plan(replace(goal, draining="keep", watches=False))
             routes = {_present(step.backends) for step in again.steps}
             assert is_disturbed or routes == {_present(self.lbs[0].backends)}
             return True
