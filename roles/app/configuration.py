@@ -10,7 +10,7 @@ from roles.app.limits import MOST_REPLACED
 from roles.app.settings import AppSettings
 from roles.app.spring import application_json, canonical, flattened
 
-PLACEHOLDER = re.compile(r"\$\{([^${}:]+)(?::([^{}]*))?\}")
+PLACEHOLDER = re.compile(r"\$\{([^${}:]+)(?::((?:[^{}]|(?<!\$)\{\w*\})*))?\}")
 SYSTEM_PROPERTY = re.compile(r"""-D([\w.-]+)=["']?([^\s"']*)""")
 JVM_VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS")
 # Placeholders may refer to each other in a circle.
@@ -53,6 +53,7 @@ class Configuration:
                 Entry(name, "" if value is None else str(value), source)
                 for name, value in flattened(properties)
             ]
+        entries.append(Entry("SPRING_PROFILES_ACTIVE", settings.active_profiles, "spring_profiles"))
         self.entries = {canonical(entry.name): entry for entry in entries}
         self._in_order = entries
 
@@ -80,7 +81,7 @@ class Configuration:
         names = dict.fromkeys(each.name for each in found if each.source == found[-1].source)
         parts = (part for each in names for part in self.value(each).split(","))
         # A list from YAML or from the settings has been turned into Python's text for it.
-        return [element for part in parts if (element := part.strip("[]'\" "))]
+        return [element for part in parts if (element := part.strip("[]'\" \t\r\n"))]
 
     def _text(self, name: str) -> str:
         entry = self.entries.get(canonical(name))

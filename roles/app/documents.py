@@ -29,6 +29,7 @@ FILE = re.compile(
 )
 KINDS = (".properties", ".yml", ".yaml")
 ON_PROFILE = canonical("spring.config.activate.on-profile")
+ON_PLATFORM = canonical("spring.config.activate.on-cloud-platform")
 IMPORT = canonical("spring.config.import")
 # Properties with lists and expressions, whose parts count as values.
 STEERING = (canonical("spring.profiles"), canonical("spring.config"))
@@ -54,9 +55,15 @@ class Document:
         """Return whether Spring uses it with these profiles."""
         if self.imported_by is not None and not self.imported_by.applies(profiles):
             return False
+        if self._is_for_a_cloud:
+            return False
         return (not self.profile or self.profile in profiles) and (
             not self._conditions or any(accepts(each, profiles) for each in self._conditions)
         )
+
+    @cached_property
+    def _is_for_a_cloud(self) -> bool:
+        return any(each.lower() != "none" for each in self.values(ON_PLATFORM))
 
     @cached_property
     def _conditions(self) -> list[str]:

@@ -10,7 +10,7 @@ from pyinfra.api.state import StateStage
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.migrations.judging import judge
-from roles.app.migrations.migration import Judgement, Migration, edited, pending
+from roles.app.migrations.migration import UNREADABLE_KEY, Judgement, Migration, edited, pending
 from roles.app.migrations.reading import read_migrations, schema_mode
 from roles.app.revisions import has_kept
 from roles.engine.member import Member
@@ -38,6 +38,7 @@ class Changes:
     left: Sequence[Migration] = ()
     unseen: Sequence[str] = ()
     method: Method = ""
+    doubts: Sequence[str] = ()
 
     @property
     def judged_method(self) -> Method:
@@ -52,18 +53,31 @@ def compare(desired: Sequence[Migration], running: Sequence[Stored]) -> Changes:
     new = {each.key for old in running for each in pending(seen, old.checksums)}
     changed = {each.key for old in running for each in edited(seen, old.checksums)}
     keys = {each.key for each in desired}
-    left = {each.key: each for old in running for each in old.migrations if each.key not in keys}
-    unseen = [f"The kit can't see the migrations in {e.name}." for e in desired if e.is_outside]
+    left = {
+        each.key: each
+        for old in running
+        for each in old.migrations
+        if keys.isdisjoint(each.keys) and not each.key.startswith(UNREADABLE_KEY)
+    }
+    unseen = [
+        f"The kit can't see the migrations in {e.name}."
+        for e in desired
+        if e.is_outside and not e.doubt
+    ]
     if any(old.is_estimate for old in running):
         unseen.append(
             "An earlier kit has installed the running release, so changes within a migration's "
             "file go unnoticed this time."
         )
+    earlier = [each for each in desired if each.key not in new]
+    judged = judge([each for each in seen if each.key in new or each.always_runs], earlier)
     return Changes(
-        judge([each for each in seen if each.key in new]) if new else (),
+        # One that runs at each start has met the running release before, so only real harm counts.
+        [each for each in judged if each.migration.key in new or each.risk == "breaking"] or (),
         [each for each in seen if each.key in changed],
         list(left.values()),
         unseen,
+        doubts=tuple(dict.fromkeys(each.doubt for each in desired if each.doubt)),
     )
 
 

@@ -22,7 +22,7 @@ class Stored:
 
     @property
     def checksums(self) -> dict[str, str]:
-        return {each.key: each.checksum for each in self.migrations}
+        return {key: each.checksum for each in self.migrations for key in each.keys}
 
 
 def render_list(migrations: Sequence[Migration]) -> str:

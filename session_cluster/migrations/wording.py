@@ -47,7 +47,7 @@ def planned(changes: Changes, introduction: str = "") -> Iterator[str]:
             f"The database keeps migrations that this release doesn't know: {names(changes.left)}. "
             "It gets visitors only if it passes its health checks with them."
         )
-    yield from changes.unseen
+    yield from (*changes.unseen, *changes.doubts)
     if changes.method != changes.judged_method:
         yield f"The setting `migrations` makes this release count as {changes.method}."
     if changes.method:

@@ -3,6 +3,7 @@
 from collections import defaultdict
 from dataclasses import dataclass
 
+from roles.app.migrations.history import History
 from roles.app.migrations.migration import RISKS, Risk
 
 LONGEST_REASON = 100
@@ -16,6 +17,10 @@ class NewColumn:
     has_default: bool
     # The number of the migration that decided this.
     changed_by: int
+    # It was added with IF NOT EXISTS.
+    may_be_old: bool = False
+    # Existing rows have got other values, so they no longer show that its default is valid.
+    is_filled: bool = False
 
 
 class Batch:
@@ -24,9 +29,15 @@ class Batch:
     Those that are `perhaps_new` were created with IF NOT EXISTS.
     """
 
-    def __init__(self) -> None:
-        self.current = 0
+    def __init__(self, history: History) -> None:
+        self.history, self.current = history, 0
+        # The tables and columns of unique constraints that the running release obeys.
+        self.dropped_uniques: list[tuple[str, set[str]]] = []
+        # The last statement, if it was a query.
+        self.last_query = ""
         self.new: set[str] = set()
+        # Dropped with IF EXISTS, and unknown to the history: a habit, if they are created next.
+        self.cleared: set[str] = set()
         self.perhaps_new: set[str] = set()
         self.columns: dict[tuple[str, str], NewColumn] = {}
         self._found: dict[int, list[tuple[Risk, str]]] = defaultdict(list)
@@ -35,6 +46,18 @@ class Batch:
         """Note a risk, unless it is `about` something new."""
         if about not in self.new and not (risk == "unknown" and about in self.perhaps_new):
             self._found[self.current].append((risk, reason))
+
+    def doubt_new(self) -> None:
+        """From now on, the names of what is new may mean something old."""
+        self.new.clear()
+        self.perhaps_new.clear()
+        for column in self.columns.values():
+            column.may_be_old = True
+
+    def restore(self, name: str) -> None:
+        """Note that something which this migration may have dropped is back, with all it had."""
+        found = self._found[self.current]
+        found[:] = [each for each in found if each != ("breaking", f"drops {name}")]
 
     def rename(self, old: str, new: str) -> None:
         self.report("breaking", f"renames {old}", old)

@@ -66,7 +66,9 @@ def _parse_xml(content: bytes, allowance: Allowance) -> ElementTree.Element:
     if b"<!ENTITY" in content.replace(b"\0", b""):
         raise UnreadableError
     allowance.spend(content.count(b"<"))
-    return ElementTree.fromstring(content)
+    # The parser itself knows no encoding with several bytes, apart from Unicode's.
+    declared = re.match(rb"<\?xml[^>]*encoding=[\"']([\w-]+)", content)
+    return ElementTree.fromstring(content.decode(declared[1].decode()) if declared else content)
 
 
 def _from_xml(element: ElementTree.Element) -> Node:

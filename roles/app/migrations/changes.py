@@ -22,7 +22,6 @@ TEMPLATES = {
     "addUniqueConstraint": ALTER + "ADD UNIQUE ({columnNames})",
     "alterSequence": "ALTER SEQUENCE {sequenceName} RESTART",
     "createSequence": "CREATE SEQUENCE {sequenceName}",
-    "createTable": "CREATE TABLE {tableName} ()",
     "delete": "DELETE FROM {tableName}",
     "dropDefaultValue": ALTER + "ALTER COLUMN {columnName} DROP DEFAULT",
     "dropNotNullConstraint": ALTER + "ALTER COLUMN {columnName} DROP NOT NULL",
@@ -55,6 +54,11 @@ def as_sql(change: Node) -> str:
             return re.sub(rf"(?m)(?<!\*){re.escape(delimiter)}[ \t]*$", ";", script)
         case "addColumn":
             return _filled(ALTER, change) + ", ".join(map(_added, columns))
+        case "addDefaultValue" if not _has_default(change):
+            return _filled(TEMPLATES["dropDefaultValue"], change)
+        case "createTable":
+            # Later migrations look for these names.
+            return f"{_filled('CREATE TABLE {tableName}', change)} ({', '.join(names)})"
         case "dropColumn":
             dropped = names or [_names(change["columnName"])]
             return _filled(ALTER, change) + ", ".join(f"DROP COLUMN {name}" for name in dropped)
@@ -76,21 +80,32 @@ def as_sql(change: Node) -> str:
     return "" if change.tag in HARMLESS else change.tag
 
 
+def _has_default(node: Node) -> bool:
+    values = (value for name, value in node.values.items() if name.startswith("defaultvalue"))
+    return any(value.strip().lower() != "null" for value in values)
+
+
 def _added(column: Node) -> str:
     rules = Node("", {k: v for each in column.all("constraints") for k, v in each.values.items()})
     is_required = rules["nullable"].lower() == "false" or rules.is_true("primaryKey")
     has_default = (
-        any(name.startswith("defaultvalue") for name in column.values)
+        _has_default(column)
         or column.is_true("autoIncrement")
         or "serial" in column["type"].lower()
     )
-    return f"ADD COLUMN {_names(column['name'])} text" + (
+    # Liquibase's types depend on the database. No other type counts as wider than this one.
+    return f"ADD COLUMN {_names(column['name'])} json" + (
         " NOT NULL" * is_required + " DEFAULT 0" * has_default + " UNIQUE" * rules.is_true("unique")
     )
 
 
 def _filled(template: str, change: Node) -> str:
-    return re.sub(r"\{(\w+)\}", lambda found: _names(change[found[1]]), template)
+    def name(found: re.Match[str]) -> str:
+        schema = change["schemaName"] or change["baseTableSchemaName"]
+        is_qualified = schema and "column" not in found[1].lower()
+        return (f"{_names(schema)}." if is_qualified else "") + _names(change[found[1]])
+
+    return re.sub(r"\{(\w+)\}", name, template)
 
 
 def _names(names: str) -> str:

@@ -61,6 +61,15 @@ class ClassPath:
         self._open_libraries(prefix)
         return sorted(path for path in self._files if path.startswith(prefix))
 
+    def own(self, pattern: re.Pattern[str]) -> list[str]:
+        """Return the matching paths among the app's own files."""
+        own = (path for path, (archive, _) in self._files.items() if archive is self._archive)
+        return sorted(filter(pattern.search, own))
+
+    def ending_with(self, suffix: str) -> list[str]:
+        self._open_libraries(suffix)
+        return sorted(path for path in self._files if path.endswith(suffix))
+
     def has(self, path: str) -> bool:
         if path not in self._files:
             self._open_libraries(path)
@@ -91,9 +100,12 @@ class ClassPath:
             while part := text.read(MB):
                 yield part
 
-    def text(self, path: str) -> str:
+    def text(self, path: str, encoding: str = "") -> str:
         """Return a file's text without a byte order mark, with Unix line endings."""
-        text = self.read(path).decode("utf-8-sig", errors="replace")
+        try:
+            text = self.read(path).decode(encoding or "utf-8", "replace").removeprefix("\ufeff")
+        except LookupError:
+            raise UnreadableError from None
         return text.replace("\r\n", "\n").replace("\r", "\n")
 
     def opaque(self, place: str) -> Migration:

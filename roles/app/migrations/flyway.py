@@ -1,15 +1,19 @@
 """Find Flyway's migrations as Flyway does."""
 
 import re
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
+from posixpath import basename, dirname
 
 from roles.app.configuration import Configuration
 from roles.app.migrations.class_path import ClassPath, UnreadableError, on_class_path
-from roles.app.migrations.migration import Migration, checksum_of
+from roles.app.migrations.migration import Migration, checksum_of, opaque
 from roles.app.spring import canonical
 
 VERSION = r"\d+(?:[._]\d+)*"
+ADVICE = "set spring.flyway.locations in spring_properties."
+NONE_FOUND = f"The app has Flyway, but the kit finds no migration. If there are some, {ADVICE}"
 WILDCARDS = {"**/": "(?:.*/)?", "**": ".*", "*": "[^/]*", "?": "[^/]"}
 WILDCARD = re.compile(r"(\*\*/|\*\*|\*|\?)")
 
@@ -18,42 +22,70 @@ def flyway_migrations(
     files: ClassPath, configuration: Configuration, vendor: str
 ) -> Iterator[Migration]:
     """Yield the unreadable locations, the versioned migrations, then the repeatable ones."""
-    paths: list[str] = []
+    paths, unreadable, doubt = list[str](), list[Migration](), ""
     for location in configuration.values("spring.flyway.locations") or ["db/migration"]:
         folder = on_class_path(location.replace("{vendor}", vendor or "{vendor}"))
         if ":" in folder or "{vendor}" in folder:
-            yield files.opaque(folder)
+            unreadable.append(files.opaque(folder))
         else:
             paths += _paths(files, folder)
-    pattern, target = _file_name(configuration), configuration.value("spring.flyway.target")
+    yield from unreadable
+    pattern = _file_name(configuration)
+    if not unreadable and not any(pattern.fullmatch(basename(path)) for path in paths):
+        # The app's code, or a file that the kit doesn't read, may name the location.
+        paths = [path for path in files.ending_with(".sql") if pattern.fullmatch(basename(path))]
+        folders = ", ".join(sorted(set(map(dirname, paths)))[:3])
+        doubt = f"The kit takes the files in {folders} for Flyway's migrations. If not, {ADVICE}"
+        if not paths:
+            yield replace(opaque("flyway:", ""), doubt=NONE_FOUND)
+    yield from (replace(each, doubt=doubt) for each in _read(files, configuration, paths))
+
+
+def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> list[Migration]:
+    def setting(name: str) -> str:
+        return configuration.value(f"spring.flyway.{name}").strip().lower()
+
+    pattern, target = _file_name(configuration), setting("target")
     last = _numbers(target) if re.fullmatch(VERSION, target) else None
-    validates = configuration.value("spring.flyway.validate-on-migrate").lower() != "false"
+    has_baseline = setting("baseline-on-migrate") == "true"
+    baseline = _numbers(setting("baseline-version") or "1") if has_baseline else ()
     found = {}
     for path in paths:
-        if name := pattern.fullmatch(path.rpartition("/")[2]):
+        if name := pattern.fullmatch(basename(path)):
             version = _numbers(name["version"] or "")
             description = "" if version else (name["description"] or "").replace("_", " ")
+            key = ".".join(map(str, version)) or f"R:{description}"
             if last is None or version <= last:
-                found[not version, version, description] = path
+                found[not version, version, key, dirname(path)] = path
+    folders = Counter(key for _, _, key, _ in found)
     # The newest come first, because only new ones are judged, and the texts have a common limit.
-    migrations = []
-    for (repeats, version, description), path in sorted(found.items(), reverse=True):
-        key = f"R:{description}" if repeats else ".".join(map(str, version))
-        file_name = path.rpartition("/")[2].removesuffix(".class")
-        # Flyway has no checksum for code.
-        code = Migration(key, file_name, path, checksum_of(""), repeats, may_change=not validates)
-        migrations.append(code if path.endswith(".class") else _with_text(files, code))
-    yield from reversed(migrations)
+    migrations, may_change = [], setting("validate-on-migrate") == "false"
+    for (repeats, version, key, folder), path in sorted(found.items(), reverse=True):
+        code = Migration(
+            # One Flyway would refuse a version twice, so the app has one for each folder.
+            key=f"{key}@{folder}" if folders[key] > 1 else key,
+            name=basename(path).removesuffix(".class"),
+            file=path,
+            # Flyway has no checksum for code.
+            checksum=checksum_of(""),
+            repeats=repeats,
+            may_change=may_change,
+            is_baseline=() < version <= baseline,
+            shares_schema=has_baseline,
+        )
+        is_code = path.endswith(".class")
+        migrations.append(code if is_code else _with_text(files, code, setting("encoding")))
+    return migrations[::-1]
 
 
-def _with_text(files: ClassPath, migration: Migration) -> Migration:
+def _with_text(files: ClassPath, migration: Migration, encoding: str) -> Migration:
     try:
         migration = replace(migration, checksum=files.checksum(migration.file))
     except UnreadableError:
         return files.opaque(migration.file)
     try:
         # The line ending tells an empty file from code.
-        return replace(migration, text=f"{files.text(migration.file)}\n")
+        return replace(migration, text=f"{files.text(migration.file, encoding)}\n")
     except UnreadableError:
         # It is too large. With its key and checksum, it is new only once.
         return replace(migration, is_opaque=True)

@@ -3,6 +3,8 @@
 import posixpath
 import re
 from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import replace
 
 from roles.app.configuration import Configuration
 from roles.app.migrations.changelog import FORMATS, Node, read_changelog
@@ -13,6 +15,11 @@ from roles.app.migrations.statements import is_mysql, without_layout
 from roles.app.profile_expression import accepts
 
 DEFAULT = "db/changelog/db.changelog-master.yaml"
+MASTER = re.compile(r"(?i)(master|changelog|liquibase)(-root)?\.(xml|ya?ml|json)$")
+NONE_FOUND = (
+    "The app has Liquibase, but the kit finds no change set. If there are some, set "
+    "spring.liquibase.change-log in spring_properties."
+)
 NO_CHANGES = ("comment", "preconditions", "rollback", "validchecksum")
 # The values that hold SQL.
 SCRIPTS = ("body", "sql", "selectquery", "proceduretext", "procedurebody")
@@ -31,7 +38,26 @@ class Changelogs:
         self._seen: set[str] = set()
 
     def migrations(self) -> Iterator[Migration]:
-        return self._read(self._first)
+        guessed = [] if self._first != DEFAULT or self._files.has(DEFAULT) else self._masters()
+        if not guessed:
+            found = list(self._read(self._first)) or [opaque("liquibase:", "")]
+            is_blind = all(each.is_opaque for each in found) and ":" not in self._first
+            yield from (replace(each, doubt=NONE_FOUND * is_blind) for each in found)
+        doubt = (
+            f"The kit takes {', '.join(guessed[:3])} for Liquibase's changelog. If the app's code "
+            "names another, set spring.liquibase.change-log in spring_properties."
+        )
+        for path in guessed:
+            yield from (replace(each, doubt=doubt) for each in self._read(path))
+
+    def _masters(self) -> list[str]:
+        """Return the files that are named like a first changelog, and are one."""
+        found = []
+        for path in self._files.own(MASTER):
+            with suppress(UnreadableError):
+                read_changelog(self._files, path)
+                found.append(path)
+        return found
 
     def _read(self, path: str) -> Iterator[Migration]:
         if path in self._seen:
@@ -92,12 +118,16 @@ class Changelogs:
                     change.values["body"] = self._files.text(file)
                 except UnreadableError:
                     return self._unread(file)
+        conditions = (each for each in node.children if each.tag.lower() == "preconditions")
+        is_optional = any(each["onFail"] in ("MARK_RAN", "CONTINUE") for each in conditions)
         return Migration(
             key=f"{on_class_path(node['logicalFilePath'] or logical_path or path)}::{identity}",
             name=f"{posixpath.basename(path)}::{identity}",
             file=path,
             checksum=checksum_of("".join(map(self._essence, changes))),
-            # One that always runs is nothing new unless it has changed.
+            always_runs=node.is_true("runAlways"),
+            is_baseline=is_optional,
+            shares_schema=is_optional,
             repeats=node.is_true("runOnChange") or node.is_true("runAlways"),
             text="\n;\n".join(as_sql(each) for each in changes if self._applies(each)) + "\n",
             may_change=bool(node["validCheckSum"] or node.all("validCheckSum")),

@@ -3,12 +3,14 @@
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from hashlib import sha256
+from posixpath import dirname
 from typing import Literal
 
 Risk = Literal["compatible", "unknown", "breaking"]
 # From the least to the most harmful.
 RISKS: tuple[Risk, ...] = ("compatible", "unknown", "breaking")
 CHECKSUM_LENGTH = 16
+UNREADABLE_KEY = "unreadable:"
 
 
 @dataclass(frozen=True)
@@ -32,6 +34,19 @@ class Migration:
     may_change: bool = False
     # The database, by the name in its JDBC URL; "" if it isn't known.
     vendor: str = ""
+    # It runs at each start.
+    always_runs: bool = False
+    # The tool may skip it, because the database has its tables already.
+    is_baseline: bool = False
+    # The database may have tables that no migration has made.
+    shares_schema: bool = False
+    # A sentence for the plan, if the kit had to guess where migrations are, or has found none.
+    doubt: str = ""
+
+    @property
+    def keys(self) -> tuple[str, ...]:
+        """Its key, and the one that it gets once another folder has the same version."""
+        return self.key, f"{self.key}@{dirname(self.file)}"
 
     @property
     def is_outside(self) -> bool:
@@ -50,7 +65,9 @@ class Judgement:
 
 def opaque(place: str, checksum: str) -> Migration:
     """Return a placeholder for an unreadable location; it is new whenever `checksum` changes."""
-    return Migration(f"unreadable:{place}", place, place, checksum, repeats=True, is_opaque=True)
+    return Migration(
+        f"{UNREADABLE_KEY}{place}", place, place, checksum, repeats=True, is_opaque=True
+    )
 
 
 def checksum_of(text: str) -> str:

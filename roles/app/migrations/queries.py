@@ -8,13 +8,17 @@ from roles.app.migrations.batch import Batch
 from roles.app.migrations.syntax import parse, plain
 
 ROWS = "changes rows of {name}"
+MYSQL_STRING = re.compile(r'= ?"(?:[^"\\]|\\.)*+"')
 HARMLESS_FUNCTIONS = ("setval", "nextval", "set_config", "pg_get_serial_sequence")
 
 
 def apply_query(batch: Batch, statement: str, mysql: bool) -> None:
     """Tell the batch what a query does. Filling new columns or empty fields does no harm."""
     # Without their values, the many updates of a data file are parsed once.
-    tree = parse(re.sub(r"\b\d+\b", "0", statement), mysql)
+    statement = re.sub(r"\b\d+\b", "0", MYSQL_STRING.sub("= ''", statement) if mysql else statement)
+    if statement == batch.last_query:
+        return
+    tree, batch.last_query = parse(statement, mysql), statement
     if tree is None:
         batch.report("unknown", "has a query that the kit can't parse")
         return
@@ -32,7 +36,9 @@ def apply_query(batch: Batch, statement: str, mysql: bool) -> None:
                 plain(f"{target.text('db')}.{target.name}".lstrip(".")),
                 plain(column.name),
             )
-            if (table, name) not in batch.columns and not _is_empty(name, where):
+            if new := batch.columns.get((table, name)):
+                new.is_filled = True
+            if (not new or new.may_be_old) and not _is_empty(name, where):
                 batch.report("unknown", ROWS.format(name=table), table)
 
 

@@ -38,6 +38,8 @@ def read_migrations(artifact: Artifact, configuration: Configuration) -> tuple[M
     unique: dict[str, Migration] = {}
     for each in found:
         key, name, file = (CONTROL.sub(" ", text) for text in (each.key, each.name, each.file))
+        if schema_mode(configuration) == "update":
+            each = replace(each, shares_schema=True)
         unique.setdefault(key, replace(each, key=key, name=name, file=file, vendor=vendor))
     return tuple(unique.values())
 

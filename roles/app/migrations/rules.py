@@ -9,6 +9,7 @@ import re
 from roles.app.migrations.batch import Batch
 from roles.app.migrations.migration import Risk
 from roles.app.migrations.queries import ROWS, apply_query
+from roles.app.migrations.redefining import is_wider_view
 from roles.app.migrations.statements import is_mysql, split_list, statements
 from roles.app.migrations.syntax import NAME, plain
 from roles.app.migrations.tables import alter_table
@@ -30,7 +31,7 @@ def _pattern(text: str) -> re.Pattern[str]:
 CREATE = _pattern(
     rf"CREATE (?P<replace>OR REPLACE )?{OPTIONS}{KIND} (?P<perhaps>IF NOT EXISTS )?(?P<name>{NAME})"
 )
-DROP = _pattern(rf"DROP (?:TEMPORARY )?{KIND} (?:IF EXISTS )?(?P<names>.+)")
+DROP = _pattern(rf"DROP (?:TEMPORARY )?{KIND} (?P<perhaps>IF EXISTS )?(?P<names>.+)")
 ALTER_TABLE = _pattern(rf"ALTER (?:IGNORE |ONLINE )?TABLE {TARGET} ?(?P<actions>.*)")
 UNIQUE_INDEX = _pattern(rf"CREATE UNIQUE INDEX .*?\bON {TARGET} ?(?:USING \w+ ?)?(?P<columns>\(.*)")
 RENAME = _pattern(rf"(?:RENAME TABLES? )?(?P<name>{NAME}) TO (?P<new>{NAME})")
@@ -61,12 +62,18 @@ RULES: tuple[tuple[str, Risk, str], ...] = (
     ),
     (r"(?:DO|CALL|EXECUTE|PREPARE|customChange|executeCommand)\b", "unknown", "runs code"),
 )
+CHANGES_SCHEMA = _pattern(r"USE |SET (?:\w+ )?(?:search_path|SCHEMA)\b")
+# SQL Server needs nothing between two statements.
+RUNS_ON = _pattern(r" (?:(?:DROP|ALTER|TRUNCATE) (?:TABLE|VIEW)|DELETE FROM|EXEC sp_rename) ")
 PLACEHOLDER = re.compile(r"\$\{([\w.:-]*)\}")
 
 
 def apply_script(batch: Batch, script: str, vendor: str) -> None:
     """Tell the batch what a script does."""
-    mysql = is_mysql(script, vendor)
+    mysql, batch.last_query = is_mysql(script, vendor), ""
+    if PLACEHOLDER.search(script):
+        # It may stand for any earlier name.
+        batch.history.distrust()
     # A placeholder mostly stands for a name. If it stands for more, no rule will match.
     script = PLACEHOLDER.sub(lambda found: re.sub(r"\W", "_", found[1]), script)
     for statement in statements(script, mysql):
@@ -75,12 +82,24 @@ def apply_script(batch: Batch, script: str, vendor: str) -> None:
 
 def _apply(batch: Batch, statement: str, mysql: bool) -> None:
     verb = statement.partition(" ")[0].upper()
+    if verb in ("UPDATE", "SELECT", "WITH"):
+        apply_query(batch, statement, mysql)
+        return
+    batch.last_query = ""
+    if CHANGES_SCHEMA.match(statement):
+        batch.doubt_new()
+    if RUNS_ON.search(statement) and not re.search(
+        r"(?i)\b(FUNCTION|PROCEDURE|TRIGGER)\b", statement
+    ):
+        batch.report("unknown", "has statements without a separator")
     if found := CREATE.match(statement):
         _create(batch, found, mysql)
     elif found := DROP.match(statement) or TRUNCATE.match(statement):
         for part in split_list(found["names"]):
             target = re.match(TARGET, part, re.IGNORECASE)
             name = plain(target["name"]) if target else "something"
+            if found.groupdict().get("perhaps") and _is_absent(batch, name, found["kind"]):
+                batch.cleared.add(name)
             batch.report("breaking", f"{'drops' if verb == 'DROP' else 'empties'} {name}", name)
     elif found := ALTER_TABLE.match(statement):
         alter_table(batch, plain(found["name"]), found["actions"], mysql)
@@ -93,8 +112,6 @@ def _apply(batch: Batch, statement: str, mysql: bool) -> None:
     elif verb == "RENAME" and all(pairs := [RENAME.match(each) for each in split_list(statement)]):
         for pair in filter(None, pairs):
             batch.rename(plain(pair["name"]), plain(pair["new"]))
-    elif verb in ("UPDATE", "SELECT", "WITH"):
-        apply_query(batch, statement, mysql)
     else:
         for pattern, risk, reason in RULES:
             if found := re.match(pattern, statement, re.IGNORECASE):
@@ -105,13 +122,32 @@ def _apply(batch: Batch, statement: str, mysql: bool) -> None:
         batch.report("unknown", "has a statement that the kit doesn't know")
 
 
+def _is_absent(batch: Batch, name: str, kind: str) -> bool:
+    # Schemas, extensions and the sequences of serial columns can exist without being named.
+    is_named = kind.upper() in (
+        "TABLE",
+        "VIEW",
+        "MATERIALIZED VIEW",
+        "FUNCTION",
+        "PROCEDURE",
+        "TYPE",
+    )
+    return is_named and "." not in name and batch.history.lacks(name)
+
+
 def _create(batch: Batch, found: re.Match[str], mysql: bool) -> None:
     name, kind = plain(found["name"]), found["kind"].upper()
     if kind in ("SCHEMA", "DATABASE", "EXTENSION"):
         # An old table may have the same name.
         return
-    if found["perhaps"]:
-        batch.perhaps_new.add(name)
+    if name in batch.cleared:
+        batch.restore(name)
+    if kind == "VIEW" and is_wider_view(next(batch.history.about(name), ""), found.string, mysql):
+        batch.restore(name)
+    elif (found["perhaps"] or found["replace"]) and _is_absent(batch, name, kind):
+        batch.new.add(name)
+    elif found["perhaps"]:
+        batch.perhaps_new.update([] if batch.history.mentions(name) else [name])
     elif not found["replace"]:
         batch.create(name, kind == "TABLE")
     elif kind == "TABLE":

@@ -31,6 +31,8 @@ def _tokens(mysql: bool, delimiter: str) -> re.Pattern[str]:
         name = r'`[^`]*`|"[^"]*"'
     rows = r"(?<=stdin);\n.*?^\\\.$"
     end = rf"^[ \t]*{delimiter}[ \t]*$" if delimiter in ("/", "GO") else re.escape(delimiter)
+    # SQL Server's scripts use it without saying so.
+    end += r"|^[ \t]*GO[ \t]*$"
     return re.compile(
         rf"^[ \t]*DELIMITER[ \t]+(?P<delimiter>\S+)|(?P<comment>{comment})|(?P<end>{rows}|{end})"
         rf"|(?P<string>{string})|{name}|(?P<unclosed>['\"`]|/\*)",

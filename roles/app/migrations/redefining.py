@@ -1,0 +1,56 @@
+"""Decides whether a new definition of a column or a view still does all that the old one did."""
+
+from sqlglot import exp
+
+from roles.app.migrations.syntax import parse, plain
+
+# MySQL's types; each holds all values of those before it.
+WIDER = (
+    ("SMALLINT", "MEDIUMINT", "INT", "BIGINT"),
+    ("USMALLINT", "UMEDIUMINT", "UINT", "UBIGINT"),
+    ("VARCHAR", "TEXT", "MEDIUMTEXT", "LONGTEXT"),
+    ("BLOB", "MEDIUMBLOB", "LONGBLOB"),
+)
+COMPARABLE = {"CHAR", "DATE", "DATETIME", "DECIMAL", "DOUBLE", "TINYINT", "BOOLEAN"}
+
+
+def is_wider_column(old_definition: str, new: exp.ColumnDef) -> bool:
+    """For MySQL's MODIFY, which drops whatever it doesn't repeat, such as a default."""
+    tree = parse(f"ALTER TABLE t ADD COLUMN {old_definition}", True)
+    old = tree.find(exp.ColumnDef) if tree else None
+    if not (old and old.kind and new.kind) or plain(old.name) != plain(new.name):
+        return False
+    before, after = _rules(old), _rules(new)
+    keeps_rules = before - after <= {"NOT NULL"} and all("DEFAULT" in e for e in after - before)
+    return keeps_rules and _is_wider(old.kind, new.kind)
+
+
+def _rules(column: exp.ColumnDef) -> set[str]:
+    return {each.sql("mysql") for each in column.constraints} - {
+        "NULL",
+        "DEFAULT NULL",
+        "COMMENT ''",
+    }
+
+
+def _is_wider(old: exp.DataType, new: exp.DataType) -> bool:
+    before, after = old.this.name, new.this.name
+    if before == after == "VARCHAR":
+        sizes = [int(e.name) for e in (*old.expressions, *new.expressions) if e.name.isdecimal()]
+        return len(sizes) == 2 and sizes[0] <= sizes[1]
+    if before in COMPARABLE:
+        return old == new
+    return any(after in types[types.index(before) :] for types in WIDER if before in types)
+
+
+def is_wider_view(old_statement: str, new_statement: str, mysql: bool) -> bool:
+    """Return whether a view only gets more columns, after those that it has."""
+    old, new = (parse(each, mysql) if each else None for each in (old_statement, new_statement))
+    if not (isinstance(old, exp.Create) and isinstance(new, exp.Create)) or old.this != new.this:
+        return False
+    # The texts of strings are unknown here.
+    if not isinstance(new.expression, exp.Select) or not old.expression or "''" in old_statement:
+        return False
+    shortened = new.expression.copy()
+    shortened.set("expressions", shortened.expressions[: len(old.expression.expressions)])
+    return bool(shortened == old.expression) and not shortened.args.get("distinct")
