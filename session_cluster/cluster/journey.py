@@ -24,7 +24,7 @@ METHODS = ("get", "post", "put", "patch", "delete")
 UNIQUE = "{unique}"
 # A placeholder in a step's texts. Other braces are literal.
 TOKEN = re.compile(r"\{(env:)?([A-Za-z_][A-Za-z0-9_]*)\}")
-FIELDS = "form, login, file, json, status, shows, gives, attribute and takes"
+FIELDS = "form, login, file, json, headers, status, shows, gives, attribute and takes"
 # Replaces pydantic's messages with regular expressions and Python errors.
 ACCEPTED = {
     "path": "a path that starts with /, without spaces",
@@ -32,6 +32,7 @@ ACCEPTED = {
     "login": 'a user and a password: ["smoke", "{env:PASSWORD}"]',
     "file": 'one field with the visitor\'s picture: {"image": "{unique}"}',
     "json": "strings, numbers, True, False, None, lists and dictionaries",
+    "headers": 'names with one line of ASCII each: {"X-Auth-Token": "{token}"}',
     "status": "a status from 200 to 599",
     "takes": "names (a-z, 0-9, _) with regular expressions of one group",
 }
@@ -58,6 +59,8 @@ def _json(body: Any) -> Any:
 Path = Annotated[str, BeforeValidator(percent_encoded), StringConstraints(pattern=r"^/[!-~]*$")]
 Text = Annotated[str, StringConstraints(min_length=1)]
 FieldName = Annotated[str, StringConstraints(pattern=r"^[^\x00-\x1f\x7f\"]+$")]
+HeaderName = Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9_-]+$")]
+HeaderValue = Annotated[str, StringConstraints(pattern=r"^[!-~]([ -~]*[!-~])?$")]
 Taken = Annotated[str, StringConstraints(pattern=r"^[a-z][a-z0-9_]*$")]
 
 
@@ -72,6 +75,7 @@ class Step(BaseModel):
     login: Annotated[list[str], Field(min_length=2, max_length=2)] = []
     file: Annotated[dict[FieldName, Literal["{unique}"]], Field(max_length=1)] = {}
     json_body: Annotated[Any, AfterValidator(_json)] = Field(default=None, alias="json")
+    headers: dict[HeaderName, HeaderValue] = {}
     status: Annotated[int, Field(ge=200, le=599)] | None = None
     shows: Text | None = None
     gives: Text | None = None
@@ -118,6 +122,7 @@ class Step(BaseModel):
         yield from filter(None, (self.path, self.shows, self.gives))
         yield from self.form.values()
         yield from self.login
+        yield from self.headers.values()
         yield from self.file.values()
         yield from _texts_in(self.json_body)
 

@@ -5,7 +5,9 @@ from collections.abc import Generator, Mapping, Sequence
 from dataclasses import dataclass, field
 from io import BytesIO
 from secrets import token_bytes, token_hex
+from string import punctuation
 from typing import Any, Never
+from urllib.parse import quote
 
 import httpx
 from PIL import Image
@@ -61,6 +63,11 @@ class StepFailedError(Exception):
         super().__init__(f"step {number} ({step.request}): expected {expected}, found {found}")
         self.number, self.step = number, step
         self.expected, self.found, self.is_passing = expected, found, is_passing
+
+
+def _in_headers(pattern: str, answer: httpx.Response) -> re.Match[str] | None:
+    lines = "\n".join(f"{name}: {value}" for name, value in answer.headers.multi_items())
+    return re.search(pattern, lines, re.IGNORECASE)
 
 
 def _leaves_site(answer: httpx.Response) -> bool:
@@ -157,7 +164,7 @@ class Walk:
             raise StepFailedError(number, step, "a response", found, is_passing=True) from None
         self._check(number, answer)
         for name, pattern in step.takes.items():
-            match = re.search(pattern, answer.text)
+            match = re.search(pattern, answer.text) or _in_headers(pattern, answer)
             if match is None:
                 self._fail(number, answer, f"text that matches {pattern!r}", "none")
             self._taken[name] = match[1]
@@ -185,6 +192,9 @@ class Walk:
         tokens = [each.value for each in self.client.cookies.jar if each.name == CSRF_COOKIE]
         needs_token = step.method != "GET" and CSRF_FIELD not in content.get("data", {})
         headers = {CSRF_HEADER: tokens[-1] or ""} if tokens and needs_token else {}
+        for name, value in substitute(step.headers, values).items():
+            # httpx would quote an invalid value in its error, and it may be a secret.
+            headers[name] = quote(value.strip(), safe=f" {punctuation}")
         return self.client.build_request(step.method, path, headers=headers, **content)
 
     @property

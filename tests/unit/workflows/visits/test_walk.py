@@ -159,3 +159,15 @@ def test_login_fills_in_the_pages_own_form(html, path, body):
     user.arrive()
     first, posted, _ = requests
     assert (posted.url, posted.content.decode()) == (first.url.copy_with(path=path), body)
+
+
+def test_token_from_a_header_is_sent_as_one():
+    def answer(request):
+        sent = request.headers.get("X-Auth-Token", "")
+        return httpx.Response(200, headers={"X-Auth-Token": "a/b="}, text=sent)
+
+    login = {"post": "/login", "takes": {"token": "X-Auth-Token: (.+)"}}
+    look = {"get": "/", "gives": "a/b="}
+    visitor([login, look | {"headers": {"X-Auth-Token": "{token}"}}], answer)[0].arrive()
+    with pytest.raises(StepFailedError):
+        visitor([login, look], answer)[0].arrive()
