@@ -1,6 +1,7 @@
 """Settings of the app servers."""
 
-# The app: an executable Spring Boot JAR or WAR (2.7 to 4.x) on this machine.
+# The app: an executable Spring Boot JAR or WAR (2.7 to 4.x) on this machine. A * stands for the
+# version, as in "target/shop-*.jar". Only one file may match, besides -plain.jar and the like.
 app_jar = "sample-app/target/sample-app.jar"
 
 # The port that the load balancers connect to. The app listens on its host's address only, not on

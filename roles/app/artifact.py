@@ -8,6 +8,7 @@ from pathlib import Path
 from zipfile import ZipFile
 
 from roles.app.archive import UNREADABLE, open_archive, read_entry
+from roles.app.built_jars import BY_PRODUCT, matching_jars
 from roles.app.classes import RedisCode, read_code
 from roles.app.documents import Document, read_documents
 from roles.app.limits import CLASS_SIZE, JAR_SIZE, MB, UNPACKED_SIZE, LimitError
@@ -22,8 +23,6 @@ SAMPLE = "BOOT-INF/classes/kit/sample/"
 # The file's name in its release. Tomcat serves the static files of a WAR only if the name ends in
 # .war.
 JAR, WAR = "app.jar", "app.war"
-# Maven and Gradle also leave files that can't be started.
-BY_PRODUCT = re.compile(r"-(plain|sources|javadoc|tests)(?=\.[jw]ar$)|(?<=ar)\.original$")
 
 
 @dataclass(frozen=True)
@@ -60,6 +59,12 @@ def read_artifact(path: Path) -> Artifact:
     `java -jar`.
     """
     try:
+        if not path.is_file() and (found := matching_jars(path))[1:]:
+            raise RefusedError(
+                f"app_jar is {str(path)!r}: expected one file, found "
+                f"{', '.join(each.name for each in found)}. Delete the others, for example with "
+                "`mvn clean package` or `gradle clean bootJar`, or name one."
+            )
         if not path.is_file():
             raise RefusedError(
                 f"app_jar is {str(path)!r}: there is no such file. Build it, or set another path."

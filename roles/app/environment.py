@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 
 from roles.app.actuator import LOOPBACK
 from roles.app.artifact import Artifact
-from roles.app.dependencies import boot_is_before, keeps_own_sessions
+from roles.app.dependencies import boot_is_before, has_library, keeps_own_sessions
 from roles.app.jar_properties import active_properties, effective, list_elements
 from roles.app.proxies import internal_proxies
 from roles.app.settings import AppSettings
@@ -94,6 +94,12 @@ def app_environment(
         **peers.redis,
     }
     defaults |= peers.redis_defaults
+    if (
+        artifact
+        and has_library(artifact, "spring-webflux")
+        and not has_library(artifact, "spring-webmvc")
+    ):
+        defaults["SERVER_REACTIVE_SESSION_TIMEOUT"] = settings.session_timeout
     if settings.session_profile != "clustered":
         # An app that uses Redis for caches and locks only loses Spring Session.
         own = SESSION_AUTO_CONFIGURATIONS if peers.redis else REDIS_AUTO_CONFIGURATIONS

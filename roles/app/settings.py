@@ -7,6 +7,7 @@ from pydantic import BeforeValidator, StringConstraints, ValidationInfo, field_v
 
 from roles.agent.slots.names import second_port_of
 from roles.app.actuator import Actuator, ReadinessPath, find_actuator
+from roles.app.built_jars import only_match
 from roles.app.documents import Document
 from roles.app.folders import checked_folder
 from roles.app.jar_properties import active_properties
@@ -136,7 +137,7 @@ class AppSettings(SiteSettings):
 
     @property
     def jar(self) -> Path:
-        return Path(self.app_jar)
+        return only_match(Path(self.app_jar))
 
     @property
     def actuator(self) -> Actuator:

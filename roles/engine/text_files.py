@@ -1,5 +1,6 @@
 """Reads text files with any usual encoding, byte order mark and line ends."""
 
+import re
 import unicodedata
 from codecs import BOM_UTF8, BOM_UTF16_BE, BOM_UTF16_LE
 from pathlib import Path
@@ -10,6 +11,9 @@ ENCODINGS = {BOM_UTF8: "utf-8-sig", BOM_UTF16_LE: "utf-16", BOM_UTF16_BE: "utf-1
 NOT_IN_LINES = ("Cc", "Zl", "Zp", "Cs")
 # Called ANSI on Western Windows.
 ANSI = "cp1252"
+NOT_WESTERN = re.compile(
+    rb"[^#]*?([\x80-\xff]{4}|[\x81\x83\x8d\x8f\x90\x9d]|[\"'][\x80-\xff]{2,}[\"'])"
+)
 
 
 def read_text(path: Path) -> str:
@@ -30,3 +34,14 @@ def decoded(content: bytes) -> str:
 def is_one_line(text: str) -> bool:
     """Return whether a text has no line breaks and no other control characters."""
     return not any(unicodedata.category(character) in NOT_IN_LINES for character in text)
+
+
+def garbled_line(content: bytes) -> int | None:
+    """Return the first line outside of comments that is neither Unicode nor Western ANSI.
+
+    Western words have single accented letters. Korean, Chinese or Cyrillic ones are runs of them.
+    """
+    if content.startswith(tuple(ENCODINGS)) or content.decode(errors="ignore").encode() == content:
+        return None
+    lines = enumerate(content.splitlines(), 1)
+    return next((number for number, line in lines if NOT_WESTERN.match(line)), None)

@@ -3,7 +3,9 @@
 import re
 from urllib.parse import unquote
 
+from roles.app.classes import CLASSES
 from roles.app.configuration import Configuration
+from roles.app.spring import canonical
 
 DRIVERS = ("postgresql-", "mysql-connector", "mariadb-java", "mssql-jdbc", "ojdbc")
 MONGO_DRIVER = "mongodb-driver"
@@ -21,6 +23,12 @@ SERVER = re.compile(
 PASSWORD = re.compile(r"(?:password|pwd)=([^&;]+)|//[^/:@]*:([^/]+)@|thin:[^/@]*/(.+)@", re.I)
 LOGIN = re.compile(r"(//[^/=]*|thin:.*)@(//)?")
 NAME_OPTION = re.compile(r"[?&;](?:databaseName|database|dbname|pgdbname)=([^&;]*)", re.I)
+# Properties that lead to the app's main database past DATASOURCE.
+BYPASSING = re.compile(
+    r"spring\.(flyway|liquibase|r2dbc"
+    r"|datasource\.(hikari|tomcat|dbcp2|druid|[\w.]*(master|primary)))\.(jdbc-?)?url",
+    re.IGNORECASE,
+)
 PORTS = {"postgresql": 5432, "mysql": 3306, "mariadb": 3306, "sqlserver": 1433}
 
 
@@ -60,3 +68,17 @@ def address(url: str) -> str:
     server = _place(url)[0] or "localhost"
     port = next((port for kind, port in PORTS.items() if f":{kind}:" in f":{url}"), None)
     return f"{server}:{port}" if port and not re.search(r":\d+$", server) else server
+
+
+def bypassing_urls(configuration: Configuration) -> list[str]:
+    """Return the JAR's properties that name another database than the operator's DATASOURCE."""
+    given, url = configuration.entries.get(canonical(DATASOURCE)), configuration.value(DATASOURCE)
+    if not given or given.source.startswith(CLASSES):
+        return []
+    return [
+        each.name
+        for each in configuration.entries.values()
+        if each.source.startswith(CLASSES) and BYPASSING.fullmatch(each.name)
+        if (own := configuration.value(each.name))
+        if (address(own), database_name(own)) != (address(url), database_name(url))
+    ]

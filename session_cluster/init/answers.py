@@ -3,8 +3,9 @@
 import os
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from getpass import getuser
-from os.path import expanduser, isfile
+from os.path import expanduser, getmtime, isdir, isfile
 from pathlib import Path
 from shlex import quote
 from typing import Any
@@ -13,7 +14,8 @@ import click
 from pydantic import TypeAdapter, ValidationError
 
 from roles.app.actuator import CONTEXT_PATH
-from roles.app.artifact import BY_PRODUCT, Artifact, read_artifact
+from roles.app.artifact import Artifact, read_artifact
+from roles.app.built_jars import jars_of_project, only_match
 from roles.certificates.settings import ServerName
 from roles.engine.errors import RefusedError
 from roles.engine.setting_types import AppName, EnvironmentName
@@ -21,8 +23,6 @@ from roles.engine.steps.failures import can_ask
 from session_cluster.cluster.journey import Path as PagePath
 from session_cluster.cluster.setting_errors import ACCEPTED
 
-# Where Maven and Gradle put the app, and the current folder.
-BUILT = ("target/*.[jw]ar", "build/libs/*.[jw]ar", "*.[jw]ar")
 # Names for which no public CA issues a certificate.
 NOT_PUBLIC = re.compile(r"^\*|^[^.]*$|\.(\d+|localhost|local|internal|test|example|invalid)$")
 
@@ -56,10 +56,12 @@ class Answers:
                 )
             typed = default
         if typed is not None:
-            check(typed)
-            return typed
+            check(typed.strip())
+            return typed.strip()
         while True:
-            answer = click.prompt(question, default=default or "", show_default=bool(default))
+            answer = click.prompt(
+                question, default=default or "", show_default=bool(default)
+            ).strip()
             try:
                 check(answer)
                 return answer
@@ -69,18 +71,32 @@ class Answers:
 
 def ask_artifact(answers: Answers) -> Artifact:
     """Return the app's JAR; suggests the newest that is built in the current folder."""
-    path = answers.ask("jar", "The app's JAR or WAR", _newest_jar(Path()), _read)
-    return _read(path)
+    built = [] if answers.is_given("jar") else _executable_jars(Path())
+    if built[1:]:
+        click.echo(_several(built))
+    default = str(max(built, key=getmtime)) if built else None
+    return _read(answers.ask("jar", "The app's JAR or WAR, or its project", default, _read))
 
 
-def _read(path: str) -> Artifact:
-    return read_artifact(Path(expanduser(path)))
+def _read(typed: str) -> Artifact:
+    path = only_match(Path(expanduser(typed)))
+    built = _executable_jars(path) if isdir(path) else []
+    if built[1:]:
+        raise RefusedError(f"{_several(built)} Name one.")
+    return read_artifact(built[0] if built else path)
 
 
-def _newest_jar(folder: Path) -> str | None:
-    found: Iterable[Path] = (file for pattern in BUILT for file in folder.glob(pattern))
-    jars = [file for file in found if not BY_PRODUCT.search(file.name)]
-    return str(max(jars, key=lambda file: file.stat().st_mtime)) if jars else None
+def _executable_jars(folder: Path) -> list[Path]:
+    found = []
+    for path in jars_of_project(folder):
+        # A project's other modules are libraries.
+        with suppress(RefusedError):
+            found.append(read_artifact(path).path)
+    return found
+
+
+def _several(jars: Iterable[Path]) -> str:
+    return f"The project has several executable JARs: {', '.join(map(str, jars))}."
 
 
 def ask_name(answers: Answers, default: str, check: Callable[[str], None] = lambda _: None) -> str:
@@ -195,6 +211,7 @@ def valid_variable(name: str) -> None:
     _check(
         EnvironmentName,
         name,
-        f"{name!r} is no name of an environment variable: use A-Z, 0-9 and _. The password itself "
+        # It may be the password.
+        "That is no name of an environment variable: use A-Z, 0-9 and _. The password itself "
         "belongs into that variable, not into a file.",
     )

@@ -12,6 +12,11 @@ from session_cluster.init.files import Site, write_files
 from session_cluster.init.readiness import deploy_error, host_errors
 from session_cluster.verify.host_keys import compare
 
+CHECKED = (
+    "Checked: the settings, the JAR's libraries, and each host's SSH, sudo, Java, ports and space. "
+    "Not tried: the app's start, its database and the journey."
+)
+
 
 def check_site(
     site: Site,
@@ -33,7 +38,7 @@ def check_site(
 
 def conclude(inventory: Path, to_do: list[str]) -> bool:
     """Print the next command, and return whether the site can be deployed."""
-    then = "Then deploy" if to_do else "Everything is ready. Deploy"
+    then = "Then deploy" if to_do else f"{CHECKED}\nDeploy"
     click.echo(f"\n{then}: session-cluster deploy {quote(str(inventory))}")
     return not to_do
 

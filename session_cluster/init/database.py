@@ -1,5 +1,6 @@
 """The questions about an app's database, and what to know about its jobs."""
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
@@ -10,6 +11,7 @@ from roles.app.jar_properties import active_properties, effective
 from roles.app.jobs import unlocked_jobs
 from roles.engine.errors import RefusedError
 from session_cluster.cluster.database_urls import (
+    BYPASSING,
     DATASOURCE,
     DRIVERS,
     EMBEDDED_DRIVERS,
@@ -21,6 +23,12 @@ from session_cluster.cluster.settings import Settings
 from session_cluster.init.answers import Answers, valid_variable
 
 PASSWORD = "SPRING_DATASOURCE_PASSWORD"
+MISSPELT = {
+    "postgres": "postgresql",
+    "psql": "postgresql",
+    "maria": "mariadb",
+    "mssql": "sqlserver",
+}
 LOCK_ADVICE = "To run a job only once, lock it with ShedLock's @SchedulerLock: docs/database.md."
 
 
@@ -37,11 +45,15 @@ def ask_database(answers: Answers, artifact: Artifact, profiles: str) -> Databas
     is_given = answers.is_given("database") or answers.is_given("scratch_database")
     if not is_given and not has_library(artifact, *DRIVERS):
         return Database()
-    packaged = effective(active_properties(artifact.documents, profiles or "prod"), DATASOURCE)
+    properties = active_properties(artifact.documents, profiles or "prod")
+    others = [each.name for each in properties if BYPASSING.fullmatch(each.name)]
+    packaged = effective(properties, DATASOURCE) or others
     instead = "as in the JAR" if packaged else "set it later"
     question = f"The JDBC URL of the site's database (empty: {instead})"
     url = answers.ask("database", question, "", _valid_url)
-    site = _site_settings(url, *_ask_login(answers, "database", url, PASSWORD)) if url else {}
+    site = (
+        _site_settings(url, *_ask_login(answers, "database", url, PASSWORD), others) if url else {}
+    )
 
     def valid_scratch(text: str) -> None:
         _valid_url(text)
@@ -72,12 +84,20 @@ def _valid_variable_or_none(name: str) -> None:
         valid_variable(name)
 
 
-def _site_settings(url: str, user: str, variable: str) -> dict[str, object]:
+def _site_settings(url: str, user: str, variable: str, others: list[str]) -> dict[str, object]:
+    """`others` are the JAR's own properties for that URL, such as Flyway's."""
     environment = {
         "SPRING_DATASOURCE_URL": url,
         "SPRING_DATASOURCE_USERNAME": user,
         PASSWORD: "" if variable in ("", PASSWORD) else f"${{{variable}}}",
     }
+    for name in (each.replace(".", "_").replace("-", "").upper() for each in others):
+        prefix = name.rpartition("_")[0]
+        # R2DBC's drivers have other options.
+        environment[name] = "r2" + url[1:].partition("?")[0] if "R2DBC" in name else url
+        is_tool = prefix in ("SPRING_FLYWAY", "SPRING_LIQUIBASE")
+        environment[f"{prefix}_USER" if is_tool else f"{prefix}_USERNAME"] = user
+        environment[f"{prefix}_PASSWORD"] = variable and f"${{{variable}}}"
     return {
         "app_environment": {name: value for name, value in environment.items() if value},
         **({"app_secrets": [variable]} if variable else {}),
@@ -85,9 +105,11 @@ def _site_settings(url: str, user: str, variable: str) -> dict[str, object]:
 
 
 def _valid_url(url: str) -> None:
-    # Neither error repeats the URL, which may contain a password.
+    # No error repeats the URL, which may contain a password.
     if url and not url.startswith("jdbc:"):
         raise RefusedError("That is no JDBC URL: write it as in jdbc:postgresql://10.0.0.20/shop.")
+    if found := re.match(f"jdbc:({'|'.join(MISSPELT)}):", url):
+        raise RefusedError(f"No driver knows {found[0]} Write jdbc:{MISSPELT[found[1]]}: instead.")
     if password_in(url):
         raise RefusedError(
             "The URL contains a password, which doesn't belong into a file: leave it out, and name "

@@ -9,6 +9,7 @@ from tempfile import TemporaryDirectory
 import click
 
 from roles.app.artifact import Artifact, read_artifact
+from roles.app.built_jars import VERSION, for_any_version
 from roles.app.dependencies import session_starters
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
@@ -132,7 +133,12 @@ def _ask_site(answers: Answers, artifact: Artifact) -> Site:
     name, domains = ask_name(answers, suggested_name(artifact)), ask_domains(answers)
     tls, hosts = ask_tls(answers, domains), Hosts()
     hosts.ask(answers, uses_redis=not session_starters(artifact))
-    site = Site(name, str(artifact.path), hosts.by_name, hosts.groups, "", domains=domains, tls=tls)
+    jar = for_any_version(artifact.path)
+    if VERSION.search(jar.name):
+        click.echo(
+            "app_jar names one version, because its folder has others: edit it for the next."
+        )
+    site = Site(name, str(jar), hosts.by_name, hosts.groups, "", domains=domains, tls=tls)
     site, profiles = _ask_login(answers, site), own_profiles(artifact)
     places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
     journey = ask_journey(answers, places)

@@ -14,6 +14,7 @@ from roles.certificates.supplied import supplied_certificate
 from roles.engine.errors import RefusedError
 from roles.lb.conflicts import displaced_defaults
 from roles.lb.own_routes import visitors_path
+from session_cluster.cluster.database import bypass_errors
 from session_cluster.cluster.jar_checks import actuator_warnings, other_profiles
 from session_cluster.cluster.journey import StartPage, may_have_session
 from session_cluster.cluster.redis_use import redis_warnings
@@ -38,7 +39,11 @@ def announced_doubts(run: Run) -> list[str]:
     is_new = not any(facts.healthy or facts.answered == 200 for facts in all_facts)
     if is_new and (reason := _error(artifact, settings)):
         raise RefusedError(reason)
+    bypasses = bypass_errors(artifact, settings, run.decision.secrets)
+    if is_new and bypasses:
+        raise RefusedError("\n".join(bypasses))
     return [
+        *bypasses,
         *_profiles(artifact, settings),
         *(_journey(artifact, settings) + actuator_warnings(artifact, settings) if is_new else []),
         *redis_warnings(artifact, settings),

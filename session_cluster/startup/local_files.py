@@ -7,6 +7,7 @@ from os.path import exists, relpath
 from pathlib import Path
 from typing import Any
 
+from roles.app.built_jars import matching_jars
 from roles.engine.errors import RefusedError
 from roles.engine.local_paths import local_path
 from roles.engine.short_messages import short_refusals
@@ -58,8 +59,12 @@ def with_files_of(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _found(folder: Path, path_of: Callable[[Path], Any], value: Any) -> Any:
-    is_there = isinstance(value, str) and value and exists(folder / value)
+    is_there = isinstance(value, str) and value and _exists(folder / value)
     return path_of(folder / value) if is_there else value
+
+
+def _exists(path: Path) -> bool:
+    return exists(path) or ("*" in path.name and exists(path.parent) and bool(matching_jars(path)))
 
 
 def typed_files(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
@@ -68,7 +73,7 @@ def typed_files(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
     elsewhere = {
         name: value
         for name, value in data.items()
-        if not isinstance(value, str) or not exists(value)
+        if not isinstance(value, str) or not _exists(Path(value))
     }
     return {**data, **with_files_of(folder, elsewhere)}
 

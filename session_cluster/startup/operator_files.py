@@ -13,7 +13,7 @@ from typing import Any
 from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_data import CONNECTION_KEYS, STEERING_KEYS
 from roles.engine.ssh import transport
-from roles.engine.text_files import read_text
+from roles.engine.text_files import decoded, garbled_line
 from session_cluster.cluster.settings import Settings
 
 PYINFRA_KEYS = [name for name in (*CONNECTION_KEYS, *STEERING_KEYS) if name.startswith("_")]
@@ -29,9 +29,12 @@ sys.modules.update(dict.fromkeys(("roles.transport", "roles.connection.transport
 def run_file(path: Path) -> dict[str, Any]:
     """Run a file and return its variables; raises RefusedError with the line of an error."""
     try:
-        source = read_text(path)
+        content = path.read_bytes()
     except OSError as error:
         raise RefusedError(f"{path} can't be read ({error.strerror}): make it readable.") from None
+    if number := garbled_line(content):
+        raise RefusedError(f"{path} has an unknown encoding in line {number}: save it as UTF-8.")
+    source = decoded(content)
     lines = source.splitlines()
     try:
         tree = ast.parse(source, str(path))

@@ -81,7 +81,7 @@ def write_site(kit: InstalledKit, rig: Rig) -> None:
     ]
     answers = ["--jar=studio.jar", f"--name={APP}", "--ssh-user=admin", "--ssh-key=key"]
     output = kit.run("init", *answers, *hosts, "--add-host-keys")
-    assert output.endswith("Everything is ready. Deploy: session-cluster deploy production.py\n")
+    assert output.endswith("and the journey.\nDeploy: session-cluster deploy production.py\n")
     add_lab_settings(kit)
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from roles.engine.text_files import decoded, is_one_line
+from roles.engine.text_files import decoded, garbled_line, is_one_line
 
 TEXT = "a = 'ü 19 €'\nb = 1\n"
 
@@ -19,3 +19,17 @@ def test_text_is_decoded_from_any_encoding_and_line_ending(encoding: str, end: s
 )
 def test_one_line_excludes_line_breaks_and_control_characters(text: str, expected: bool) -> None:
     assert is_one_line(text) is expected
+
+
+@pytest.mark.parametrize(
+    ("text", "encoding", "line"),
+    [
+        ("로그아웃", "cp949", 2),
+        ("退出", "gbk", 2),
+        ("Выход", "cp1251", 2),
+        ("Größe", "cp1252", None),
+        ("退出", "utf-8", None),
+    ],
+)
+def test_national_encoding_is_noticed_outside_of_comments(text, encoding, line):
+    assert garbled_line(f'# {text}\nshows = "{text}"'.encode(encoding)) == line
