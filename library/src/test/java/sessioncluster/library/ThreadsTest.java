@@ -5,11 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ThreadsTest {
 
@@ -50,6 +53,16 @@ class ThreadsTest {
             }
         });
         assertNeverStuck();
+    }
+
+    @Test
+    void appThatIsStillStartingOnlyShowsThatItRuns(@TempDir Path folder) throws Exception {
+        Path answer = folder.resolve("threads");
+        Examination examination = new Examination();
+        examination.start(Files.createFile(folder.resolve("suspect")), answer);
+        App.await(() -> Files.readString(answer).matches("looks [1-9]\\d*\n"));
+        examination.isReady = true;
+        App.await(() -> Files.readString(answer).contains("stuck "));
     }
 
     private void assertNeverStuck() {
