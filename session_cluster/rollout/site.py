@@ -48,9 +48,6 @@ class Slot:
         if not self.runs or self.store == "clustered" or self.is_shared:
             return 0
         is_saved = store == self.store == "sticky" and self.unsaveable is not None
-        if is_saved and self.unsaveable and self.sessions is not None:
-            # Test visitors' sessions may be among the unsaveable ones.
-            return min(self.unsaveable, self.sessions)
         return self.unsaveable if is_saved else self.sessions
 
 

@@ -116,7 +116,7 @@ class SlotStates:
     def _cost(self, old: Slot, new: Slot) -> float:
         """Return the sessions that a restart ends; more may begin until then."""
         is_saved = old.store == new.store and old.unsaveable is not None
-        if old not in self.in_use(old.server) or (is_saved and not (old.runs and old.unsaveable)):
+        if old not in self.in_use(old.server) or (is_saved and not old.loss(new.store)):
             return 0
         loss = self.site.sessions_in_redis if old.store == "clustered" else old.loss(new.store)
         return float("inf") if loss is None else loss + 1

@@ -50,9 +50,9 @@ def test_sessions_that_a_restart_would_end_are_drained_or_counted(settled, fault
         sticky.run("app1", f"flock /var/lib/session-cluster/{APP}/step true")
         visitors.assert_unharmed()
         output = sticky.deploy_well(*app, script="drain.py").output
-        # With the test visitor's. Tomcat gives up at the first session that it can't load.
-        assert int(re.search(r"sessions kept: \d+, lost: (\d+)", output)[1]) >= 5, output
-        assert ("Sessions that end: 5 on app1" in output) == (fault != "unloadable")
+        # Tomcat gives up at the first session that it can't load.
+        assert int(re.search(r"sessions kept: \d+, lost: (\d+)", output)[1]) == 4, output
+        assert ("Sessions that end: 4 on app1" in output) == (fault != "unloadable")
 
 
 @pytest.mark.one_server

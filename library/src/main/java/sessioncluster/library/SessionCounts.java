@@ -17,13 +17,15 @@ final class SessionCounts {
     private static final String FAILED_TRIAL = "session-cluster.unsaveable";
 
     private final StandardManager manager;
+    private final Visitors visitors;
     private final long loaded;
     private final boolean saves;
     private int turn;
     private Optional<String> problem = Optional.empty();
 
-    SessionCounts(StandardManager manager, long loaded, boolean saves) {
+    SessionCounts(StandardManager manager, Visitors visitors, long loaded, boolean saves) {
         this.manager = manager;
+        this.visitors = visitors;
         this.loaded = loaded;
         this.saves = saves;
     }
@@ -66,9 +68,9 @@ final class SessionCounts {
 
     private long unsaveableAmong(long live) {
         List<StandardSession> sample = sample();
-        List<String> problems = sample.stream().flatMap(session -> problemOf(session).stream()).collect(Collectors.toList());
-        problem = problems.stream().findAny();
-        long found = problems.size();
+        List<StandardSession> failed = sample.stream().filter(each -> problemOf(each).isPresent()).collect(Collectors.toList());
+        problem = failed.stream().findAny().flatMap(SessionCounts::problemOf);
+        long found = failed.stream().filter(each -> !visitors.isTest(each)).count();
         return found == 0 ? 0 : (long) Math.ceil((double) (found * live) / sample.size());
     }
 

@@ -103,7 +103,7 @@ final class TomcatHooks implements LifecycleListener {
         slot.logins.registerAllOf(manager);
         // A session may have timed out during the restart.
         loaded = manager.getActiveSessions() + manager.getExpiredSessions();
-        SessionCounts counts = new SessionCounts(manager, loaded, saves);
+        SessionCounts counts = new SessionCounts(manager, slot.visitors, loaded, saves);
         slot.report.show(() -> counts.lines().map(lines -> lines + testLine() + handoverLines(manager, counts)));
         Tasks.everySecond("try to serialize sessions", () -> {
             // It would end sessions that are in use in the other JVM.
