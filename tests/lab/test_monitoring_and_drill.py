@@ -94,6 +94,8 @@ def test_each_alert_fires_for_its_fault(rig: Rig, tmp_path: Path) -> None:
     expect("CertificateExpires", "ServerOutOfRotation")
     rig.run("app1", f"echo '# edited' >>{PATHS.properties_file}")
     expect("Drift")
+    rig.run(primary, f"touch {PATHS.redis_damaged_file}")
+    expect("Warning")
     rig.run(replica, "systemctl stop redis-server")
     expect("ServiceDown", "ReplicaMissing")
     assert check_status(rig, *data)[0] == 1
@@ -107,5 +109,6 @@ def test_each_alert_fires_for_its_fault(rig: Rig, tmp_path: Path) -> None:
     # test_outages.py causes this one.
     assert firing | {"Degraded"} == set(re.findall(r"alert: SessionCluster(\w+)", RULES))
 
+    rig.run(primary, f"rm {PATHS.redis_damaged_file}")
     rig.deploy_well(*site)
     assert rig.run("lb1", f"find {FOLDER} /etc/systemd -name '*{PATHS.metrics_unit}*'") == ""
