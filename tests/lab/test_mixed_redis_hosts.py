@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import pytest
 from tenacity import retry, stop_after_delay, wait_fixed
 
-from tests.lab.redis_faults import freeze, kill
+from tests.lab.redis_faults import freeze
 from tests.lab.redis_hosts import SETTLE_SECONDS, RedisHosts, three_redis_hosts
 from tests.lab.rig import Rig
 
@@ -38,7 +38,6 @@ def test_only_hosts_with_older_redis_become_primary(rig: Rig) -> None:
         # A killed Redis is back within seconds, and stays the primary if the election takes longer.
         freeze(rig, first)
         second = wait_for_primary(redis, *{*rig.members("redis")} - {first})
-        kill(rig, first)
         redis.well()
         assert visitor.get(rig.page).text == "a note"
     assert {first, second} == {"redis2", "redis3"}

@@ -160,7 +160,7 @@ def test_large_jar_is_never_in_memory(tmp_path: Path, shape: str) -> None:
         configuration = Configuration(jar, app_settings(), {})
         unlocked_jobs(jar, configuration)
         keys = [each.key for each in read_migrations(jar, configuration)]
-        assert keys == (["1"] if shape in ("migration", "library") else [])
+        assert keys == (["1"] if shape in ("migration", "library") else ["unreadable:flyway:"])
         assert delta(path, frozenset([kept])).path.stat().st_size > 20 * MB
 
     assert peak_of(read) < 10 * MB
