@@ -123,7 +123,7 @@ def service_figures(phases: Phases) -> list[Figure]:
             _deploy(site, IN_PLACE)
             floors.wait_for_archives(site)
         held = repeat(phases, "Hold requests", ROUNDS, partial(_hold, site))
-        with phases.phase("Let a slot drain, so that the supervisor runs"):
+        with phases.phase("Let a slot drain, so that the supervisor has work"):
             upload_picture(Lab(site.topology).url, 1024)
             _deploy(site, "restarts=side_by_side", "linger=1h")
         memory = repeat(phases, "Read the memory", ROUNDS, partial(_idle_memory, site))

@@ -32,6 +32,12 @@ def _processor_seconds(process: int) -> float:
     return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
 
 
+def _pin(process: int) -> None:
+    """Both JVMs get the same processor, because those of a VM differ in speed."""
+    command = ["taskset", "--all-tasks", "-pc", str(min(os.sched_getaffinity(0))), str(process)]
+    subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+
+
 @contextmanager
 def _app(variables: Mapping[str, str]) -> Iterator[Callable[[], float]]:
     """Start the app; provide a function that measures its responses per processor second."""
@@ -48,6 +54,7 @@ def _app(variables: Mapping[str, str]) -> Iterator[Callable[[], float]]:
                 user.ask("GET", PAGE)
             url, cookie = f"http://{users[0].address}{PAGE}", users[0].cookie
             load(url, cookie, CONNECTIONS, WARM_UP_SECONDS)
+            _pin(app.pid)
 
             def measure() -> float:
                 before = _processor_seconds(app.pid)
@@ -67,6 +74,7 @@ def _pair() -> list[Round]:
             "SLOT_REPORT": f"{folder}/report",
             "SLOT_HANDOVER": f"{folder}/order",
             "SLOT_SHARED": folder,
+            "SLOT_RUNTIME": folder,
             "SERVER_SERVLET_SESSION_STOREDIR": folder,
         }
         with _app(slot) as with_library, _app({}) as without, ThreadPoolExecutor() as pool:
