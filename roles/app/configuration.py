@@ -53,9 +53,8 @@ class Configuration:
                 Entry(name, "" if value is None else str(value), source)
                 for name, value in flattened(properties)
             ]
-        entries.append(Entry("SPRING_PROFILES_ACTIVE", settings.active_profiles, "spring_profiles"))
         self.entries = {canonical(entry.name): entry for entry in entries}
-        self._in_order = entries
+        self._in_order, self._profiles = entries, settings.active_profiles
 
     def value(self, name: str) -> str:
         """Return a property with its placeholders replaced; "" if it is not set."""
@@ -89,5 +88,8 @@ class Configuration:
 
     def _placeholder(self, name: str, default: str) -> str:
         """${SERVER_PORT} is only a variable, unlike ${server.port}, which is either."""
+        if self._profiles and canonical(name) == canonical("spring.profiles.active"):
+            # The kit's own variable overrides the JAR's value.
+            return self._profiles
         entry = self.entries.get(canonical(name))
         return entry.text if entry and (entry.name.isupper() or not name.isupper()) else default
