@@ -6,6 +6,7 @@ import subprocess
 from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from itertools import cycle
 from operator import call
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -19,7 +20,7 @@ from lab.phases import Phases
 from setup.library import COMMITTED
 
 # Two JVMs with the same code differ by some percent, so there are several pairs.
-PAIRS, ROUNDS, SECONDS, WARM_UP_SECONDS = 5, 3, 5, 5
+PAIRS, SECONDS, WARM_UP_SECONDS = 16, 8, 5
 SESSIONS, CONNECTIONS = 200, 8
 PAGE = "/ballast?bytes=10240"
 IN_MEMORY = (
@@ -66,7 +67,7 @@ def _app(variables: Mapping[str, str]) -> Iterator[Callable[[], float]]:
             app.kill()
 
 
-def _pair() -> list[Round]:
+def _pair(is_library_first: bool) -> Round:
     with TemporaryDirectory() as folder:
         slot = {
             "JDK_JAVA_OPTIONS": f"-javaagent:{COMMITTED}/loader.jar",
@@ -77,14 +78,18 @@ def _pair() -> list[Round]:
             "SLOT_RUNTIME": folder,
             "SERVER_SERVLET_SESSION_STOREDIR": folder,
         }
-        with _app(slot) as with_library, _app({}) as without, ThreadPoolExecutor() as pool:
+        order = 1 if is_library_first else -1
+        first, second = (_app(slot), _app({}))[::order]
+        with first as one, second as other, ThreadPoolExecutor() as pool:
             if not os.path.exists(slot["SLOT_REPORT"]):
                 raise MeasurementError("The app has not loaded the library.")
             # At the same time: the machine's speed changes by more than the library costs.
-            return [Round(*pool.map(call, (with_library, without))) for _ in range(ROUNDS)]
+            return Round(*list(pool.map(call, (one, other)))[::order])
 
 
 def library_figures(phases: Phases) -> list[Figure]:
-    rounds = [each for pair in repeat(phases, "Compare two JVMs", PAIRS, _pair) for each in pair]
+    # The JVM that starts first rests before the load, so they take turns.
+    turns = cycle((True, False))
+    rounds = repeat(phases, "Compare two JVMs", PAIRS, lambda: _pair(next(turns)))
     aim = Aim(0.98, "ratio", at_least=True)
     return [Figure("Responses with the library", "answers/s", "without it", rounds, aim)]

@@ -15,12 +15,14 @@ final class SessionCounts {
     private static final int SAMPLE = 200;
     private static final Duration TRIAL_TIME = Duration.ofMillis(5);
     private static final String FAILED_TRIAL = "session-cluster.unsaveable";
+    private static final String USE_AT_TRIAL = "session-cluster.tried";
 
     private final StandardManager manager;
     private final Visitors visitors;
     private final long loaded;
     private final boolean saves;
     private int turn;
+    private int slowTurn;
     private Optional<String> problem = Optional.empty();
 
     SessionCounts(StandardManager manager, Visitors visitors, long loaded, boolean saves) {
@@ -50,15 +52,28 @@ final class SessionCounts {
         List<StandardSession> sample = sample();
         // This also ends those that have timed out, which Tomcat does only once a minute.
         sample.removeIf(session -> !manager.getState().isAvailable() || !session.isValid());
+        if (!saves || sample.isEmpty()) {
+            return;
+        }
         Trial trial = new Trial();
         long began = System.nanoTime();
-        for (int left = sample.size(); saves && left > 0 && System.nanoTime() - began < TRIAL_TIME.toNanos(); left--) {
+        for (int left = sample.size(); left > 0 && System.nanoTime() - began < TRIAL_TIME.toNanos(); left--) {
             turn = (turn + 1) % sample.size();
-            note(sample.get(turn), trial);
+            if (wasUsedSinceTrial(sample.get(turn))) {
+                note(sample.get(turn), trial);
+            }
         }
+        // The app can also change a session outside its requests.
+        slowTurn = (slowTurn + 1) % sample.size();
+        note(sample.get(slowTurn), trial);
+    }
+
+    private static boolean wasUsedSinceTrial(StandardSession session) {
+        return !Long.valueOf(session.getThisAccessedTimeInternal()).equals(session.getNote(USE_AT_TRIAL));
     }
 
     private static void note(StandardSession session, Trial trial) {
+        session.setNote(USE_AT_TRIAL, session.getThisAccessedTimeInternal());
         if (Trial.attributesOf(session).values().stream().anyMatch(value -> trial.of(value) == Trial.Result.UNSAVEABLE)) {
             session.setNote(FAILED_TRIAL, trial.problem());
         } else {
