@@ -42,13 +42,19 @@ def note_run(output, exit_code, began, folder=PROJECT):
         RUNS.append(Run(output, exit_code == 0, began, monotonic(), *counted))
 
 
-def assert_runs_agree(requests, losses):
-    """`requests` are each one's start, end and whether it failed; `losses` when a session went."""
-    requests = [(began, ended, bool(error)) for began, ended, error in requests]
+def assert_runs_agree(requests, losses, lost_in_all=0):
+    """`requests` are each one's start, end and whether it failed; `losses` when a session went.
+
+    `lost_in_all` is for visitors who look at their sessions only after the last run.
+    """
+    requests, said_lost = [(began, ended, bool(error)) for began, ended, error in requests], []
     for run in RUNS:
         overlapping = [each for each in requests if each[0] < run.ended and each[1] > run.began]
         if overlapping:
             _assert_agrees(run, overlapping, sum(run.first < at < run.ended for at in losses))
+            said_lost.append(SUMMARY.search(run.output)["lost"])
+    if said_lost and all(map(str.isdigit, said_lost)):
+        assert sum(map(int, said_lost)) >= lost_in_all, f"{lost_in_all} lost; runs: {said_lost}"
 
 
 def _assert_agrees(run, requests, lost):

@@ -114,5 +114,4 @@ def browsing(target, pages, patience=PATIENCE_SECONDS, count=VISITORS, is_strict
     for client in clients:
         client.close()
     print(noted)
-    # They look at their sessions only now, so it is unknown which run has lost one.
-    assert_runs_agree(noted.times, [])
+    assert_runs_agree(noted.times, [], noted.sessions_lost)

@@ -4,11 +4,13 @@ import signal
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from time import monotonic
 
 from lab.commands import BIN, LAB_INVENTORY, lab_environment
 from lab.topology import PROJECT
 from session_cluster.rollout.titles import STEP
+from tests.lab.agreement import note_run
 from tests.lab.rig import Rig
 
 STARTING = "--> Starting operation: "
@@ -20,12 +22,14 @@ class Interrupted:
     """A running deploy."""
 
     process: "subprocess.Popen[str]"
+    began: float = field(default_factory=monotonic)
+    printed: list[str] = field(default_factory=list)
 
     def lines(self) -> Iterator[str]:
         """Yield each line of its messages as soon as it is printed."""
         assert self.process.stderr is not None
-        # `yield from` would close the pipe as soon as a caller stops reading.
-        for line in self.process.stderr:  # noqa: UP028
+        for line in self.process.stderr:
+            self.printed.append(line)
             yield line
 
     def operations(self) -> Iterator[str]:
@@ -43,7 +47,8 @@ class Interrupted:
 
     def finish(self) -> int:
         """Wait until the deploy has ended, and return its exit code."""
-        self.process.communicate(timeout=SECONDS)
+        _, rest = self.process.communicate(timeout=SECONDS)
+        note_run("".join([*self.printed, rest or ""]), self.process.returncode, self.began)
         return self.process.returncode
 
 

@@ -32,3 +32,11 @@ def test_disagreement_fails(monkeypatch, request_, losses, wrong, right):
         compare(wrong)
     if right is not None:
         compare(right)
+
+
+def test_sessions_that_are_missing_at_the_end_must_be_in_some_summary(monkeypatch):
+    outputs = (OUTPUT.format(failed=0, wait=1, gap="", lost=lost) for lost in (1, 2))
+    monkeypatch.setattr(agreement, "RUNS", [agreement.Run(o, True, 0, 9, 1, 8) for o in outputs])
+    agreement.assert_runs_agree([(2, 3, False)], [], lost_in_all=3)
+    with pytest.raises(AssertionError, match="4 lost"):
+        agreement.assert_runs_agree([(2, 3, False)], [], lost_in_all=4)
