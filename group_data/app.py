@@ -101,8 +101,8 @@ rolling_batch: int | str = 1
 rolling_keep: int | str = 1
 
 # The full path, including the context path, that answers 200 when the server can take requests. ""
-# is Actuator's readiness endpoint, wherever spring_properties move it
-# (server.servlet.context-path, management.endpoints.web.base-path).
+# asks the app: Actuator's readiness endpoint, or the JVM if the app has no Actuator, or a login in
+# front of it.
 readiness_path = ""
 
 # Actuator's port, also used for readiness_path, if it differs from app_port. Actuator is then only

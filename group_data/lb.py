@@ -63,6 +63,10 @@ read_timeout = 60
 # run, a file that is missing in one slot is fetched from the others.
 asset_paths: list[str] = []
 
+# Endpoints of Actuator that visitors may request, such as ["info"] for JHipster's front end. They
+# get 404 for all others, and for the paths below these.
+public_endpoints: list[str] = []
+
 # Your own error pages, {"503": "pages/503.html"}: files on this machine, for 413 (upload too
 # large), 429 (too many requests at once), 502 (no server available) and 503 (maintenance).
 error_pages: dict[str, str] = {}

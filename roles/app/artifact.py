@@ -43,7 +43,6 @@ class Artifact:
     sets_up_redis: bool = False
     libraries: frozenset[str] = frozenset()
     redis_code: RedisCode = field(default_factory=RedisCode)
-    may_guard_actuator: bool = False
 
     def release(self, label: str) -> str:
         """Return the identifier of this JAR's release; each label makes a different one."""
@@ -119,7 +118,6 @@ def _read(path: Path) -> Artifact:
             documents=documents,
             sets_up_redis=code.sets_up_redis,
             redis_code=code.redis,
-            may_guard_actuator=code.may_guard_actuator,
             libraries=frozenset(name.rpartition("/")[2] for name in names if name.endswith(".jar")),
         )
 

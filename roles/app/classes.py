@@ -1,4 +1,4 @@
-"""Read from a JAR's classes which Java they need, and how they use Redis and Spring Security."""
+"""Read from a JAR's classes which Java they need, and how they use Redis."""
 
 import re
 from collections.abc import Iterator
@@ -28,10 +28,8 @@ CACHE_ANNOTATION = re.compile(
     r"org\.springframework\.cache\.annotation\.Cache(able|Put|Evict|Config)"
 )
 OWN_CACHE_KEYS = (b"computePrefixWith", b"prefixCacheNameWith", b"disableKeyPrefix")
-OWN_SECURITY = (b"/web/SecurityFilterChain;", b"WebSecurityConfigurerAdapter")
-ACTUATOR_RULES = (b"/actuator", b"/EndpointRequest")
 CACHING = b"/EnableCaching;"
-WORDS = (*INDEXED, OWN_SETUP, OLD_INDEXED, *OWN_SECURITY, *ACTUATOR_RULES, CACHING)
+WORDS = (*INDEXED, OWN_SETUP, OLD_INDEXED, CACHING)
 MAGIC = b"\xca\xfe\xba\xbe"
 # Classes for Java 1 have version 45.
 FIRST_VERSION = 44
@@ -57,12 +55,10 @@ class OwnCode:
 
     `sets_up_redis`: Spring Session does so because of an annotation. Properties can't prevent that;
     only a ConfigureRedisAction bean of the app can.
-    `may_guard_actuator`: the app has its own rules for Spring Security, and none for Actuator.
     """
 
     java: int | None
     sets_up_redis: bool
-    may_guard_actuator: bool
     redis: RedisCode
 
 
@@ -89,7 +85,6 @@ def read_code(archive: ZipFile, main_class: str) -> OwnCode:
     return OwnCode(
         max((each for each in versions if each is not None), default=None),
         not words.isdisjoint(annotations) and OWN_SETUP not in words,
-        not words.isdisjoint(OWN_SECURITY) and words.isdisjoint(ACTUATOR_RULES),
         beans.code(is_caching=CACHING in words),
     )
 

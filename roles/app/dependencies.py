@@ -5,10 +5,9 @@ from collections.abc import Sequence
 
 from roles.app.artifact import Artifact
 
-BOOT, ACTUATOR, SESSION = "spring-boot-", "spring-boot-actuator", "spring-session-data-redis"
+SESSION = "spring-session-data-redis"
 OTHER_STORES = ("spring-session-jdbc", "spring-session-hazelcast", "spring-session-data-mongodb")
 BOOT_VERSION = re.compile(r"spring-boot-(\d+[\w.-]*)\.jar")
-ACTUATOR_STARTER = "org.springframework.boot:spring-boot-starter-actuator"
 # Spring Boot 4 has a starter for sessions in Redis.
 SESSION_STARTERS = {
     3: (
@@ -52,12 +51,6 @@ def session_starters(artifact: Artifact) -> Sequence[str]:
     if version is None or has_library(artifact, SESSION):
         return ()
     return SESSION_STARTERS[3 if boot_is_before(artifact, 4) else 4]
-
-
-def actuator_starter(artifact: Artifact) -> Sequence[str]:
-    """Return what an app without Actuator must add for the health checks."""
-    needs_it = boot_version(artifact) and not has_library(artifact, ACTUATOR)
-    return (ACTUATOR_STARTER,) if needs_it else ()
 
 
 def build_lines(coordinates: Sequence[str], is_gradle: bool) -> str:

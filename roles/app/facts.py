@@ -111,6 +111,8 @@ class AppFacts(SystemFacts):
     revisions: tuple[Revision, ...] = all_of("kept", _revision)
     # The revisions that have a list of their migrations.
     with_migrations: tuple[str, ...] = all_of()
+    # Where the running revision has its migrations, as its app has reported.
+    locations: tuple[str, ...] = all_of("location")
     # The version of static_folder of each revision that has one.
     static_of: dict[str, str] = by_name()
     # By revision: a Java that is gone, and the names of passwords and URLs that have changed since.
@@ -130,9 +132,9 @@ class AppFacts(SystemFacts):
     # Other users can read the environment or the properties.
     exposed: bool = flag()
     port: int | None = number()
-    writes_log_file: bool = flag()
-    # The app has files in its state folder.
-    keeps_files: bool = flag()
+    # A file that it has open in its log or state folder, and one in the latter that is no log.
+    log_file: str = text("")
+    state_file: str = text("")
     # The HTTP status of the readiness check; 0 for no answer.
     answered: int | None = number()
     actuator: str | None = text()

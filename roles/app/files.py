@@ -7,6 +7,7 @@ import yaml
 
 from roles.app.artifact import Artifact
 from roles.app.environment import Peers, app_environment
+from roles.app.folders import IN_A_HOME
 from roles.app.own_files import files_sum, read_app_files
 from roles.app.paths import AppPaths
 from roles.app.settings import AppSettings
@@ -113,6 +114,7 @@ def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str
         stop_seconds=stop_seconds(*settings.given_properties),
         sandbox=SANDBOX,
         app_folders=settings.app_folders,
+        in_homes=list(filter(IN_A_HOME.fullmatch, settings.app_folders)),
         adopt_folders=settings.adopt_folders,
     )
 

@@ -18,7 +18,7 @@ SYSTEM = re.compile(
 OF_A_PROGRAM = re.compile(r"/var/(?:cache|lib|log)/([^/]+)")
 
 
-def checked_folder(given: str, paths: AppPaths, is_adopted: bool = False) -> str:
+def checked_folder(given: str, paths: AppPaths) -> str:
     """Return a folder without its last slash; raises ValueError with what is accepted."""
     folder = given.removesuffix("/")
     program = OF_A_PROGRAM.match(folder)
@@ -30,8 +30,8 @@ def checked_folder(given: str, paths: AppPaths, is_adopted: bool = False) -> str
         or f"{folder}/".startswith((f"{paths.releases}/", f"{paths.current}/"))
     ):
         reason = "belongs to the system or the kit"
-    elif HIDDEN.fullmatch(folder) and not (is_adopted and IN_A_HOME.fullmatch(folder)):
-        reason = "is hidden from the app, like all home folders and the host's /tmp"
+    elif HIDDEN.fullmatch(folder) and not IN_A_HOME.fullmatch(folder):
+        reason = "is hidden from the app, which sees no whole home folder, nor the host's /tmp"
     elif not PLAIN.fullmatch(folder):
         reason = "is not an absolute path of letters, digits and . _ + -"
     else:

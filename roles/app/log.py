@@ -4,6 +4,8 @@ import re
 from collections.abc import Iterable
 from urllib.parse import quote
 
+from roles.app.causes import advice
+
 LOG_LINES, LINE_LENGTH = 12, 400
 # Spring Boot's analysis of a failed start; an exception, or an error of the JVM itself; and an
 # exception in a log in JSON.
@@ -14,12 +16,6 @@ CAUSE = re.compile(
     r'|(?:\\nCaused by: |"stack_trace": ?")([\w.$]+(?:Exception|Error)\b(?:[^"\\]|\\[^n])*)',
     re.MULTILINE,
 )
-# A missing path counts too: File.mkdirs() fails silently, and the error comes with the first file.
-CLOSED_PATH = re.compile(
-    r"Read-only file system|file\.(AccessDenied|NoSuchFile)Exception: /"
-    r"|/.*(Permission denied|No such file or directory)"
-)
-OPEN_IT = " (if the app writes there, add the folder to app_folders: docs/apps.md)"
 # Test visitors request this on purpose, so its exception is no cause.
 MISSING_PAGE = "session-cluster-no-such-page"
 
@@ -45,7 +41,7 @@ def log_summary(lines: Iterable[str], secrets: Iterable[str]) -> list[str]:
     log = masked("\n".join(lines), secrets)
     cause = root_cause(log)[:LINE_LENGTH]
     # On the same line, because the watch shows only that.
-    cause += OPEN_IT if CLOSED_PATH.search(cause) else ""
+    cause += f" ({hint})" if (hint := advice(cause, log)) else ""
     return [
         "the last lines of its log:",
         *(line[:LINE_LENGTH] for line in log.splitlines()[-LOG_LINES:] if line),

@@ -75,7 +75,7 @@ class AppSettings(SiteSettings):
     @classmethod
     def _check_adopted(cls, folders: dict[str, str], info: ValidationInfo) -> dict[str, str]:
         paths = AppPaths(info.data.get("app_name", ""))
-        return {checked_folder(each, paths, is_adopted=True): folders[each] for each in folders}
+        return {checked_folder(each, paths): folders[each] for each in folders}
 
     @field_validator("app_files")
     @classmethod

@@ -92,6 +92,6 @@ class _Files(Files):
     def link_target(self, path: str) -> str:
         return self._commands.output("readlink", path)
 
-    def has_link_into(self, folder: str, other: str) -> bool:
-        options = ("-maxdepth", "1", "-lname", f"{other}/*", "-print", "-quit")
-        return bool(self._commands.output("find", f"{folder}/", *options))
+    def link_targets(self, folder: str) -> list[str]:
+        options = ("-mindepth", "1", "-maxdepth", "1", "-printf", r"%l\0")
+        return as_text(self._commands.run("find", f"{folder}/", *options).output).split("\0")[:-1]

@@ -32,6 +32,7 @@ AssetPath = Annotated[
 ]
 # nginx refuses the same location twice.
 AssetPaths = Annotated[list[AssetPath], AfterValidator(lambda paths: list(dict.fromkeys(paths)))]
+Endpoint = Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9-]+(/[A-Za-z0-9-]+)*$")]
 HostPath = Annotated[
     str, StringConstraints(pattern=r"^/etc/nginx(/[A-Za-z0-9_@+-][A-Za-z0-9._@+-]*){2,}$")
 ]
@@ -55,6 +56,7 @@ class LbSettings(CertificateSettings, VirtualIpSettings):
     sticky_by: StickyBy
     read_timeout: Seconds
     asset_paths: AssetPaths
+    public_endpoints: list[Endpoint]
     error_pages: ErrorPages
     connections_per_address: Annotated[int, Field(ge=0, le=65_535)]
     uploads_per_address: Annotated[int, Field(ge=0, le=65_535)]

@@ -160,7 +160,7 @@ def _values(
         header_buffer_kb=HEADER_BUFFER_KB,
         body_limit_mb=settings.upload_limit_mb + 2 * FORM_ALLOWANCE_MB,
         retry_after=RETRY_AFTER_SECONDS,
-        actuators=_spellings(state.actuators),
+        actuators=_spellings(state.actuators, settings.public_endpoints),
     )
 
 
@@ -170,13 +170,16 @@ def _host_pattern(names: Collection[str]) -> str:
     return rf"({name or ANY_HOST})(:\d+)?"
 
 
-def _spellings(actuators: Collection[str]) -> str:
+def _spellings(actuators: Collection[str], public: Collection[str]) -> str:
     """Return a regular expression for Actuator's paths and everything below them.
 
     It covers all spellings that the app server accepts, such as double slashes and path parameters,
-    but not paths that only begin in the same way, such as /actuators.
+    but not paths that only begin in the same way, such as /actuators. The `public` endpoints are
+    left out, in their plain spelling only.
     """
     parameters = "(;[^/]*)?"
     slash = f"{parameters}(/{parameters})+"
     paths = [slash.join(map(re.escape, path.strip("/").split("/"))) for path in sorted(actuators)]
-    return rf"^(/{parameters})+({'|'.join(paths)})([;/]|$)|/\.\.?;" if paths else ""
+    exact = [re.escape(f"{path}/{name}") for path in sorted(actuators) for name in public]
+    unless = rf"(?!({'|'.join(exact)})\z)" if exact else ""
+    return rf"^{unless}(/{parameters})+({'|'.join(paths)})([;/]|$)|/\.\.?;" if paths else ""

@@ -2,7 +2,7 @@
 
 from roles.app.artifact import Artifact
 from roles.app.classes import CLASSES
-from roles.app.dependencies import actuator_starter, boot_is_before, boot_version
+from roles.app.dependencies import boot_is_before, boot_version
 from roles.app.documents import Document
 from roles.app.environment import COOKIE, configured_cookie_value, cookie_defaults
 from roles.app.jar_properties import (
@@ -106,17 +106,6 @@ def other_profiles(artifact: Artifact, settings: Settings) -> list[str]:
     profiles = list_elements(effective(active_properties(artifact.documents, ""), ACTIVE))
     others = [name for name in profiles if name not in settings.active_profiles.split(",")]
     return list(map(shortened, others[:MOST_SHOWN]))
-
-
-def actuator_warnings(artifact: Artifact, settings: Settings) -> list[str]:
-    """Warn if the readiness check may be sent to the app's login."""
-    if settings.readiness_path or actuator_starter(artifact) or not artifact.may_guard_actuator:
-        return []
-    return [
-        "The app's rules for Spring Security don't mention Actuator. If they require a login "
-        'there, the health check fails: add requestMatchers("/actuator/health/**").permitAll(), '
-        "or set readiness_path to a page without a login."
-    ]
 
 
 def version_error(artifact: Artifact, cluster: Cluster) -> str | None:

@@ -46,6 +46,7 @@ ACCEPTED = {
     "acme_directory": 'the https:// URL of an ACME directory, or ""',
     "acme_email": 'an e-mail address, or ""',
     "asset_paths": 'paths that start and end with /, such as ["/assets/"]',
+    "public_endpoints": 'names of Actuator\'s endpoints, such as ["info"]',
     "error_pages": 'files for 413, 429, 502 or 503, such as {"503": "pages/503.html"}',
     "firewall_open": ACCEPTED_PORTS,
     "release_label": "at most 40 letters, digits and . _ -, quoted if it looks like a number",

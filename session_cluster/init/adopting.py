@@ -16,7 +16,7 @@ from roles.app.artifact import Artifact, read_artifact
 from roles.engine.errors import RefusedError
 from session_cluster.cluster.cluster import GROUPS
 from session_cluster.init.answers import Answers, ask_artifact, ask_journey, ask_name
-from session_cluster.init.app import description, readiness_path, suggested_name
+from session_cluster.init.app import description, public_endpoints, suggested_name
 from session_cluster.init.files import Site, write_draft
 from session_cluster.old_site.carrying import carry_over, free_ports
 from session_cluster.old_site.files import SiteFiles
@@ -96,7 +96,7 @@ def read_site(answers: Answers, draft: Site, inventory: Path, adds_keys: bool) -
     notes += [
         f"{each} runs neither nginx nor the app, and stays out of the inventory." for each in unused
     ]
-    site = replace(site, readiness_path=readiness_path(artifact, site.journey))
+    site = replace(site, public_endpoints=public_endpoints(artifact))
     return Adopted(site, files, notes, carried.to_do)
 
 

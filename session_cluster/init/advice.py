@@ -8,7 +8,6 @@ import click
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.dependencies import (
-    actuator_starter,
     keeps_own_sessions,
     own_session_store,
     session_starters,
@@ -16,7 +15,7 @@ from roles.app.dependencies import (
 from roles.engine.errors import RefusedError
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.database import ddl_warnings
-from session_cluster.cluster.jar_checks import actuator_warnings, refuse_packaged_contradictions
+from session_cluster.cluster.jar_checks import refuse_packaged_contradictions
 from session_cluster.cluster.journey import variables
 from session_cluster.cluster.redis_use import redis_warnings
 from session_cluster.init.app import (
@@ -24,7 +23,6 @@ from session_cluster.init.app import (
     open_properties,
 )
 from session_cluster.init.database import LOCK_ADVICE, job_sentences, missing_database
-from session_cluster.init.files import Site
 
 
 def explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
@@ -46,7 +44,6 @@ def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     settings = cluster.settings
     if settings.server_names and not settings.uses_tls and not settings.nginx_site:
         yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": session-cluster docs tls'
-    yield from actuator_warnings(artifact, settings)
     yield from missing_database(artifact, settings)
     yield from ddl_warnings(artifact, settings)
     configuration = Configuration(artifact, settings, {})
@@ -54,11 +51,9 @@ def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
         yield "\n".join([*jobs, LOCK_ADVICE])
 
 
-def app_errors(site: Site, artifact: Artifact, cluster: Cluster) -> Iterator[str]:
+def app_errors(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     """Yield what to change in the app, in its settings and in this machine's environment."""
-    actuator = () if site.readiness_path else actuator_starter(artifact)
-    sessions = session_starters(artifact) if cluster.redis else ()
-    yield from missing_libraries(artifact, [*actuator, *sessions])
+    yield from missing_libraries(artifact, session_starters(artifact) if cluster.redis else ())
     yield from open_properties(artifact)
     try:
         refuse_packaged_contradictions(artifact, cluster.settings)

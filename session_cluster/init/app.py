@@ -1,12 +1,12 @@
 """Reads from an app's JAR what its site needs."""
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from roles.app.actuator import PLACES
 from roles.app.artifact import Artifact
-from roles.app.dependencies import actuator_starter, boot_version, build_lines
+from roles.app.dependencies import boot_version, build_lines, has_library
 from roles.app.jar_properties import active_properties, effective, list_elements
 from roles.engine.short_messages import shortened
 from session_cluster.cluster.jar_checks import ACTIVE
@@ -69,7 +69,6 @@ def description(artifact: Artifact) -> str:
     return f"{artifact.path.name} is {kind}{java}."
 
 
-def readiness_path(artifact: Artifact, journey: Sequence[Mapping[str, object]]) -> str:
-    """Return the login page if the health checks can't rely on Actuator; else nothing."""
-    lacks_actuator = actuator_starter(artifact) or artifact.may_guard_actuator
-    return str(journey[0]["get"]) if journey and lacks_actuator else ""
+def public_endpoints(artifact: Artifact) -> list[str]:
+    """Return the endpoints of Actuator that an app's own front end requests for every visitor."""
+    return ["info"] if has_library(artifact, "jhipster-framework") else []

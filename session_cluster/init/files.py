@@ -23,7 +23,7 @@ class Site:
     ssh_user: str
     ssh_key: str = ""
     domains: Sequence[str] = ()
-    readiness_path: str = ""
+    public_endpoints: Sequence[str] = ()
     spring_profiles: str = ""
     spring_properties: Mapping[str, str] = field(default_factory=dict)
     journey: Sequence[Mapping[str, object]] = ()

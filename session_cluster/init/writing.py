@@ -32,7 +32,7 @@ from session_cluster.init.app import (
     is_fixed,
     own_places,
     own_profiles,
-    readiness_path,
+    public_endpoints,
     suggested_name,
 )
 from session_cluster.init.checking import check_site, conclude
@@ -69,7 +69,7 @@ def write_site(
     site = _ask_site(answers, artifact)
     with TemporaryDirectory(prefix="site-") as folder:
         cluster = _read_like_a_deploy(site, Path(folder, inventory.name))
-    to_do = list(app_errors(site, artifact, cluster))
+    to_do = list(app_errors(artifact, cluster))
     _write(site, inventory)
     if not site.groups["redis"] and not answers.is_given("redis"):
         explain_sticky(artifact, cluster)
@@ -103,7 +103,7 @@ def _adopt(answers: Answers, login: Site, inventory: Path, adds_keys: bool) -> b
         found.files.write(Path(folder))
         cluster = _read_like_a_deploy(found.site, Path(folder, inventory.name))
         artifact = read_artifact(cluster.settings.jar)
-        to_do = [*found.to_do, *app_errors(found.site, artifact, cluster)]
+        to_do = [*found.to_do, *app_errors(artifact, cluster)]
         notes = [*found.notes, *site_warnings(artifact, cluster)]
         found.files.write(inventory.parent)
         _write(found.site, inventory)
@@ -144,7 +144,7 @@ def _ask_site(answers: Answers, artifact: Artifact) -> Site:
     journey = ask_journey(answers, places)
     return replace(
         site,
-        readiness_path=readiness_path(artifact, journey),
+        public_endpoints=public_endpoints(artifact),
         spring_profiles=profiles if is_fixed(profiles) else "",
         spring_properties=places,
         journey=journey,

@@ -11,10 +11,11 @@ from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.migrations.judging import judge
 from roles.app.migrations.migration import UNREADABLE_KEY, Judgement, Migration, edited, pending
-from roles.app.migrations.reading import read_migrations, schema_mode
+from roles.app.migrations.reading import schema_mode
 from roles.app.revisions import has_kept
 from roles.engine.member import Member
 from roles.engine.steps.once import Once
+from session_cluster.migrations.locations import desired_migrations
 from session_cluster.migrations.stored import Stored, read_list
 from session_cluster.run.run import Run
 
@@ -92,16 +93,6 @@ def _with_method(changes: Changes, setting: Setting) -> Changes:
     return replace(changes, method=changes.judged_method if setting == "auto" else setting)
 
 
-def _configuration(run: Run, artifact: Artifact) -> Configuration:
-    return Configuration(artifact, run.settings, run.decision.secrets)
-
-
-@cache
-def desired_migrations(run: Run) -> Sequence[Migration]:
-    artifact = run.decision.artifact
-    return read_migrations(artifact, _configuration(run, artifact)) if artifact else ()
-
-
 def _replaced(run: Run) -> dict[str, Member]:
     """Return the revisions that the run replaces, each with a server that has it."""
     return {
@@ -113,12 +104,21 @@ def _replaced(run: Run) -> dict[str, Member]:
 
 
 def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Changes:
-    desired, setting = desired_migrations(run), run.settings.migrations
+    desired, setting = desired_migrations(run).planned(), run.settings.migrations
     changes = compare(desired, [read_list(run, s, name, desired) for name, s in replaced.items()])
     if all(run.facts(server).release == run.decision.release for server in replaced.values()):
         # Other settings bring other migrations only if they name another location.
         return _with_method(replace(changes, unseen=()), setting if changes.new else "auto")
-    return for_new_release(changes, _configuration(run, artifact), setting)
+    configuration = Configuration(artifact, run.settings, run.decision.secrets)
+    return for_new_release(changes, configuration, setting)
+
+
+def _of_first_deploy(run: Run) -> Changes:
+    """Nothing runs that a migration could harm, but say already if the kit finds none."""
+    if any(run.facts(server).revision for server in run.cluster.app):
+        return Changes()
+    placeholders = (each for each in desired_migrations(run).planned() if each.is_opaque)
+    return Changes(doubts=tuple(dict.fromkeys(each.doubt for each in placeholders if each.doubt)))
 
 
 def _of_rollback(run: Run, replaced: dict[str, Member]) -> Changes:
@@ -134,8 +134,10 @@ def _of_rollback(run: Run, replaced: dict[str, Member]) -> Changes:
 
 def _find_changes(run: Run) -> Changes:
     artifact = run.decision.artifact
-    if run.work not in ("deploy", "rollback") or not (replaced := _replaced(run)):
+    if run.work not in ("deploy", "rollback"):
         return Changes()
+    if not (replaced := _replaced(run)):
+        return _of_first_deploy(run)
     return _of_deploy(run, artifact, replaced) if artifact else _of_rollback(run, replaced)
 
 

@@ -56,7 +56,7 @@ class Places:
             path = f"{working}/{name}"
         entry = self.instance.host.entry(path)
         try:
-            self.folders[checked_folder(entry.path if entry else path, self.paths, True)] = name
+            self.folders[checked_folder(entry.path if entry else path, self.paths)] = name
         except ValueError:
             self.unreachable += [path] * (is_needed and path not in self.unreachable)
 

@@ -4,7 +4,6 @@ import json
 
 from roles.app.artifact import Artifact, is_sample
 from roles.app.dependencies import (
-    actuator_starter,
     keeps_own_sessions,
     own_session_store,
     session_starters,
@@ -15,7 +14,7 @@ from roles.engine.errors import RefusedError
 from roles.lb.conflicts import displaced_defaults
 from roles.lb.own_routes import visitors_path
 from session_cluster.cluster.database import bypass_errors
-from session_cluster.cluster.jar_checks import actuator_warnings, other_profiles
+from session_cluster.cluster.jar_checks import other_profiles
 from session_cluster.cluster.journey import StartPage, may_have_session
 from session_cluster.cluster.redis_use import redis_warnings
 from session_cluster.cluster.settings import Settings
@@ -45,7 +44,7 @@ def announced_doubts(run: Run) -> list[str]:
     return [
         *bypasses,
         *_profiles(artifact, settings),
-        *(_journey(artifact, settings) + actuator_warnings(artifact, settings) if is_new else []),
+        *(_journey(artifact, settings) if is_new else []),
         *redis_warnings(artifact, settings),
         *_two_stores(artifact),
         *_smoke_settings(run),
@@ -62,12 +61,6 @@ def _error(artifact: Artifact, settings: Settings) -> str | None:
             f"app_jar has spring.profiles.active={profiles}, but the kit would start it with "
             f"{settings.active_profiles}: set spring_profiles={profiles} or "
             f"spring_profiles={settings.active_profiles}."
-        )
-    if actuator_starter(artifact) and not settings.readiness_path:
-        return (
-            "app_jar has no Actuator, which the health checks need: add "
-            "spring-boot-starter-actuator to the app, or set readiness_path to a page that answers "
-            "200 without a login."
         )
     starters = session_starters(artifact)
     needs_redis = settings.session_profile == "clustered" and may_have_session(settings.journey)

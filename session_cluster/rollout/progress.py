@@ -49,6 +49,10 @@ class Progress:
         for line in lines:
             self.host_named(host).log(line)
 
+    def warn(self, host: str, lines: Iterable[str]) -> None:
+        for line in lines:
+            self.host_named(host).log_styled(line, fg="yellow", log_func=logger.warning)
+
     def step_begins(self, step: Step, plan: Plan) -> None:
         phase = phase_title(step, plan)
         self.record.begin_phase(phase)
@@ -82,7 +86,7 @@ class Progress:
             if lost == "0":
                 self.say(slot.server, [text])
             else:
-                self.host_named(slot.server).log_styled(text, fg="yellow", log_func=logger.warning)
+                self.warn(slot.server, [text])
         count_lost_sessions(self.record, action, slot, before, output)
 
     def serves(self, address: str, revision: str) -> None:

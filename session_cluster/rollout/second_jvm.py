@@ -8,6 +8,7 @@ from session_cluster.cluster.settings import Settings
 START_MB = 400
 # For the rest of the host.
 RESERVE_MB = 128
+INSIST = 'set restarts = "side_by_side"'
 
 
 def objections(settings: Settings, facts: HostFacts, store: str) -> tuple[str, str]:
@@ -19,15 +20,17 @@ def objections(settings: Settings, facts: HostFacts, store: str) -> tuple[str, s
         return f"{owners[settings.second_port]} uses port {settings.second_port}", ""
     if settings.restarts != "auto":
         return "", ""
-    if facts.keeps_files:
-        return "the app has files in its state folder, which two instances would share", ""
+    if facts.state_file:
+        shared = f"two instances would share the app's files, such as {facts.state_file}"
+        return f"{shared} (move them to one of app_folders, or {INSIST})", ""
     available = facts.available_mb + draining.mb
     shortage = f"{{}} MB of memory are needed, and {available} MB are available"
     start = active.start_mb or min(active.mb, START_MB)
     if available < (needed := start * 5 // 4 + RESERVE_MB):
         return shortage.format(needed), ""
-    if facts.writes_log_file:
-        return "", "the app writes a log file, which two instances would share"
+    if facts.log_file:
+        shared = f"two instances would share the log file {facts.log_file}"
+        return "", f"{shared} (log to the console instead, or {INSIST})"
     # The new JVM grows as large as the old one. While that drains, either may grow further.
     hands_over = active.can_share and store == "sticky" and settings.linger is None
     needed += max(0, active.mb - start) + (0 if hands_over else heap_mb(settings, facts.memory_mb))

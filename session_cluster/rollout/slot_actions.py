@@ -8,6 +8,7 @@ from roles.engine.facts import Found, facts_in
 from roles.engine.scripts import ScriptResult
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.facts import FactsOf
+from session_cluster.rollout.described import described, surprises
 from session_cluster.rollout.problems import Problem
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.site import Slot
@@ -42,6 +43,8 @@ class SlotActions:
         self.progress.action_ran(action, slot, output)
         if result.succeeded and action != "log":
             self.progress.action_succeeded(action, slot, before, output)
+            if output["server"] and (self.script.how, slot.state) == ("deploy", "active"):
+                self._meet_app(slot, output)
             if action == "accept":
                 self.progress.serves(f"{member.url_address}:{slot.port}", slot.revision)
             return None
@@ -52,6 +55,17 @@ class SlotActions:
         if not result.succeeded and not output["failure"]:
             return Problem(slot.server, " / ".join(result.lines[-3:]))
         return _problem(slot.server, result, output, self.script.secrets())
+
+    def _meet_app(self, slot: Slot, output: Found) -> None:
+        """Say what a new release has reported about itself, unless that is nothing new."""
+        migrations, locations = self.script.migrations, tuple(output["location"])
+        migrations.reported[slot.server] = locations
+        is_first = not self.facts(self.cluster.member(slot.server)).revision
+        (server,), (store,) = output["server"], output["store"]
+        if is_first or locations != migrations.running:
+            self.progress.say(slot.server, [described(server, store, locations)])
+        unplanned = [] if is_first else migrations.unplanned(slot.server)
+        self.progress.warn(slot.server, surprises(slot.store, store, unplanned))
 
     def log(self, slot: Slot, seconds: int) -> tuple[str, ...]:
         """Return a summary of the last seconds of a slot's log."""

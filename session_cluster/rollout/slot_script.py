@@ -1,7 +1,7 @@
 """Runs the script that changes a slot, with all that it must know."""
 
 import os
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Literal
 
@@ -9,7 +9,6 @@ from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS
 from roles.agent.slots.candidate import file_lines
 from roles.app.environment import render_lines
 from roles.app.files import slot_variables
-from roles.app.migrations.migration import Migration
 from roles.app.own_files import read_app_files
 from roles.app.spring import stop_seconds
 from roles.engine.member import Member
@@ -18,8 +17,8 @@ from roles.redis.app_environment import redis_place, redis_tls_variables
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.journey import variables as variables_of_journey
 from session_cluster.cluster.secrets import secrets_in_files
+from session_cluster.migrations.locations import DesiredMigrations
 from session_cluster.migrations.log import LINES
-from session_cluster.migrations.stored import render_list
 from session_cluster.rollout.site import Slot
 from session_cluster.run.decision import Decision
 
@@ -27,18 +26,20 @@ from session_cluster.run.decision import Decision
 How = Literal["deploy", "rollback", "restore"]
 # Runs a script under the deploy lock: the host, the script, its variables and its time limit.
 Change = Callable[[Member, str, Mapping[str, str], int], ScriptResult]
-NO_FILES = dict.fromkeys(("environment", "properties", "unit_text", "migrations", "file_lines"), "")
+NO_FILES = dict.fromkeys(
+    ("environment", "properties", "unit_text", "migrations", "locations", "file_lines"), ""
+)
 HANDOVER_PHASES = {"share": 3, "stop": 1}
 
 
 @dataclass(frozen=True)
 class SlotScript:
-    """The script `slot`; only the start of a deploy sends it files, and reads the migrations."""
+    """The script `slot`; only a deploy sends it files, and reads the migrations."""
 
     cluster: Cluster
     decision: Decision
     how: How
-    migrations: Callable[[], Sequence[Migration]]
+    migrations: DesiredMigrations
     change: Change
 
     def run(
@@ -48,7 +49,8 @@ class SlotScript:
         settings, member = self.cluster.settings, self.cluster.member(slot.server)
         variables = {
             **slot_variables(settings, member.url_address),
-            **(self._files(member) if (action, self.how) == ("start", "deploy") else NO_FILES),
+            **NO_FILES,
+            **(self._files(action, member) if self.how == "deploy" else {}),
             **self._redis_variables(),
             **{
                 key: str(getattr(slot, key))
@@ -76,10 +78,12 @@ class SlotScript:
         exported = (os.environ.get(name, "") for name in names)
         return [self.decision.redis_password() or "", *exported, *secrets_in_files(settings)]
 
-    def _files(self, member: Member) -> dict[str, str]:
+    def _files(self, action: str, member: Member) -> dict[str, str]:
+        if action != "start":
+            return self.migrations.files(member.name) if action == "accept" else {}
         return {
             **self.decision.app_files(member),
-            "migrations": render_list(self.migrations()),
+            **self.migrations.files(member.name),
             "file_lines": file_lines(read_app_files(self.cluster.settings.app_files)),
         }
 

@@ -12,7 +12,8 @@ from roles.lb import steps as lb
 from roles.lb.backends import Backend
 from session_cluster.adoption import state as adoption
 from session_cluster.adoption.actions import act
-from session_cluster.migrations.comparison import changes_of, desired_migrations
+from session_cluster.migrations.comparison import changes_of
+from session_cluster.migrations.locations import desired_migrations
 from session_cluster.reports.record import record_of
 from session_cluster.rollout.adopting import AdoptingRunner
 from session_cluster.rollout.announcement import Announcer
@@ -83,7 +84,7 @@ def slot_actions_of(run: Run, purpose: Purpose) -> SlotActions:
         return change(run, run.host(member), script, variables, timeout)
 
     hows: dict[Purpose, How] = {"deploy": "deploy", "recovery": "restore"}
-    how, migrations = hows.get(purpose, "rollback"), partial(desired_migrations, run)
+    how, migrations = hows.get(purpose, "rollback"), desired_migrations(run)
     script = SlotScript(run.cluster, run.decision, how, migrations, under_lock)
     return SlotActions(run.cluster, run.facts, script, _progress(run))
 

@@ -44,6 +44,7 @@ class LocalSlot:
             "JDK_JAVA_OPTIONS": f"{LOADER} -Djava.io.tmpdir={self.folder} {settings.app_java_opts}",
             "SLOT_ID": SLOT_ID,
             "SLOT_REPORT": str(self.report),
+            "SLOT_RUNTIME": str(self.folder),
             "SLOT_MUST_LOAD": str(must_load),
             "SERVER_SERVLET_SESSION_STOREDIR": str(self.sessions),
             "SPRING_CONFIG_ADDITIONALLOCATION": f"file:{self.folder}/blue.yml",
@@ -63,6 +64,10 @@ class LocalSlot:
     @retry(stop=stop_after_delay(30), wait=wait_fixed(0.2), reraise=True)
     def await_report(self, *lines):
         assert self.report.read_text().splitlines() == list(lines)
+
+    @retry(stop=stop_after_delay(60), wait=wait_fixed(0.2), reraise=True)
+    def await_description(self, *lines):
+        assert (self.folder / "app").read_text().splitlines() == list(lines)
 
     @retry(stop=stop_after_delay(60), wait=wait_fixed(0.2), reraise=True)
     def await_line(self, text):

@@ -63,4 +63,4 @@ def test_app_with_a_log_file_runs_twice_only_for_sessions_that_cannot_be_loaded(
     new = releases.with_renamed_class(tmp_path / "new.jar", FAULTS, "faults/Pad", "Pod")
     with regulars(sticky, *app):
         output = sticky.deploy_well(*app, new).output
-    assert "the app writes a log file" in output and "drains its sessions instead" in output
+    assert "would share the log file" in output and "drains its sessions instead" in output

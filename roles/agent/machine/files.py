@@ -70,10 +70,9 @@ class Files:
             return os.readlink(path)
         return ""
 
-    def has_link_into(self, folder: str, other: str) -> bool:
-        """Return whether a link in a folder points to something below another."""
-        targets = (self.link_target(f"{folder}/{name}") for name in self.names(folder))
-        return any(target.startswith(f"{other}/") for target in targets)
+    def link_targets(self, folder: str) -> list[str]:
+        """Return where the links in a folder point."""
+        return [self.link_target(f"{folder}/{name}") for name in self.names(folder)]
 
     def text(self, path: str) -> str:
         return as_text(self.read(path) or b"")

@@ -42,8 +42,11 @@ class Processes:
     def has_replaced_program(self, process: int) -> bool:
         return self._files.link_target(f"/proc/{process}/exe").endswith(" (deleted)")
 
-    def has_open_file_in(self, process: int, folder: str) -> bool:
-        return self._files.has_link_into(f"/proc/{process}/fd", folder)
+    def open_file_in(self, process: int, *folders: str) -> str:
+        """Return a file below one of the folders that a process has open; "" if there is none."""
+        targets = self._files.link_targets(f"/proc/{process}/fd")
+        prefixes = tuple(f"{folder}/" for folder in folders)
+        return next((target for target in targets if target.startswith(prefixes)), "")
 
     def send(self, process: int, signal: int) -> None:
         with suppress(ProcessLookupError):

@@ -27,6 +27,7 @@ from roles.agent.slots.handover import is_shared
 from roles.agent.slots.installing import has_its_app_files
 from roles.agent.slots.kept_facts import Facts, release_facts, revision_facts
 from roles.agent.slots.layout import Layout
+from roles.agent.slots.readiness import readiness_of
 from roles.agent.slots.slot import Slot, is_suspended, read_slots
 
 
@@ -135,10 +136,12 @@ def _active(machine: Machine, slot: Slot, asked: Asked, process: int) -> Facts:
     yield "active", "active" if process else None
     yield "port", slot.record.port
     url = url_of(files, slot, "Readiness", asked.readiness, asked.url_address)
-    yield "answered", machine.network.ask(url).status
+    yield "answered", readiness_of(files, slot, url, machine.network.ask(url)).status
     secrets = map(files.status, (layout.environment_file, layout.properties_file))
     yield "exposed", any(status and status.mode & 0o007 for status in secrets)
-    yield "writes_log_file", machine.processes.has_open_file_in(process, layout.app_logs)
+    # Other files in the state folder than logs are an obstacle anyway.
+    log_file = machine.processes.open_file_in(process, layout.app_logs, layout.app_state)
+    yield "log_file", re.sub("[^ -~]", "?", log_file) or None
 
 
 def _settings(environment: str) -> Facts:

@@ -9,6 +9,7 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.earlier_formats import has_earlier_format, instances
 from roles.agent.slots.layout import Layout
+from roles.agent.slots.readiness import readiness_of
 from roles.agent.slots.slot import Slot, is_standby, is_suspended, read_slots
 
 
@@ -43,7 +44,7 @@ def _symptoms(machine: Machine, slot: Slot, pages: Pages) -> Iterator[str]:
     # A GET may create a session, which would keep a draining slot alive.
     degree, method = ("down", "GET") if slot.state == "active" else ("degraded", "OPTIONS")
     url = url_of(machine.files, slot, "Readiness", pages.readiness, pages.url_address)
-    if machine.network.ask_from_loopback(url).status != 200:
+    if readiness_of(machine.files, slot, url, machine.network.ask_from_loopback(url)).status != 200:
         yield f"{degree} app not_ready_{slot.state}"
         return
     page = f"http://{pages.url_address}:{slot.record.port}{pages.health_page}"

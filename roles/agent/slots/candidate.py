@@ -18,6 +18,7 @@ class NewRevision(NamedTuple):
     properties: str
     unit_text: str
     migrations: str
+    locations: str
     file_lines: str
 
 
@@ -43,10 +44,17 @@ def write_new_revision(files: Files, folder: str, new: NewRevision) -> None:
     files.write(f"{folder}/properties", new.properties)
     files.write(f"{folder}/unit", new.unit_text)
     files.write(f"{folder}/release", f"{new.release}\n")
-    if new.migrations:
-        files.write(f"{folder}/migrations", new.migrations)
+    write_migrations(files, folder, new)
     for name, content in decoded_files(new.file_lines).items():
         files.write(f"{folder}/files/{name}", content)
+
+
+def write_migrations(files: Files, folder: str, new: NewRevision) -> None:
+    for name, content in (("migrations", new.migrations), ("locations", new.locations)):
+        if content:
+            files.write(f"{folder}/{name}", content)
+        else:
+            files.remove(f"{folder}/{name}")
 
 
 def copy_kept_revision(

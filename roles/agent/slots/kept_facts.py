@@ -27,6 +27,9 @@ def revision_facts(files: Files, layout: Layout) -> Facts:
         yield "has_migrated", before != files.text(f"{layout.healthy}/migrations")
     for list_name in ("history", "rolled-back"):
         yield from ((list_name, name) for name in read_list(files, layout, list_name))
+    yield from (
+        ("location", each) for each in files.text(f"{layout.healthy}/locations").splitlines()
+    )
     running = files.text(f"{layout.healthy}/environment")
     for name in visible_names(files, layout.revisions):
         folder = f"{layout.revisions}/{name}"

@@ -16,6 +16,7 @@ class Layout(NamedTuple):
     environment_file: str
     properties_file: str
     app_files_folder: str
+    app_state: str
     app_logs: str
     slot_runtime: str
     saved_sessions: str

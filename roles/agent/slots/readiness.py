@@ -2,9 +2,12 @@
 
 from typing import NamedTuple
 
+from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.machine.network import Answer
 from roles.agent.slots.actuator import url_of
+from roles.agent.slots.description import read_description
+from roles.agent.slots.environment import comment_in
 from roles.agent.slots.slot import Slot
 
 # Generous, because a busy server isn't dead.
@@ -12,6 +15,8 @@ PROBE_SECONDS = 10
 # Spring opens its port only when the app has started completely, so waiting doesn't change an
 # answer. These seconds are for apps that let something else answer while they start.
 FINAL_SECONDS = 3
+OF_ACTUATOR = "/health/readiness"
+READY, NOT_READY = Answer(200), Answer(503)
 
 
 class Checks(NamedTuple):
@@ -23,6 +28,19 @@ class Checks(NamedTuple):
     readiness_timeout: int
 
 
+def readiness_of(files: Files, slot: Slot, url: str, answer: Answer) -> Answer:
+    """Return the answer from the readiness URL, or the JVM's own state if Actuator can't tell."""
+    app, environment = read_description(files, slot), files.text(slot.environment)
+    default = comment_in(environment, "Actuator") + OF_ACTUATOR
+    if not app or comment_in(environment, "Readiness") != default or answer.status in (0, 503):
+        return answer
+    is_guarded = answer.is_from_app and answer.status != 200
+    # An Actuator at another place must fail the check, because nginx doesn't hide it there.
+    if app.actuator and not (is_guarded and url.endswith(app.actuator + OF_ACTUATOR)):
+        return answer
+    return READY if app.is_ready else NOT_READY
+
+
 def await_readiness(machine: Machine, slot: Slot, checks: Checks) -> str:
     url = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
     deadline = machine.clock.now() + checks.readiness_timeout
@@ -30,12 +48,18 @@ def await_readiness(machine: Machine, slot: Slot, checks: Checks) -> str:
     while machine.systemd.is_active(slot.unit):
         asked = machine.clock.now()
         answer, now = machine.network.ask(url), machine.clock.now()
-        if answer.status == 200:
+        readiness = readiness_of(machine.files, slot, url, answer)
+        if readiness.status == 200:
             return ""
-        final = (final or now + FINAL_SECONDS) if answer.is_from_app else None
+        final = (final or now + FINAL_SECONDS) if readiness.is_from_app else None
         if final and now >= final:
-            said = _describe(url, answer)
-            return f"readiness: {said}, and waiting does not change that. {_cure(answer.status)}"
+            cure = _misplaced(machine.files, slot, url) or _cure(answer.status)
+            return f"readiness: {_describe(url, answer)}, and waiting does not change that. {cure}"
+        if not final and now >= deadline and readiness != answer:
+            return (
+                f"readiness: the app's start-up tasks have not ended in {checks.readiness_timeout} "
+                "s. Raise readiness_timeout; if one never ends, set readiness_path to a page."
+            )
         if not final and now >= deadline:
             return f"readiness: {_describe(url, answer)} for {checks.readiness_timeout} s"
         machine.clock.rest(asked)
@@ -48,7 +72,7 @@ def probe(machine: Machine, slot: Slot, checks: Checks) -> str:
     answers: list[Answer] = []
 
     def is_answered() -> bool:
-        answers.append(machine.network.ask(url))
+        answers.append(readiness_of(machine.files, slot, url, machine.network.ask(url)))
         return answers[-1].is_from_app
 
     if machine.clock.wait_for(is_answered, PROBE_SECONDS):
@@ -63,24 +87,26 @@ def _describe(url: str, answer: Answer) -> str:
     return f"{url} answered {answer.status}{redirect}"
 
 
+def _misplaced(files: Files, slot: Slot, url: str) -> str:
+    app = read_description(files, slot)
+    if not app or not app.actuator or not url.endswith(OF_ACTUATOR):
+        return ""
+    port, slash, path = app.actuator[1:].partition("/")
+    return (
+        f"The app has its Actuator at {slash}{path} on port {port}. Copy the properties that move "
+        "it into spring_properties, such as server.servlet.context-path, "
+        "management.endpoints.web.base-path or management.server.port."
+    )
+
+
 def _cure(status: int) -> str:
     if status in (401, 403):
-        return (
-            "The app requires a login there: permit that path in its Spring Security configuration "
-            "(nginx hides it from visitors), or set readiness_path to a path that needs no login."
-        )
-    if status == 404:
-        return (
-            "If the app has no Actuator, add it (spring-boot-starter-actuator), or set "
-            "readiness_path to a path that answers 200. If the JAR has a built-in context path or "
-            "base path, set readiness_path to the whole path; if it has management.server.port, "
-            "set readiness_port."
-        )
-    if 300 <= status < 400:
-        return (
-            "If that is a login page, permit the path in the app's Spring Security configuration, "
-            "and check that the app has Actuator (spring-boot-starter-actuator): missing pages may "
-            "redirect to the login too. If that is https, let the app answer this path over http. "
-            "Or set readiness_path to another path."
-        )
-    return "Set readiness_path to a path that answers 200 once the server can get requests."
+        reason = "The app requires a login there. "
+    elif status == 404:
+        reason = "The path must include the context path, and be at readiness_port if that is set. "
+    else:
+        reason = "That may lead to a login, or to https. " * (300 <= status < 400)
+    return (
+        f"{reason}Set readiness_path to a path that answers 200 over http without a login, or "
+        "remove that setting: a Spring Boot app reports its readiness itself."
+    )

@@ -13,9 +13,11 @@ from roles.agent.slots.candidate import (
     NewRevision,
     RedisToday,
     copy_kept_revision,
+    write_migrations,
     write_new_revision,
 )
 from roles.agent.slots.counts import count_sessions
+from roles.agent.slots.description import read_description
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.readiness import Checks, await_readiness, probe
 from roles.agent.slots.revisions import (
@@ -73,6 +75,8 @@ def main(
     actions = Actions(machine, slot, order, checks)
     if order.action == "start":
         actions.start(new, redis)
+    elif order.action == "accept":
+        actions.accept(new)
     else:
         getattr(actions, order.action)()
 
@@ -107,12 +111,15 @@ class Actions:
             record = record._replace(families=slot.record.families)
         self._start(changes.begin_candidate(machine.files, slot, folder, record))
 
-    def accept(self) -> None:
+    def accept(self, new: NewRevision) -> None:
         machine, slot, order = self._machine, self._slot, self._order
         has_candidate = machine.files.exists(slot.path("candidate"))
         is_same = has_candidate or machine.systemd.main_process(slot.unit) == order.process
         if not (is_same and machine.systemd.is_active(slot.unit)):
             self._fail("start: the app has ended since it passed its health checks")
+        if has_candidate and (order.how, order.desired_state) == ("deploy", "active"):
+            # By now, the run knows where the app has them.
+            write_migrations(machine.files, slot.path("candidate"), new)
         if has_candidate:
             slot = changes.accept(machine, slot)
         if order.desired_state != "active":
@@ -192,6 +199,11 @@ class Actions:
             self._say_obstacles()
             self._fail(failure)
         machine.say(f"times {self._began} {started} {ready}")
+        if app := read_description(machine.files, candidate):
+            machine.say(f"server {app.server}")
+            machine.say(f"store {app.sessions}")
+            for location in app.locations:
+                machine.say(f"location {location}")
         self._say_sessions()
 
     def _say_obstacles(self) -> None:

@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from posixpath import basename, dirname
 
@@ -19,12 +19,15 @@ WILDCARD = re.compile(r"(\*\*/|\*\*|\*|\?)")
 
 
 def flyway_migrations(
-    files: ClassPath, configuration: Configuration, vendor: str
+    files: ClassPath, configuration: Configuration, vendor: str, reported: Sequence[str]
 ) -> Iterator[Migration]:
     """Yield the unreadable locations, the versioned migrations, then the repeatable ones."""
     paths, unreadable, doubt = list[str](), list[Migration](), ""
-    for location in configuration.values("spring.flyway.locations") or ["db/migration"]:
-        folder = on_class_path(location.replace("{vendor}", vendor or "{vendor}"))
+    configured = configuration.values("spring.flyway.locations") or ["db/migration"]
+    locations = [each.replace("{vendor}", vendor or "{vendor}") for each in configured]
+    if reported:
+        locations = [*(each for each in locations if "{vendor}" not in each), *reported]
+    for folder in dict.fromkeys(map(on_class_path, locations)):
         if ":" in folder or "{vendor}" in folder:
             unreadable.append(files.opaque(folder))
         else:

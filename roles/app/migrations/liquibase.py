@@ -2,7 +2,7 @@
 
 import posixpath
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
@@ -37,7 +37,16 @@ class Changelogs:
         ]
         self._seen: set[str] = set()
 
-    def migrations(self) -> Iterator[Migration]:
+    def migrations(self, reported: Sequence[str]) -> Iterator[Migration]:
+        """`reported` are the running release's changelogs, which this one may no longer have."""
+        paths = [on_class_path(each) for each in reported]
+        others = [p for p in paths if p != self._first and (":" in p or self._files.has(p))]
+        if not others or self._first != DEFAULT or self._files.has(DEFAULT):
+            yield from self._configured_or_guessed()
+        for path in others:
+            yield from self._read(path)
+
+    def _configured_or_guessed(self) -> Iterator[Migration]:
         guessed = [] if self._first != DEFAULT or self._files.has(DEFAULT) else self._masters()
         if not guessed:
             found = list(self._read(self._first)) or [opaque("liquibase:", "")]

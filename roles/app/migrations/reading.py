@@ -14,11 +14,22 @@ DRIVERS = {"postgresql-": "postgresql", "mysql-connector": "mysql", "mariadb-jav
 # From version 4, Spring Boot runs a tool only if it has the module for it.
 MODULAR_BOOT = re.compile(r"spring-boot-([4-9]|\d\d)\.")
 CONTROL = re.compile(r"[\x00-\x1f\x7f\x85\u2028\u2029\ud800-\udfff]")
+# Where a running app has its migrations: each is a tool and a place, as in "flyway classpath:db".
+Locations = tuple[str, ...]
 
 
-def read_migrations(artifact: Artifact, configuration: Configuration) -> tuple[Migration, ...]:
-    """Return the migrations in the order in which they run; what can't be read is opaque."""
-    tools = [tool for tool in ("flyway", "liquibase") if _runs(tool, artifact, configuration)]
+def read_migrations(
+    artifact: Artifact, configuration: Configuration, reported: Locations = ()
+) -> tuple[Migration, ...]:
+    """Return the migrations in the order in which they run; what can't be read is opaque.
+
+    The configured locations count next to the `reported` ones: a release may have changed them.
+    """
+    places = {
+        tool: [each.partition(" ")[2] for each in reported if each.startswith(f"{tool} ")]
+        for tool in ("flyway", "liquibase")
+    }
+    tools = [tool for tool in places if _runs(tool, artifact, configuration, bool(places[tool]))]
     if not tools:
         return ()
     found: list[Migration] = []
@@ -27,12 +38,12 @@ def read_migrations(artifact: Artifact, configuration: Configuration) -> tuple[M
         with open_archive(artifact.path) as archive, artifact.path.open("rb") as jar:
             files = ClassPath(archive, jar)
             if "flyway" in tools:
-                found += flyway_migrations(files, configuration, vendor)
+                found += flyway_migrations(files, configuration, vendor, places["flyway"])
             if "liquibase" in tools:
                 # Only these apps wait for the import of the XML parser.
                 from roles.app.migrations.liquibase import Changelogs
 
-                found += Changelogs(files, configuration, vendor).migrations()
+                found += Changelogs(files, configuration, vendor).migrations(places["liquibase"])
     except (OSError, *UNREADABLE):
         found.append(opaque(artifact.path.name, artifact.sha256))
     unique: dict[str, Migration] = {}
@@ -57,15 +68,14 @@ def schema_mode(configuration: Configuration) -> str:
     return "update" if generates and mode in ("", "none") else mode
 
 
-def _runs(tool: str, artifact: Artifact, configuration: Configuration) -> bool:
+def _runs(tool: str, artifact: Artifact, configuration: Configuration, is_reported: bool) -> bool:
     def has(prefix: str) -> bool:
         return any(library.startswith(prefix) for library in artifact.libraries)
 
-    return (
-        has(f"{tool}-core")
-        and configuration.value(f"spring.{tool}.enabled").strip().lower() != "false"
-        and (has(f"spring-boot-{tool}-") or not any(map(MODULAR_BOOT.match, artifact.libraries)))
-    )
+    is_enabled = configuration.value(f"spring.{tool}.enabled").strip().lower() != "false"
+    has_module = has(f"spring-boot-{tool}-") or not any(map(MODULAR_BOOT.match, artifact.libraries))
+    # An app with its own bean needs neither.
+    return has(f"{tool}-core") and (is_reported or (is_enabled and has_module))
 
 
 def _vendor(artifact: Artifact, configuration: Configuration) -> str:

@@ -15,8 +15,10 @@ create() { # create FOLDER
 
 # An existing folder may be another program's, so it keeps its owner.
 require() { # require FOLDER
-    ! setpriv --reuid="$app_name" --regid="$app_name" --init-groups \
-        sh -c "[ -d $1/. ] && [ -w $1 ]" || return 0
+    # A folder in a home is mounted for the app, so those above it don't matter.
+    case $1 in /home/* | /root/*) path=. ;; *) path=$1 ;; esac
+    ! (cd "$1" 2>/dev/null && setpriv --reuid="$app_name" --regid="$app_name" --init-groups \
+        sh -c "[ -d $path/. ] && [ -w $path ]") || return 0
     say "app_folders has $1 ($(stat -L -c '%A %U:%G' "$1")), but the user $app_name can't write there." \
         "If it is only for this app, run \`sudo chown -R $app_name: $1\` on this host." \
         "The user must also be able to enter the folders above it."

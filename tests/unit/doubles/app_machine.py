@@ -24,8 +24,9 @@ SESSION_SECONDS = 1800
 CHECKS = Checks("127.0.0.1", ":8080/ready", start_timeout=30, readiness_timeout=60)
 CHANGES = ("write", "link", "hard_link", "move", "copy_folder", "remove")
 UNUSED = (
-    "properties migrations file_lines redis_password redis_place migration_lines follower_unit "
-    "follower_unit_file actuator sessions_metric shared_paths can_drain desired_release"
+    "properties migrations locations file_lines redis_password redis_place migration_lines "
+    "follower_unit follower_unit_file actuator sessions_metric shared_paths can_drain "
+    "desired_release"
 )
 
 
@@ -82,8 +83,8 @@ class Kernel:
     def has_replaced_program(self, process):
         return False
 
-    def has_open_file_in(self, process, folder):
-        return False
+    def open_file_in(self, process, *folders):
+        return ""
 
     def set_oom_score(self, process, score):
         for jvm in self._systemd.jvms():

@@ -84,6 +84,7 @@ class FakeAppServer:
             **dict.fromkeys(
                 ("redis_password", "redis_place", "can_drain", "migrations", "file_lines"), ""
             ),
+            "locations": "",
             "name": "blue",
             "desired_state": "active",
             "store": "clustered",

@@ -18,7 +18,9 @@ def archive_of(files):
     return content.getvalue()
 
 
-def migrations_of(folder, files, *libraries, properties=None, root="BOOT-INF", module=None):
+def migrations_of(
+    folder, files, *libraries, properties=None, root="BOOT-INF", module=None, reported=()
+):
     """Read the migrations of an app with these files; `module` has those of its own library."""
     path = write_app(folder / f"{len(list(folder.iterdir()))}.jar", *libraries)
     with ZipFile(path, "a") as archive:
@@ -27,4 +29,4 @@ def migrations_of(folder, files, *libraries, properties=None, root="BOOT-INF", m
         if module:
             archive.writestr(f"{root}/lib/module-1.0.jar", archive_of(module))
     artifact, settings = read_artifact(path), app_settings(spring_properties=properties or {})
-    return read_migrations(artifact, Configuration(artifact, settings, {}))
+    return read_migrations(artifact, Configuration(artifact, settings, {}), reported)

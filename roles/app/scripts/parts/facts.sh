@@ -23,7 +23,9 @@ print_app_facts() {
     stat -c 'folder %n %U:%G %a' "${releases%/*}" "$releases" 2>/dev/null
     sed -n 's/^net.ipv4.tcp_retries2 = /sends_again /p' "$sysctl_of_apps" 2>/dev/null
     print_javas
-    [ -z "$(find "$app_state" -type f -print -quit 2>/dev/null)" ] || echo "keeps_files yes"
+    file=$(find "$app_state" -type f ! -name '*.log' ! -name '*.log[.-]*' ! -path "$app_state/logs/*" \
+        -printf %p -quit 2>/dev/null | tr -c ' -~' '?')
+    [ -z "$file" ] || printf 'state_file %s\n' "$file"
     release=${desired_release:-$(readlink "$current")}
     [ -z "$java" ] || ! wants_archive "$java" "$releases/${release##*/}" ||
         systemctl is-active --quiet "$archive_unit" || echo "wants_archive yes"

@@ -14,7 +14,7 @@ from tests.unit.doubles.held_lock import hold_lock
 REFUSED = {
     "belongs to the system": "/ /etc /etc/ /usr/local/x /var /var/lib /var/lib/dpkg/x /run/x "
     "/var/lib/session-cluster/x /opt /opt/shop /opt/shop/releases/x /opt/shop/current",
-    "is hidden": "/home/ubuntu/uploads /root /tmp/x /var/tmp",
+    "is hidden": "/home /home/ubuntu /root /tmp/x /var/tmp",
     "is not an absolute path": "uploads ~/x /srv/../etc //etc /srv/%i /srv/a;b /srv/*",
 }
 
@@ -36,6 +36,12 @@ def test_folders_only_add_lines_to_the_unit():
     assert set(opened.splitlines()) ^ set(usual.splitlines()) == {
         key + folder for key in ("RequiresMountsFor=", "ReadWritePaths=-") for folder in folders
     }
+
+
+def test_folder_in_a_home_is_mounted_into_an_empty_one():
+    settings = app_settings(app_name="shop", app_folders=["/home/shop/logs"])
+    unit = render_unit(settings, "java", "r", "a.jar")
+    assert unit.endswith("ProtectHome=tmpfs\n# Mounts: -/home/shop/logs\n")
 
 
 @pytest.fixture

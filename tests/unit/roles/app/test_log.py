@@ -31,21 +31,6 @@ def test_cause_is_shown_after_many_other_lines_and_without_secrets():
     assert len(lines) == 14 and lines[-1] == "root cause: a.InnerException: ***"
 
 
-@pytest.mark.parametrize(
-    ("cause", "is_a_path"),
-    [
-        ("java.nio.file.FileSystemException: /srv/uploads: Read-only file system", True),
-        ("java.nio.file.AccessDeniedException: /home/ubuntu", True),
-        ("java.io.FileNotFoundException: /srv/a.png (Permission denied)", True),
-        ("java.io.FileNotFoundException: /srv/uploads/a.png (No such file or directory)", True),
-        ("org.springframework.security.access.AccessDeniedException: /admin", False),
-        ("java.net.BindException: Permission denied", False),
-    ],
-)
-def test_closed_path_names_the_setting(cause, is_a_path):
-    assert ("app_folders" in log_summary([cause], [])[-1]) == is_a_path
-
-
 def test_visitors_escape_sequences_are_shown_and_not_obeyed():
     summary = log_summary(["java.lang.NumberFormatException: \x1b[2J\r\x9b\u202e장"], [])
     assert summary[-1].endswith(r": \x1b[2J\r\x9b\u202e장")

@@ -11,12 +11,12 @@ from tests.unit.doubles.fake_app_server import FakeAppServer
 
 LONG_TIMEOUT = "60"
 ADVICE = {
-    401: ("requires a login there", "Spring Security", "readiness_path"),
-    403: ("requires a login there", "Spring Security", "readiness_path"),
-    404: ("spring-boot-starter-actuator", "context path", "readiness_path", "readiness_port"),
+    401: ("requires a login there", "readiness_path", "remove that setting"),
+    403: ("requires a login there", "readiness_path", "remove that setting"),
+    404: ("context path", "readiness_path", "readiness_port"),
     410: ("readiness_path",),
     204: ("readiness_path",),
-    302: ("redirects to http://127.0.0.1:{port}/login", "a login page", "https"),
+    302: ("redirects to http://127.0.0.1:{port}/login", "a login", "https"),
 }
 
 

@@ -13,7 +13,7 @@ from tests.unit.doubles.loopback_nginx import running_nginx, unused_port
 
 BLOCKED_SUFFIXES = [
     *("", "/", "/env", ";a=b/env", ";/env", "/env;x", "%2fenv", "/%65nv"),
-    "/health/readiness",
+    *("/health/readiness", "/info/", "/info/x", "/info;x", "/infos", "/info%0a", "/x/info"),
 ]
 
 
@@ -28,7 +28,8 @@ def actuators(request: pytest.FixtureRequest) -> list[str]:
 def visitor(actuators: list[str], tmp_path: Path) -> Iterator[HTTPConnection]:
     """Yield a connection to nginx; the app behind it answers every request with 200."""
     port = unused_port()
-    site = site_text(lb_settings(http_port=port), nginx(ipv6=False), False, actuators)
+    settings = lb_settings(http_port=port, public_endpoints=["info"])
+    site = site_text(settings, nginx(ipv6=False), False, actuators)
     with answering(200) as app:
         upstream = upstream_text(servers=dict.fromkeys(SERVERS, f"127.0.0.1:{app.server_port}"))
         connection = HTTPConnection("127.0.0.1", port, timeout=20)
@@ -68,7 +69,7 @@ def test_similar_paths_reach_the_app(visitor: HTTPConnection, actuators: list[st
         "/a?b=/actuator/env;x",
     ]
     for base in actuators:
-        paths += [f"{base}s", f"{base}s/env", f"{base}-x", f"/x{base}/env"]
+        paths += [f"{base}s", f"{base}s/env", f"{base}-x", f"/x{base}/env", f"{base}/info"]
     if not actuators:
         paths += ["/actuator/env"]
     assert {path: status(visitor, path) for path in paths} == dict.fromkeys(paths, 200)

@@ -3,7 +3,6 @@
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
-from zipfile import ZipFile
 
 import pytest
 from click.testing import CliRunner, Result
@@ -92,21 +91,19 @@ def test_app_with_only_a_login_needs_no_change(folder, monkeypatch):
     assert result.exit_code == 0 and result.output.endswith("deploy 'my shop/live.py'\n")
     with open_target(str(folder / "my shop/live.py")) as target:
         settings, (login,) = target.cluster.settings, target.logins.values()
-    assert (settings.session_profile, settings.readiness_path) == ("sticky", "/login")
+    assert (settings.session_profile, settings.readiness_path) == ("sticky", "")
     assert login.user == "ubuntu" and settings.journey[-1].path == "/account"
 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(
-    ("rules", "login", "path", "warns"),
-    [("", "smoke", "/login", False), ("", "", "", True), ("/actuator/**", "smoke", "", False)],
+    ("library", "public"), [("jhipster-framework-8.11.0", ["info"]), ("a", [])]
 )
-def test_actuator_behind_a_login_is_avoided_or_named(folder, rules, login, path, warns):
-    with ZipFile(folder / APP["jar"], "a") as jar:
-        jar.writestr("BOOT-INF/classes/Rules.class", f"security/web/SecurityFilterChain; {rules}")
-    assert ("permitAll()" in init({**APP, **HOSTS, "login": login}).output) == warns
+def test_front_end_of_jhipster_gets_its_endpoint(folder, library, public):
+    build(folder, *LIBRARIES, library)
+    assert init({**APP, **HOSTS}).exit_code == 0
     with open_target(str(folder / "production.py")) as target:
-        assert target.cluster.settings.readiness_path == path
+        assert target.cluster.settings.public_endpoints == public
 
 
 def test_settings_of_the_jar_are_copied(folder: Path) -> None:
@@ -146,7 +143,7 @@ def test_missing_libraries_are_shown_as_lines_for_the_build(
     (folder / build_file).touch()
     result = init({**APP, **HOSTS})
     assert f"Add to {folder / build_file}, and build the app again:" in result.output
-    assert line in result.output and "spring-boot-starter-actuator" in result.output
+    assert line in result.output and "spring-boot-starter-actuator" not in result.output
     assert result.output.endswith("Then deploy: session-cluster deploy production.py\n")
 
 

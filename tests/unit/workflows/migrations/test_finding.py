@@ -40,6 +40,25 @@ def test_changelog_in_code_is_guessed(tmp_path):
     assert "drops loan" in plan(tmp_path, old, {MASTER: changelog(CREATE, DROP)}, LIQUIBASE)
 
 
+@pytest.mark.parametrize("properties", [{}, {"spring.flyway.enabled": False}])
+def test_reported_location_replaces_the_guess(tmp_path, properties):
+    old, new = {"sql/V1__a.sql": CREATE}, {"sql/V2__b.sql": DROP, "unused/V3__c.sql": DROP}
+    said = plan(tmp_path, old, new, reported=("flyway classpath:sql",), properties=properties)
+    assert "V2__b.sql" in said and "V3" not in said and "The kit takes" not in said
+
+
+def test_release_that_leaves_the_reported_location_is_still_judged(tmp_path):
+    old, new = {"sql/V1__a.sql": CREATE}, {"db/migration/V2__b.sql": DROP}
+    assert "drops loan" in plan(tmp_path, old, new, reported=("flyway classpath:sql",))
+
+
+def test_reported_changelog_may_have_any_name(tmp_path):
+    old, new = ({"db/all.xml": changelog(*each)} for each in ([CREATE], [CREATE, DROP]))
+    said = plan(tmp_path, old, new, LIQUIBASE, reported=("liquibase classpath:/db/all.xml",))
+    assert "drops loan" in said and "spring.liquibase" not in said
+    assert plan(tmp_path, old, {}, LIQUIBASE, reported=("liquibase db/all.xml",)) == ""
+
+
 def test_harmful_change_set_that_always_runs_counts_each_time(tmp_path):
     old = {MASTER: changelog("truncate loan", options='runAlways="true"')}
     assert "empties loan" in plan(tmp_path, old, {}, LIQUIBASE)

@@ -10,10 +10,12 @@ from roles.app.jobs import Job
 from roles.engine.errors import RefusedError
 from roles.engine.scripts import script_text
 from roles.lb.steps import installed_files
-from session_cluster.migrations.comparison import changes_of, desired_migrations
+from session_cluster.migrations.comparison import changes_of
+from session_cluster.migrations.locations import desired_migrations
 from session_cluster.migrations.stored import render_list
 from session_cluster.migrations.wording import planned
 from session_cluster.rollout import overlap
+from session_cluster.rollout.described import surprises
 from session_cluster.rollout.wiring import announcer_of, goal_of, runner_of
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING
 from tests.unit.doubles.jars import write_app
@@ -35,7 +37,7 @@ def run_with(hosts, tmp_path_factory):
         return str(path)
 
     def run(running, desired, properties="", has_list=True, work="deploy", **data):
-        listed = render_list(desired_migrations(hosts.run(app_jar=jar(running))))
+        listed = render_list(desired_migrations(hosts.run(app_jar=jar(running))).planned())
         lines = [f"listed {line}" for line in listed.splitlines()]
         found = [f"contains db/migration/{name}" for name in running]
         hosts.answers["list_migrations"] = lines if has_list else found
@@ -81,6 +83,25 @@ def test_plan_names_what_differs(run_with, desired, data, method, said):
 
 def test_release_without_new_migrations_is_an_ordinary_one(run_with):
     assert list(planned(changes_of(run_with(CREATE | RENAME, CREATE | RENAME)))) == []
+
+
+def test_first_deploy_says_if_it_finds_no_migration(hosts, tmp_path):
+    run = hosts.run(app_jar=str(write_app(tmp_path / "app.jar", "flyway-core-11.7.2")))
+    (line,) = planned(changes_of(run))
+    assert "finds no migration" in line and "spring.flyway.locations" in line
+
+
+def test_stored_list_follows_the_locations_that_the_new_release_reports(run_with, hosts):
+    run = run_with(CREATE, CREATE)
+    with ZipFile(run.settings.jar, "a") as archive:
+        archive.writestr("BOOT-INF/classes/more/V4__d.sql", "drop table loan;")
+    migrations = desired_migrations(run)
+    assert "V4__d.sql" not in migrations.files("app1")["migrations"]
+    migrations.reported["app1"] = ("flyway classpath:more",)
+    stored = migrations.files("app1")
+    assert "V4__d.sql" in stored["migrations"] and stored["locations"] == "flyway classpath:more\n"
+    (warning,) = surprises("sticky", "memory", migrations.unplanned("app1"))
+    assert "the plan has not judged: V4__d.sql" in warning
 
 
 def test_plan_warns_of_a_release_that_drops_its_tables(run_with):

@@ -32,8 +32,7 @@ def app(folder: Path, *files: tuple[str, str]) -> str:
     [
         ([PROFILES], {}, "app_jar has spring.profiles.active=secure, but the kit would start it"),
         ([PROFILES], {"spring_profiles": "prod"}, None),
-        ([BOOT], {}, "app_jar has no Actuator"),
-        ([BOOT, SESSION], {"readiness_path": "/ready"}, None),
+        ([BOOT, SESSION], {}, None),
         ([BOOT, ACTUATOR], {}, "app_jar has no Spring Session, which stores the sessions in Redis"),
         ([BOOT, ACTUATOR], {"session_profile": "sticky"}, None),
         ([BOOT, ACTUATOR], {"journey": [{"get": "/"}]}, None),

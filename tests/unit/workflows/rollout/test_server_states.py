@@ -1,5 +1,6 @@
 """The state of each app server, from the facts and the configuration."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -65,6 +66,20 @@ def test_second_jvm_needs_memory_for_as_long_as_both_run(
     hosts.all_facts["app1"] = [*sizes, "blue_start_mb 220", *FRESH_HOST.splitlines(), *running]
     run = hosts.run(session_profile=store, without="app2")
     assert list(runner_of(run, goal_of(run)).plan.methods) == [method]
+
+
+@pytest.mark.parametrize(
+    ("fact", "method"), [("log_file", "blue-green"), ("state_file", "in place")]
+)
+def test_only_a_file_that_is_no_log_may_cost_sessions(hosts, fact, method):
+    running = [line for line in RUNNING if not line.startswith(("blue_sessions", "blue_unsav"))]
+    lines = ["available_mb 9000", f"{fact} /var/lib/shop/a", *FRESH_HOST.splitlines(), *running]
+    hosts.all_facts["app1"] = lines
+    run = hosts.run(session_profile="sticky", without="app2")
+    runner = runner_of(run, goal_of(run))
+    server = runner.site.servers[0]
+    assert list(runner.plan.methods) == [method]
+    assert re.search("/var/lib/shop/a .*side_by_side", server.obstacle or server.drawback)
 
 
 @pytest.mark.parametrize(

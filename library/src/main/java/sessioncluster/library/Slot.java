@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class Slot {
 
     final Report report;
+    final Description description;
     final Visitors visitors = new Visitors();
     final Logins logins = new Logins();
     final Examination examination = new Examination();
@@ -21,6 +22,7 @@ final class Slot {
     Slot(Map<String, String> variables) {
         this.variables = variables;
         report = new Report(variable("SLOT_REPORT").map(Path::of));
+        description = new Description(variable("SLOT_RUNTIME").map(folder -> Path.of(folder, "app")));
         variable("SLOT_RUNTIME").ifPresent(folder -> examination.start(Path.of(folder + ".suspect"), Path.of(folder, "threads")));
     }
 

@@ -1,5 +1,7 @@
 package sessioncluster.library;
 
+import static sessioncluster.library.Types.isA;
+
 import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -9,6 +11,7 @@ import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.util.ClassUtils;
 
@@ -23,6 +26,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             isA("org.springframework.boot.web.embedded.tomcat.TomcatServletWebServerFactory")
                     .or(isA("org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory"));
     private final Predicate<Object> isSpringSession = isA("org.springframework.session.web.http.SessionRepositoryFilter");
+    private final Predicate<Object> isReadiness = isA("org.springframework.boot.availability.ReadinessState");
     private final Predicate<Object> isShiro = isA(SHIRO);
     private final Predicate<Object> isRegistry = isA(SECURITY + "core.session.SessionRegistryImpl");
     private final Predicate<Object> limitsSessions = isA(SECURITY + "web.session.ConcurrentSessionFilter");
@@ -32,6 +36,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
 
     private final Slot slot;
     private final ConfigurableApplicationContext context;
+    private final Parts parts;
     private volatile boolean hasWebServer;
     private volatile boolean areClientsInSession;
     private volatile Runnable atShutdown = () -> { };
@@ -39,6 +44,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
     SpringHooks(Slot slot, ConfigurableApplicationContext context) {
         this.slot = slot;
         this.context = context;
+        parts = new Parts(slot.description, context.getEnvironment());
     }
 
     /** Only now have the app's customizers run, which could replace the factory's listeners. */
@@ -53,6 +59,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         } else {
             Tasks.attempt("watch this version of Spring Security", () -> meetSecurity(bean));
         }
+        Tasks.attempt(Description.TASK, () -> parts.meet(bean));
         return bean;
     }
 
@@ -62,8 +69,17 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             atShutdown.run();
         } else if (event instanceof ApplicationReadyEvent && hasWebServer) {
             slot.examination.isReady = true;
+        } else if (event instanceof PayloadApplicationEvent && hasWebServer) {
+            meetPayload(((PayloadApplicationEvent<?>) event).getPayload());
         } else if (!hasWebServer && isOwnWebServerStart(event)) {
             meetWebServer(event.getSource());
+        }
+    }
+
+    /** The same state that Actuator reports. The app may change it at any time. */
+    private void meetPayload(Object payload) {
+        if (isReadiness.test(payload)) {
+            slot.description.setReady(payload.toString().equals("ACCEPTING_TRAFFIC"));
         }
     }
 
@@ -75,6 +91,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
 
     private void meetWebServer(Object server) {
         hasWebServer = true;
+        parts.meetServer(server);
         if (!slot.claimWebServer()) {
             slot.report.hide("the app has several web servers");
         } else if (!isTomcat.test(server)) {
@@ -95,6 +112,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         Method usesTomcat = Class.forName(SHIRO).getMethod("isHttpSessionMode");
         if (!(Boolean) usesTomcat.invoke(securityManager)) {
             slot.report.hide("Shiro keeps the sessions");
+            slot.description.setStore("Shiro");
         }
     }
 
@@ -110,15 +128,6 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             slot.reasonToStay = Optional.empty();
         } else if (hasClientsInMemory.test(bean) && !areClientsInSession) {
             slot.reasonToStay = Optional.of("the app keeps OAuth2 tokens in memory, outside the sessions");
-        }
-    }
-
-    /** By name, because the app may lack the type. */
-    private static Predicate<Object> isA(String type) {
-        try {
-            return Class.forName(type, false, SpringHooks.class.getClassLoader())::isInstance;
-        } catch (ClassNotFoundException | LinkageError absent) {
-            return bean -> false;
         }
     }
 }

@@ -79,6 +79,7 @@ final class TomcatHooks implements LifecycleListener {
         // A subclass may keep its sessions anywhere.
         if (any.getClass() != StandardManager.class) {
             slot.report.hide(any.getClass().getName() + " keeps the sessions");
+            slot.description.setStore(any.getClass().getName());
             return;
         }
         StandardManager manager = (StandardManager) any;

@@ -1,0 +1,64 @@
+package sessioncluster.library;
+
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+
+/** The file that tells the kit what the app really uses, and whether it is ready. README.md has its lines. */
+final class Description {
+
+    static final String TASK = "describe the app";
+
+    private final Optional<Path> file;
+    private final Set<String> locations = new LinkedHashSet<>();
+    private String server = "";
+    private String store = "";
+    private String actuator = "";
+    private boolean isReady;
+
+    Description(Optional<Path> file) {
+        this.file = file;
+    }
+
+    synchronized void setServer(String name) {
+        server = name;
+        write();
+    }
+
+    /** For sessions that are not in the web server's memory. */
+    synchronized void setStore(String name) {
+        store = name;
+        write();
+    }
+
+    synchronized void setActuator(String portAndPath) {
+        actuator = portAndPath;
+        write();
+    }
+
+    synchronized void addMigrations(String tool, String location) {
+        locations.add(tool + " " + location);
+        write();
+    }
+
+    synchronized void setReady(boolean value) {
+        isReady = value;
+        write();
+    }
+
+    private void write() {
+        StringBuilder lines = new StringBuilder("ready " + (isReady ? 1 : 0) + "\n");
+        add(lines, "server", server);
+        add(lines, "sessions", store.isEmpty() ? "memory" : store);
+        add(lines, "actuator", actuator);
+        locations.forEach(location -> add(lines, "migrations", location));
+        file.ifPresent(path -> Tasks.attempt(TASK, () -> Report.replace(path, lines.toString())));
+    }
+
+    private static void add(StringBuilder lines, String key, String value) {
+        if (!value.isEmpty()) {
+            lines.append(key).append(' ').append(value.replace('\n', ' ')).append('\n');
+        }
+    }
+}

@@ -1,0 +1,35 @@
+"""The Java library says what real apps use."""
+
+import pytest
+
+from lab.topology import PROJECT
+from tests.apps.library_releases import JAR as LIBRARY
+from tests.apps.local_slot import LocalSlot
+from tests.apps.old_boot import notes
+from tests.lab.mirror import JAR as MIRROR
+
+pytestmark = pytest.mark.thorough
+TOMCAT, ACTUATOR = ["server Tomcat", "sessions memory"], "actuator :0/actuator"
+
+
+def assert_described(folder, jar, lines, **properties):
+    slot = LocalSlot(folder)
+    with slot.running(jar, spring_properties=properties):
+        slot.await_description("ready 1", *lines)
+    assert "session-cluster: cannot" not in slot.log
+
+
+def test_other_web_server_and_store(tmp_path):
+    lines = ["server Undertow", "sessions JdbcIndexedSessionRepository", ACTUATOR]
+    assert_described(tmp_path, notes(tmp_path, "2.7", "undertow", "jdbc"), lines)
+
+
+def test_actuator_at_another_place(tmp_path):
+    places = {"server.servlet.context-path": "/shop", "management.endpoints.web.base-path": "/m"}
+    assert_described(tmp_path, PROJECT / MIRROR, [*TOMCAT, "actuator :0/shop/m"], **places)
+
+
+def test_changelog_of_liquibase(tmp_path):
+    tools = {"spring.flyway.enabled": False, "spring.liquibase.enabled": True}
+    changelog = "migrations liquibase classpath:/db/changelog/db.changelog-master.yaml"
+    assert_described(tmp_path, LIBRARY, [*TOMCAT, ACTUATOR, changelog], **tools)
