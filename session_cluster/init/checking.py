@@ -18,24 +18,6 @@ CHECKED = (
 )
 
 
-def check_site(
-    site: Site,
-    artifact: Artifact,
-    inventory: Path,
-    adds_keys: bool,
-    notes: list[str],
-    to_do: list[str],
-) -> list[str]:
-    """Print what to know and to do, and return the latter with the hosts' errors."""
-    for line in [*notes, *to_do]:
-        click.echo(f"\n{line}")
-    # The hosts come last, because they may need an answer or take a while.
-    errors = check_hosts(site, artifact, inventory, adds_keys, is_app_ready=not to_do)
-    for error in errors:
-        click.echo(f"\n{error}")
-    return [*to_do, *errors]
-
-
 def conclude(inventory: Path, to_do: list[str]) -> bool:
     """Print the next command, and return whether the site can be deployed."""
     then = "Then deploy" if to_do else f"{CHECKED}\nDeploy"

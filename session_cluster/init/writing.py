@@ -35,7 +35,7 @@ from session_cluster.init.app import (
     public_endpoints,
     suggested_name,
 )
-from session_cluster.init.checking import check_site, conclude
+from session_cluster.init.checking import check_hosts, conclude
 from session_cluster.init.database import ask_database
 from session_cluster.init.files import Site, write_draft, write_files
 from session_cluster.init.hosts import Hosts
@@ -73,7 +73,7 @@ def write_site(
     _write(site, inventory)
     if not site.groups["redis"] and not answers.is_given("redis"):
         explain_sticky(artifact, cluster)
-    to_do = check_site(
+    to_do = _check_site(
         site, artifact, inventory, adds_keys, [*site_warnings(artifact, cluster)], to_do
     )
     if found := running_site(inventory) if to_do else None:
@@ -108,8 +108,26 @@ def _adopt(answers: Answers, login: Site, inventory: Path, adds_keys: bool) -> b
         found.files.write(inventory.parent)
         _write(found.site, inventory)
         click.echo(found.files.written)
-        to_do = check_site(found.site, artifact, inventory, adds_keys, notes, to_do)
+        to_do = _check_site(found.site, artifact, inventory, adds_keys, notes, to_do)
     return conclude(inventory, to_do)
+
+
+def _check_site(
+    site: Site,
+    artifact: Artifact,
+    inventory: Path,
+    adds_keys: bool,
+    notes: list[str],
+    to_do: list[str],
+) -> list[str]:
+    """Print what to know and to do, and return the latter with the hosts' errors."""
+    for line in [*notes, *to_do]:
+        click.echo(f"\n{line}")
+    # The hosts come last, because they may need an answer or take a while.
+    errors = check_hosts(site, artifact, inventory, adds_keys, is_app_ready=not to_do)
+    for error in errors:
+        click.echo(f"\n{error}")
+    return [*to_do, *errors]
 
 
 def _hosts_to_read(answers: Answers) -> Site:

@@ -33,7 +33,7 @@ from roles.agent.slots.slot import Record, Slot, is_suspended, read_slot, with_r
 CONFLICTS = (
     "(?i)(port [0-9]+ was|bind.*: address|database may be) already in use|the file is locked"
     "|OverlappingFileLock|LockObtainFailed|already booted the database|insufficient memory"
-    "|cannot allocate memory|OOM killer"
+    "|cannot allocate memory|OOM killer|lock acquisition failure.*checkHeartbeat"
 )
 UNLOADABLE = "Exception: This release cannot load the saved sessions"
 MOST_LOG_LINES = 2000

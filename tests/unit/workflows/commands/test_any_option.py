@@ -9,7 +9,7 @@ from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
 from session_cluster.command import cli
-from session_cluster.init import checking
+from session_cluster.init import writing
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.own_folder import OwnFolder
 
@@ -109,7 +109,7 @@ def test_init_writes_a_valid_site_or_refuses(tmp_path_factory, monkeypatch, opti
     folder = tmp_path_factory.mktemp("site")
     monkeypatch.chdir(folder)
     monkeypatch.setattr(socket, "getaddrinfo", resolve)
-    monkeypatch.setattr(checking, "check_hosts", lambda *_, **__: [])
+    monkeypatch.setattr(writing, "check_hosts", lambda *_, **__: [])
     usual = {"--jar": str(write_jar(folder / "shop.jar")), "--host": "admin@one", "--login": "a"}
     usual |= {
         "--database": "jdbc:postgresql://db/a",

@@ -11,7 +11,7 @@ from roles.app.artifact import read_artifact
 from roles.app.environment import COOKIE
 from roles.app.jobs import Job
 from session_cluster.command import cli
-from session_cluster.init import answers, checking, database
+from session_cluster.init import answers, database, writing
 from session_cluster.init.app import suggested_name
 from session_cluster.verify.target import open_target
 from tests.unit.doubles.jars import write_app
@@ -26,7 +26,7 @@ LIBRARIES = ("spring-boot-4.1.0", "spring-boot-actuator-4.1.0", "spring-session-
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Return the folder of an app that was just built; no test connects to its hosts."""
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(checking, "check_hosts", lambda *arguments, **options: [])
+    monkeypatch.setattr(writing, "check_hosts", lambda *arguments, **options: [])
     (tmp_path / "target").mkdir()
     build(tmp_path, *LIBRARIES)
     return tmp_path

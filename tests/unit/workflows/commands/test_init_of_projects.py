@@ -7,7 +7,7 @@ import pytest
 from roles.app.artifact import read_artifact
 from roles.engine.errors import RefusedError
 from session_cluster.cluster.database import bypass_errors
-from session_cluster.init import checking
+from session_cluster.init import writing
 from session_cluster.startup.local_files import with_files_of
 from tests.unit.doubles.environments import app_settings
 from tests.unit.doubles.jars import write_app
@@ -20,7 +20,7 @@ pytestmark = pytest.mark.thorough
 @pytest.fixture
 def target(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(checking, "check_hosts", lambda *arguments, **options: [])
+    monkeypatch.setattr(writing, "check_hosts", lambda *arguments, **options: [])
     read_artifact.cache_clear()
     (tmp_path / "web/target").mkdir(parents=True)
     return tmp_path / "web/target"
