@@ -50,6 +50,8 @@ class FakeRedisHost:
             "redis_users": str(self.folder / "users.acl"),
             "unit_options": render_redis_unit_options(group),
             "redis_unit_options": str(self.folder / "redis-server.service.d/site.conf"),
+            "repair_script": "# repairs the append-only file\n",
+            "redis_repair_script": str(self.folder / "repair.sh"),
             "redis_password_file": str(self.folder / "site.password"),
             "redis_admin_password_file": str(self.folder / "admin.password"),
             "address": REDIS1.address,
