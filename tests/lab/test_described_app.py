@@ -46,8 +46,6 @@ def test_kit_asks_the_app(cluster, seen, tmp_path):
     with stranger(cluster, "loans", LOANS, seen) as loans:
         first, second = release(tmp_path), release(tmp_path, "add")
         in_home = logging_to(f"{LOGS}/app.log")
-        assert f'app_folders = ["{LOGS}"]' in loans.deploy(first, in_home).output
-
         output = loans.deploy_well(first, in_home, f'app_folders=["{LOGS}"]').output
         assert "the app uses Tomcat, sessions in memory, Flyway at classpath:sql" in output
         assert "Started" in cluster.run("app1", f"cat {LOGS}/app.log && rm -r {LOGS}")

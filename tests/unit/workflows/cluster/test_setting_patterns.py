@@ -167,7 +167,7 @@ def test_every_pattern_is_tested_and_has_an_error_message() -> None:
         key for key, schema in properties.items() if "pattern" in schema or key == "spring_profiles"
     }
     nested = {"app_environment", "app_secrets", "redis_key_prefixes"}
-    nested |= {"server_names", "asset_paths", "error_pages"}
+    nested |= {"server_names", "asset_paths", "error_pages", "public_endpoints"}
     nested |= {"firewall_open", "journey", "app_folders"}
     nested |= {"app_files", "adopt_apps", "adopt_folders", "adopt_nginx"}
     assert patterned == set(PATTERNS) == set(ACCEPTED) - nested
