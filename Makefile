@@ -62,7 +62,7 @@ lint: set-up ## Check style, types, shell scripts and licences
 	@# Python sets some of their variables, which a unit test checks (SC2154).
 	@shellcheck -a -x -e SC2154 -P roles:session_cluster $$(find roles session_cluster -name '*.sh' ! -path '*/parts/*')
 
-settings-table: set-up ## Write docs/settings.md from group_data/
+settings-table: set-up ## Write the references in docs/settings.md and docs/commands.md
 	@$(PYTHON) -m setup.settings_table
 
 sbom: set-up supply-chain-tools ## List the Python packages with their licences, and write sbom.json

@@ -104,7 +104,7 @@ without = ""
 # app server changes, and its failure stops the run (a database migration). after_deploy
 # runs at the end of a run that changed something or failed (a notification). Both get the release,
 # the profile, the hosts and the outcome as SESSION_CLUSTER_* variables, and may take hook_timeout
-# seconds each: docs/releases.md.
+# seconds each: docs/commands.md.
 before_roll = ""
 after_deploy = ""
 hook_timeout = 600

@@ -22,8 +22,8 @@ app_heap_percent = 50
 app_java_opts = ""
 
 # The value of SPRING_PROFILES_ACTIVE, as "prod,eu" or a list; "" sets none, None means "prod". If
-# the JAR activates other profiles itself (spring.profiles.active), the first deploy asks which ones
-# to use.
+# the JAR activates other profiles itself (spring.profiles.active), the first deploy is refused
+# until you choose.
 spring_profiles: str | list[str] | None = None
 
 # Further Spring properties, nested or dotted: {"logging.level.root": "WARN"}.

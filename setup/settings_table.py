@@ -1,23 +1,31 @@
-"""Generates the table in docs/settings.md from the defaults in group_data/ and their comments.
+"""Generates the references in docs/settings.md and docs/commands.md.
 
-python -m setup.settings_table            writes the table
-python -m setup.settings_table --check    fails if the table is out of date
+python -m setup.settings_table            writes them
+python -m setup.settings_table --check    fails if one is out of date
 """
 
 import ast
 import io
+import json
 import re
 import sys
 import tokenize
 from collections.abc import Iterator
 from pathlib import Path
 
-from session_cluster.cluster.settings import Settings
+from setup.command_reference import command_tables
+from setup.setting_examples import EXAMPLES
+from setup.setting_values import values_of
 
 PROJECT = Path(__file__).parent.parent
-PAGE = PROJECT / "docs/settings.md"
+DOCS = PROJECT / "docs"
 # group_data/lab.py is left out: it contains no defaults.
-GROUPS = ("all", "app", "lb", "redis")
+GROUPS = {
+    "all": "The whole site",
+    "app": "App servers",
+    "lb": "Load balancers",
+    "redis": "Redis hosts",
+}
 TABLE = re.compile(
     r"(?<=<!-- made by `make settings-table` -->\n).*?(?=<!-- its end -->)", re.DOTALL
 )
@@ -45,33 +53,55 @@ def settings(source: str) -> Iterator[tuple[dict[str, str], str]]:
             if defaults:
                 yield defaults, explanation
             defaults, explanation = {}, " ".join(above)
-        defaults[target.id] = ast.unparse(statement.value)
+        defaults[target.id] = ast.get_source_segment(source, statement.value) or ""
     yield defaults, explanation
 
 
-def table() -> str:
-    """Return the table: each setting with its default, and the first sentence of its comment."""
-    rows = ["| setting and default | meaning |", "| --- | --- |"]
-    for group in GROUPS:
+def _as_python(value: object) -> str:
+    return repr(value) if value is True else json.dumps(value)
+
+
+def _entry(defaults: dict[str, str], explanation: str) -> Iterator[str]:
+    yield f"### {', '.join(defaults)}\n"
+    # Markdown would hide <app_name>, and take a * for emphasis.
+    text = re.sub(r"[<*]", r"\\\g<0>", explanation)
+    yield re.sub(r"docs/([a-z-]+\.md)", r"[\1](\1)", text) + "\n"
+    yield "| default | values | example |\n| --- | --- | --- |"
+    for name, default in defaults.items():
+        values, example = values_of(name).replace("*", r"\*"), _as_python(EXAMPLES[name])
+        yield f"| `{name} = {default}` | {values} | `{example}` |"
+    yield ""
+
+
+def setting_entries() -> str:
+    """Return each setting with its explanation, default, values and an example."""
+    lines = []
+    for group, title in GROUPS.items():
+        lines.append(f"## {title}\n")
         source = (PROJECT / "group_data" / f"{group}.py").read_text(encoding="utf-8")
         for defaults, explanation in settings(source):
-            known = [name for name in defaults if name in Settings.model_fields]
-            if known:
-                named = ", ".join(f"`{name} = {defaults[name]}`" for name in known)
-                rows.append(f"| {named} | {re.split(r'(?<=[.]) ', explanation)[0]} |")
-    return "".join(f"{row}\n" for row in rows)
+            # The kit's own transport for paramiko is nothing to change.
+            if "ssh_paramiko_connect_kwargs" not in defaults:
+                lines += _entry(defaults, explanation)
+    return "".join(f"{line}\n" for line in lines)
+
+
+def _is_current(page: Path, generated: str, writes: bool) -> bool:
+    text = page.read_text(encoding="utf-8")
+    wanted = TABLE.sub(lambda found: generated, text)
+    if writes:
+        page.write_text(wanted, encoding="utf-8")
+    elif wanted != text:
+        print(f"docs/{page.name} is out of date: run `make settings-table`.")
+    return writes or wanted == text
 
 
 def main() -> int:
-    """Write or check the table, and return the exit code."""
-    text = PAGE.read_text(encoding="utf-8")
-    wanted = TABLE.sub(lambda found: table(), text)
-    if "--check" not in sys.argv:
-        PAGE.write_text(wanted, encoding="utf-8")
-    elif wanted != text:
-        print("docs/settings.md is out of date: run `make settings-table`.")
-        return 1
-    return 0
+    """Write or check the references, and return the exit code."""
+    pages = {"settings.md": setting_entries(), "commands.md": command_tables()}
+    writes = "--check" not in sys.argv
+    current = [_is_current(DOCS / name, text, writes) for name, text in pages.items()]
+    return int(not all(current))
 
 
 if __name__ == "__main__":

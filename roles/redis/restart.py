@@ -13,7 +13,7 @@ RESTART, HOLDS, OCCUPIES = "restart ", "holds ", "occupies "
 FOLDERS = {"dir", "appenddirname", "appendfilename"}
 MEGABYTE = 2**20
 # How long a start takes without loading, and how many keys, or megabytes of large ones, Redis loads
-# per second at least; docs/redis.md describes the measurement.
+# per second at least; docs/benchmarks.md has the measurement.
 START_SECONDS = 1
 KEYS_A_SECOND = 60_000
 MEGABYTES_A_SECOND = 130

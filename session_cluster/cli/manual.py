@@ -6,15 +6,14 @@ from roles.engine.folders import KIT
 
 # The names that earlier versions had for parts of a page.
 OLD_NAMES = {
-    "architecture": ("lab",),
     "benchmarks": ("evidence",),
-    "commands": ("lock", "operations", "verification"),
+    "commands": ("hooks", "lock", "operations", "verification"),
     "firewall": ("baseline",),
     "getting-started": ("installation",),
     "nginx": ("virtual-address",),
     "patching": ("new-debian", "releasing"),
     "redis": ("redis-hosts",),
-    "releases": ("hooks", "roll"),
+    "releases": ("roll",),
     "sessions": ("rehearsal",),
     "tls": ("redis-tls",),
     "troubleshooting": ("drill", "failures"),

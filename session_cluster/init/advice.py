@@ -43,7 +43,7 @@ def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     """Yield what to know about the site and its app, although it can be deployed."""
     settings = cluster.settings
     if settings.server_names and not settings.uses_tls and not settings.nginx_site:
-        yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": session-cluster docs tls'
+        yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": docs/https.md.'
     yield from missing_database(artifact, settings)
     yield from ddl_warnings(artifact, settings)
     configuration = Configuration(artifact, settings, {})

@@ -65,7 +65,7 @@ def compare(inventory: str, adds_keys: bool) -> bool:
 
 @click.command(context_settings={"help_option_names": ["-h", "--help"]})
 @click.argument("inventory")
-@click.option("--add", "adds_keys", is_flag=True, help="add the new keys, which you have compared")
+@click.option("--add", "adds_keys", is_flag=True, help="Add the new keys, which you have compared.")
 def main(inventory: str, adds_keys: bool) -> None:
     """Show the host keys of the hosts in INVENTORY, and add new ones to known_hosts."""
     try:

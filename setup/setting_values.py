@@ -1,0 +1,49 @@
+"""Says which values a setting accepts, from the types that validate it."""
+
+import json
+from typing import Annotated, Any
+
+from pydantic import TypeAdapter, ValidationError
+
+from session_cluster.cluster.setting_errors import ACCEPTED
+from session_cluster.cluster.settings import Settings
+
+# Those that pyinfra or the SSH connection reads, instead of `Settings`.
+OF_SSH = {
+    "ssh_strict_host_key_checking": '"yes", "accept-new" or "no"',
+    "ssh_known_hosts_file": "a path on this machine",
+    "sudo_password_from": "the name of an environment variable",
+}
+KINDS = {"boolean": "True or False", "array": "a list", "object": "a dictionary", "string": "text"}
+# Types with their own validator name their range when they refuse this.
+OUT_OF_RANGE = "9999w"
+
+
+def adapter_of(name: str) -> TypeAdapter[Any]:
+    field = Settings.model_fields[name]
+    return TypeAdapter(Annotated[field.annotation, field])  # type: ignore[arg-type]
+
+
+def values_of(name: str) -> str:
+    if name in OF_SSH:
+        return OF_SSH[name]
+    adapter = adapter_of(name)
+    schema, *others = adapter.json_schema().get("anyOf") or [adapter.json_schema()]
+    if "enum" in schema:
+        *first, last = map(json.dumps, schema["enum"])
+        values = f"{', '.join(first)} or {last}"
+    elif "maximum" in schema:
+        values = f"{schema['minimum']} to {schema['maximum']}"
+    elif name in ACCEPTED:
+        values = ACCEPTED[name]
+    else:
+        values = KINDS.get(schema.get("type", "")) or _range_of(adapter)
+    return values + "; or None" * bool(others)
+
+
+def _range_of(adapter: TypeAdapter[Any]) -> str:
+    try:
+        adapter.validate_python(OUT_OF_RANGE)
+    except ValidationError as error:
+        return str(error.errors()[0]["ctx"]["error"])
+    return "a path on this machine"
