@@ -31,7 +31,7 @@ class LocalSlot:
         self.sessions.mkdir()
         paths = app_settings().paths.variables | {"saved_sessions": str(folder / "sessions")}
         options = render("app/systemd/system/app@.service.d/00-slot.conf.j2", **paths)
-        (command,) = re.findall("^ExecStartPre=(/bin/sh .*)", options, re.M)
+        (command,) = re.findall("^ExecCondition=(/bin/sh .*)", options.replace("\\\n", ""), re.M)
         self._before_start = command.replace("%i", "blue")
 
     @contextmanager

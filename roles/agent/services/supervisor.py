@@ -27,17 +27,19 @@ def main(machine: Machine, layout: Layout, checks: Checks, sessions: Sessions) -
     supervisor = Supervisor(machine, checks, sessions.session_seconds, traffic.idle_seconds)
     watchdog, has_work = Watchdog(supervisor, layout), True
     while True:
-        # A run that leaves more work restarts this service.
-        has_work = has_work and look_at_slots(supervisor, layout)
+        has_work = look_at_slots(supervisor, layout, has_work)
         if not has_work:
             traffic.stop()
         watchdog.look()
         machine.clock.sleep(LOOK_SECONDS)
 
 
-def look_at_slots(supervisor: Supervisor, layout: Layout) -> bool:
+def look_at_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> bool:
     """Return whether they need another look."""
     files, is_needed = supervisor.machine.files, False
+    # A run that leaves other work than a suspended slot restarts this service.
+    if not has_work and not any(files.exists(f"{layout.slots}/{name}/suspended") for name in SLOTS):
+        return False
     # Both first: a revert takes a whole start, and load balancers don't hold requests that long.
     for slot in read_slots(files, layout):
         supervisor.end_bad_candidate(slot)

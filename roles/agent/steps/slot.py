@@ -93,7 +93,9 @@ class Actions:
             self._fail(failure)
 
     def suspend(self) -> None:
-        self._supervise()
+        # One that runs sees the suspension by itself.
+        if not self._machine.systemd.is_active(self._slot.layout.supervisor_unit):
+            self._supervise()
         changes.suspend(self._machine, self._slot, self._order.lock_id)
 
     def start(self, new: NewRevision, redis: RedisToday) -> None:

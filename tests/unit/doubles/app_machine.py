@@ -157,11 +157,12 @@ class AppMachine:
 
     def supervise(self):
         """Let the supervisor look once, unless it has ended, or still waits for a start."""
-        if self.layout.supervisor_unit in self.systemd.running and not self._is_supervising:
+        unit, busy = self.layout.supervisor_unit, self.systemd.busy
+        if unit in self.systemd.running and not self._is_supervising:
             self._is_supervising = True
             try:
-                if not look_at_slots(self._supervisor, self.layout):
-                    self.systemd.running.remove(self.layout.supervisor_unit)
+                has_work = look_at_slots(self._supervisor, self.layout, unit in busy)
+                (busy.add if has_work else busy.discard)(unit)
             finally:
                 self._is_supervising = False
 

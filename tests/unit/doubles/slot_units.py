@@ -17,8 +17,8 @@ RESTART_SECONDS = 5
 def _options(layout, name):
     variables = {**layout._asdict(), "app_state": "/unused", "app_temporary": "/unused"}
     text = render("app/systemd/system/app@.service.d/00-slot.conf.j2", **variables)
-    options = {}
-    for key, value in re.findall(r"^(\w+)=(.+)", text.replace("%i", name), re.MULTILINE):
+    options, joined = {}, text.replace("\\\n", "").replace("%i", name)
+    for key, value in re.findall(r"^(\w+)=(.+)", joined, re.MULTILINE):
         options.setdefault(key, []).append(value)
     return options
 
@@ -73,14 +73,15 @@ class SlotUnit:
 
     def _execute(self):
         files, systemd = self._files, self._systemd
-        tests = re.findall(r"(! )?-e (\S+)", self._options["ExecCondition"][0])
+        condition, preparation = self._options["ExecCondition"][0].split("|| exit 1;")
+        tests = re.findall(r"(! )?-e (\S+)", condition)
         if not any(files.exists(path) != bool(negation) for negation, path in tests):
             return
         unit = files.text(self._layout.unit_file.replace(self._layout.unit, self.unit))
         settings = (f"{self._layout.configuration}/{self.name}.{end}" for end in ("env", "yml"))
         files.write(f"{self._runtime}.sum", sum_of(*map(files.text, settings), unit))
         files.make_folder(self._runtime)
-        self._prepare_sessions()
+        self._prepare_sessions(preparation)
         text = "".join(files.text(path.lstrip("-")) for path in self._options["EnvironmentFile"])
         environment = dict(re.findall(r'^(\w+)="?(.*?)"?$', text, re.MULTILINE))
         release = re.search(r"-jar \S+/(\S+)/app.jar", unit)[1]
@@ -88,8 +89,8 @@ class SlotUnit:
         self.jvm = Jvm(files, next(systemd.processes), release, app, environment, self._say)
         self.due = systemd.clock.now() + START_SECONDS
 
-    def _prepare_sessions(self):
-        files, folder, (command,) = self._files, self.sessions_folder, self._options["ExecStartPre"]
+    def _prepare_sessions(self, command):
+        files, folder = self._files, self.sessions_folder
         files.make_folder(folder)
         kept = re.findall(r"! -name (\S+)", command)
         files.remove(*(f"{folder}/{name}" for name in files.names(folder) if name not in kept))
@@ -107,7 +108,7 @@ class SlotUnits:
     def __init__(self, clock, files, layout):
         self.clock, self.files, self.layout = clock, files, layout
         self.apps, self.processes, self.running = {}, count(100), set()
-        self.usual_app = App()
+        self.usual_app, self.busy = App(), set()
         self.slots = {name: SlotUnit(self, name) for name in SLOTS}
         self._units = {each.unit: each for each in self.slots.values()}
 
@@ -121,8 +122,8 @@ class SlotUnits:
         for unit in units:
             if unit in self._units:
                 self._units[unit].start()
-            else:
-                self.running.add(unit)
+            elif unit not in self.running:
+                self.restart(unit)
             if unit == self.layout.unit:
                 self.start(*self._units, self.layout.supervisor_unit)
         return True
@@ -132,6 +133,8 @@ class SlotUnits:
 
     def restart(self, unit, wait=True):
         self.running.add(unit)
+        # A supervisor begins with a look at everything.
+        self.busy.add(unit)
 
     def kill(self, unit):
         self._units[unit].crash()

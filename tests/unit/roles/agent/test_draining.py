@@ -80,14 +80,14 @@ def test_slot_is_not_restarted_late_when_no_requests_are_held():
     assert server.jvm("blue") is before
 
 
-def test_slot_stops_after_its_last_session_and_then_the_supervisor_ends():
+def test_slot_stops_after_its_last_session_and_then_the_supervisor_rests():
     server = draining()
     server.wait(10)
     server.jvm("blue").expire_sessions()
     server.wait(2)
     assert not server.jvm("blue") and server.jvm("green")
     assert (server.slot("blue").state, server.slot("blue").lost) == ("empty", None)
-    assert not server.systemd.is_active(server.layout.supervisor_unit)
+    assert server.layout.supervisor_unit not in server.systemd.busy
     server.reboot()
     assert not server.jvm("blue") and server.jvm("green")
 
