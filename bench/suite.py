@@ -56,15 +56,21 @@ def request_figures(phases: Phases) -> list[Figure]:
     """Measure requests through the load balancer and in both session profiles."""
     with bare_site(REQUEST_LAB) as site:
         with phases.phase("Deploy"):
-            site.deploy()
+            _deploy_until_idle(site)
         return [*edge_figures(site, phases), *profile_figures(site, phases)]
 
 
 def own_site_figures(phases: Phases) -> list[Figure]:
     with bare_site(REQUEST_LAB) as site:
         with phases.phase("Deploy"):
-            site.deploy()
+            _deploy_until_idle(site)
         return second_hop_figures(site, phases)
+
+
+def _deploy_until_idle(site: Site) -> None:
+    site.deploy()
+    # Making them would take a processor from the first rounds.
+    floors.wait_for_archives(site)
 
 
 def _no_op_figures(site: Site, phases: Phases) -> list[Figure]:
