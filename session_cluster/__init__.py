@@ -6,10 +6,11 @@ def deploy_site() -> None:
 
     Start it with `session-cluster pyinfra INVENTORY your_deploy.py`.
     """
-    from pyinfra import local
+    from runpy import run_path
 
     from roles.engine.folders import KIT
     from session_cluster.startup.invocation import refuse_unsafe_inclusion
 
     refuse_unsafe_inclusion()
-    local.include(str(KIT / "deploy.py"))
+    # pyinfra's local.include would put the kit's whole path before each operation's name.
+    run_path(str(KIT / "deploy.py"))

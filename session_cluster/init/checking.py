@@ -30,7 +30,7 @@ def check_hosts(
 ) -> list[str]:
     """Log in, write the hosts' own addresses to the inventory, and return what must be fixed."""
     try:
-        if not compare(str(inventory), adds_keys):
+        if not compare(str(inventory), adds_keys, is_quiet_if_known=True):
             return [
                 "Not all SSH keys are known yet. Compare them, and add them with: session-cluster "
                 f"host-keys {quote(str(inventory))} --add"

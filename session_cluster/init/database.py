@@ -124,7 +124,7 @@ def missing_database(artifact: Artifact, settings: Settings) -> Iterator[str]:
         result = "keep its data in memory" if is_embedded else "not start"
         yield (
             f"The app has a database driver, but no database is configured, so it may {result}. "
-            "Set SPRING_DATASOURCE_URL in app_environment: docs/getting-started.md."
+            "Set SPRING_DATASOURCE_URL in app_environment: docs/apps.md."
         )
 
 

@@ -135,8 +135,8 @@ class Announcer:
         if left := {each.sessions or profile for each in facts.values()} - {profile}:
             yield f"The session profile changes from {_names(sorted(left))} to {profile}."
         if settings.maintenance != any(self.facts(lb).maintenance for lb in self.cluster.lb):
-            when = "starts before" if settings.maintenance else "ends after"
-            yield f"Maintenance mode {when} that."
+            change, order = ("starts", "before") if settings.maintenance else ("ends", "after")
+            yield f"Maintenance mode {change}{f' {order} that' if plan.slots('accept') else ''}."
         if rehearses(settings, self.work) and rehearsed_slots(site, plan):
             most = settings.rehearsal_sessions
             yield f"Rehearses with copies of up to {most} live sessions first."

@@ -6,6 +6,7 @@ from pyinfra import logger
 from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State
 
+from roles.agent.slots.names import SLOTS
 from roles.app.revisions import ORIGINAL
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
@@ -31,14 +32,19 @@ def _adopted_hosts(cluster: Cluster, facts: FactsOf) -> list[Member]:
     return [member for member in cluster.members if facts(member).adoption]
 
 
+def _in_memory(cluster: Cluster, facts: FactsOf) -> list[int | None]:
+    """Return the sessions of each slot that keeps them in memory; None is unknown."""
+    slots = (slot for member in cluster.app for slot in facts(member).slots)
+    return [slot.sessions for slot in slots if slot.store == "sticky"]
+
+
 def _sentences(cluster: Cluster, facts: FactsOf) -> Iterator[str]:
     settings = cluster.settings
     yield f"Brings back the old app and its nginx files, and stops {settings.app_name}."
     if crowded := _crowded(cluster, facts):
         names = " and ".join(member.name for member in crowded)
         yield f"Requests wait for its start, because only one app can run on {names}."
-    slots = (slot for member in cluster.app for slot in facts(member).slots)
-    counts = [slot.sessions for slot in slots if slot.store == "sticky"]
+    counts = _in_memory(cluster, facts)
     if any(count != 0 for count in counts):
         total = "all" if None in counts else sum(filter(None, counts))
         yield f"Sessions that end in the memory of {settings.app_name}: {total}."
@@ -48,7 +54,10 @@ def _sentences(cluster: Cluster, facts: FactsOf) -> Iterator[str]:
 
 
 def _go_back(state: State, host: Host, run: Run) -> bool:
-    record_of(run).has_visitors = True
+    record = record_of(run)
+    record.has_visitors = True
+    record.changed.update((member.name, slot) for member in run.cluster.app for slot in SLOTS)
+    record.lost_sessions += _in_memory(run.cluster, run.facts)
     hosts, crowded = _adopted_hosts(run.cluster, run.facts), _crowded(run.cluster, run.facts)
     try:
         switch_of(run).bring_back(hosts, crowded)

@@ -45,11 +45,13 @@ def add(found: Sequence[HostKey]) -> None:
             file.write(host.line if known[-1:] in (b"", b"\n") else f"\n{host.line}")
 
 
-def compare(inventory: str, adds_keys: bool) -> bool:
+def compare(inventory: str, adds_keys: bool, is_quiet_if_known: bool = False) -> bool:
     """Show the hosts' keys, add new ones if wanted, and return whether all were known or added."""
     hosts = read_inventory(inventory)
     with ssh_folder() as folder, ThreadPoolExecutor(len(hosts)) as pool:
         found = list(pool.map(lambda host: read_host_key(host, Path(folder)), hosts))
+    if is_quiet_if_known and all(host.status is KeyStatus.KNOWN for host in found):
+        return True
     Console(width=TABLE_WIDTH).print(_table(found))
     for host in found:
         if host.status is KeyStatus.CHANGED:
