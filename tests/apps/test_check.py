@@ -13,6 +13,8 @@ from lab.commands import BIN
 from lab.topology import PROJECT
 from session_cluster.check.processes import wait_until
 from tests.apps.old_boot import notes
+from tests.lab.guides import Reader
+from tests.lab.installed import InstalledKit
 from tests.lab.rig import JAR_BOOT4
 from tests.lab.stranger import journey
 from tests.lab.test_guestbook import GUESTBOOK
@@ -97,6 +99,15 @@ def test_cause_of_each_fault_is_named(fault):
     found = causes(report)
     assert len(found) == len(patterns), found
     assert [each for each in patterns if not fnmatch.filter(found, each)] == [], found
+
+
+@pytest.mark.thorough
+def test_guide_shows_what_is_printed_for_an_unsaved_change(tmp_path):
+    reader = Reader(InstalledKit(BIN / "session-cluster", tmp_path))
+    reader.add("production.py", 'lb = app = redis = ["192.0.2.1"]')
+    settings = (f"app_jar = '{PROJECT / FAULTS}'", "spring_profiles = 'unsaved'", NOTES)
+    reader.add("group_data/production.py", "\n".join(settings))
+    reader.follow("check#", exit_codes={"check": 1})
 
 
 @pytest.mark.thorough

@@ -9,6 +9,8 @@ import pytest
 from lab.commands import BIN
 from session_cluster.check.processes import LOOPBACK, listens, serving, unused_port
 from tests.apps.library_releases import ERROR_PAGE, JAR, JOURNEY, WEAK_JOURNEY, library
+from tests.lab.guides import Reader
+from tests.lab.installed import InstalledKit
 
 pytestmark = pytest.mark.thorough
 
@@ -62,6 +64,12 @@ def test_added_column_is_survived_and_cannot_be_tested_twice(site):
     assert "each of the 2 servers" in job["problem"]
     again = check(site, *arguments)
     assert again.returncode == 2 and "already has V2__add.sql" in again.stderr
+
+
+def test_guide_shows_the_answer(site):
+    library(site / "new.jar", "add")
+    reader = Reader(InstalledKit(BIN / "session-cluster", site))
+    reader.follow("check#Does the previous release survive a migration?")
 
 
 def test_renamed_column_is_an_error_if_a_deploy_would_keep_the_previous_release(site):

@@ -63,8 +63,8 @@ class Authority:
 
     @property
     def lbs(self) -> list[str]:
-        """Return the names of the load balancers."""
-        return self.rig.members("lb")
+        """Return the names of the load balancers; without that group, app1 has all roles."""
+        return self.rig.members("lb") or ["app1"]
 
     def lead(self, name: str, *hosts: str) -> None:
         """Resolve a name to hosts, for the authority and for the load balancers."""

@@ -2,8 +2,6 @@
 
 import os
 import pty
-import re
-import shlex
 import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
@@ -73,11 +71,6 @@ class Move:
         return self.kit.run(
             command, *options, SITE, *(f"--data={item}" for item in data), exit_code=exit_code
         )
-
-    def go_back(self, output):
-        """Run the command that a deploy has printed."""
-        printed = re.search(r"To bring it back: session-cluster (.*)", output)
-        return self.kit.run(*shlex.split(printed[1]), "-y")
 
     def kill_deploy_at(self, step, *data):
         command = [

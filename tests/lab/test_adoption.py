@@ -4,6 +4,7 @@ import pytest
 
 from lab.topology import PROJECT, Topology
 from tests.lab.by_hand import HOME, put, start_app, start_nginx
+from tests.lab.guides import Reader
 from tests.lab.moving import APP, Move
 from tests.lab.rig import JAR_BOOT4, WORKER, Rig
 
@@ -41,11 +42,15 @@ def move(tmp_path_factory):
         yield Move.of(rig, tmp_path_factory.mktemp("site"))
 
 
-def test_init_changes_nothing_and_keeps_the_secrets_out_of_git(move):
+@pytest.fixture
+def reader(move):
+    return Reader.on(move.rig, move.kit)
+
+
+def test_init_changes_nothing_and_keeps_the_secrets_out_of_git(move, reader):
     before = move.rig.files()
-    output = move.init("--adopt")
-    assert move.rig.files() == before
-    assert "Found shop.jar (shop.service) on app1, at port 8080." in output
+    output = reader.follow("moving-in#")
+    assert move.rig.files() == before and output.count("HOST KEY") == 1
     folder = move.kit.folder
     public = [
         f for f in folder.rglob("*") if f.is_file() and "private" not in f.relative_to(folder).parts
@@ -64,11 +69,12 @@ def test_old_site_serves_on_if_the_new_app_cannot_read_its_sessions(move):
     assert (move.old_files(), move.answers()) == before and not move.runs_slots()
 
 
-def test_visitors_keep_their_sessions_on_the_way_in_and_back(move):
+def test_visitors_keep_their_sessions_on_the_way_in_and_back(move, reader):
     files, answers = move.old_files(), move.answers()
     assert answers == "301 , 403 , 200 max-age=300, 200 max-age=300, "
     with move.visitors() as visitors:
-        output = move.run("deploy", "watch_seconds=5")
+        reader.add("group_data/production.py", "watch_seconds = 5")
+        output = reader.follow("moving-in#The first deploy")
         assert "Watch the release" in output and " 0 failed" in output and ", 0 lost." in output
         assert move.answers() == answers and not move.runs_old_app()
         assert move.rig.run("app1", "systemctl is-enabled shop || true") == "disabled\n"
@@ -76,10 +82,11 @@ def test_visitors_keep_their_sessions_on_the_way_in_and_back(move):
         inside = f"cat /proc/{process}/environ /proc/{process}/root/etc/{APP}/files/shop.pem"
         assert "SHOP_MAIL_KEY=only-in-the-unit" in move.rig.run("app1", inside)
         assert "only-in-the-key-file" in move.rig.run("app1", inside)
-        assert "contains exactly what the visitor sent" in move.run("verify")
+        assert "contains exactly what the visitor sent" in output
         assert "Nothing was changed" in move.run("deploy")
         visitors.join()
 
-        move.go_back(output)
+        assert "rollback production.py --data release=original" in output
+        assert "crash" not in reader.follow("moving-in#The way back")
     assert (move.old_files(), move.answers()) == (files, answers) and not move.runs_slots()
     assert move.rig.run("app1", "systemctl is-enabled shop") == "enabled\n"

@@ -2,15 +2,18 @@
 
 import json
 import re
+import shutil
 from dataclasses import replace
 
 import httpx
 import pytest
 
 from lab.commands import BIN
+from lab.lifecycle import bring_up
 from lab.topology import Topology
 from tests.apps.old_boot import JOURNEY, notes
 from tests.lab import releases
+from tests.lab.guides import Reader
 from tests.lab.installed import InstalledKit, add_lab_settings, init
 from tests.lab.regulars import regulars
 from tests.lab.rig import ACTIVE_UNIT, APP, CLOUD, WORKER, Rig, wait_until
@@ -162,7 +165,8 @@ def test_sessions_in_a_database_stay_there(kit, rig, tmp_path):
     assert "SESSION" in httpx.post(rig.url, data={"text": "kept"}, trust_env=False).cookies
 
 
-def test_second_server_is_one_line(kit, rig):
+def test_second_server_needs_its_private_address_and_open_ports(kit, rig, tmp_path):
+    kit = replace(kit, folder=shutil.copytree(kit.folder, tmp_path / "site"))
     inventory, private = kit.folder / SITE, rig.address("app2")
     text, public = inventory.read_text(), rig.visible_address("app2")
     inventory.write_text(text.replace("app = [", f"app = [{public!r},"))
@@ -172,5 +176,26 @@ def test_second_server_is_one_line(kit, rig):
     inventory.write_text(text.replace("app = [", f"app = [{(public, {'address': private})!r},"))
     with rig.in_cloud(replace(CLOUD, private_ports=(22,))):
         assert f"port 6379 from {private} to" in run(kit, "deploy -y", exit_code=1)
+
+
+def test_guide_adds_a_second_server_and_swaps_to_redis(kit, rig):
+    reader = Reader.on(rig, kit)
+    reader.add(f"group_data/{SITE}", 'session_profile = "sticky"')
     run(kit, "deploy -y")
-    assert f"served by {rig.visible_address('app1')} and {public}" in run(kit, "verify -k sessions")
+    run(kit, "drain -y", "allow_session_loss=true")
+    with regulars(rig, inventory=kit.folder / SITE):
+        reader.follow("second-server#")
+        verified = reader.follow("second-server#Swap the session profile")
+    assert f"served by {rig.visible_address('app1')} and {rig.visible_address('app2')}" in verified
+    reader.follow("release-and-undo#End the draining")
+
+
+def test_guide_adds_a_third_vm_and_deploys_while_it_is_down(kit, rig):
+    grown = Rig(replace(rig.topology, counts={"app": 3}, bare=3))
+    bring_up(grown.topology)
+    reader = Reader.on(grown, kit)
+    reader.follow("second-server#Survive the loss of a VM")
+    run(kit, "verify -k redis_hosts")
+    grown.container("app3").kill()
+    reader.follow("troubleshooting#A host is down")
+    grown.serves()

@@ -1,4 +1,4 @@
-"""The manual's commands exist with their options, and its settings are valid."""
+"""The manual's commands exist with their options, its settings are valid, and tests follow it."""
 
 import ast
 import itertools
@@ -12,6 +12,7 @@ from lab.topology import PROJECT
 from session_cluster.cluster.cluster import GROUPS
 from session_cluster.command import PassedOn, cli
 from setup.setting_values import adapter_of
+from tests.lab.guides import blocks, missing_lines
 
 PAGES = [PROJECT / "README.md", *sorted(PROJECT.glob("docs/*.md"))]
 
@@ -35,9 +36,31 @@ def test_command_is_accepted(line):
             adapter_of(value.partition("=")[0])
 
 
-@pytest.mark.parametrize("block", found_in_pages(r"(?s)```python\n(?!from )(.+?)```"))
+@pytest.mark.parametrize("block", found_in_pages(r"(?s)```python\n(?!# everything)(.+?)```"))
 def test_settings_are_valid(block):
     for statement in ast.parse(block).body:
-        (target,) = statement.targets
+        (target,) = getattr(statement, "targets", None) or [statement.target]
         if target.id not in GROUPS:
             adapter_of(target.id).validate_python(ast.literal_eval(statement.value))
+
+
+def test_every_guides_command_is_followed_by_a_test():
+    tests = "".join(file.read_text("utf-8") for file in PROJECT.glob("tests/*/test_*.py"))
+    places = re.findall(r'\.follow\("(.+?)"', tests)
+    followed = {text for place in places for _, text in blocks(place)}
+    shown = (block for page in PAGES[1:] for block in blocks(page.stem))
+    assert [text for kind, text in shown if kind == "console" and text not in followed] == []
+
+
+@pytest.mark.parametrize(
+    ("line", "is_printed"),
+    [
+        ("✓ Start: 203.0.113.10 (green) (7 s)", True),
+        ("Requests: 433 served, 0 failed, …", False),
+        ("Requests: 433 served, 7 failed, …", True),
+        ("✓ Stop: 203.0.113.10", False),
+    ],
+)
+def test_shown_output_may_differ_only_in_what_varies(line, is_printed):
+    output = "✓ Start: 10.77.0.12 (blue)\nRequests: 9 served, 10 failed, longest wait 0.1 s."
+    assert (missing_lines([line], output) == []) == is_printed
