@@ -11,6 +11,7 @@ import yaml
 from lab.commands import BIN
 from lab.image import ensure_image, ensure_image_upon
 from lab.topology import PROJECT
+from tests.lab.guides import blocks, missing_lines
 from tests.lab.installed import InstalledKit, build_wheel, write_site
 from tests.lab.rig import Rig
 
@@ -57,5 +58,6 @@ def test_pipeline_deploys_and_reports(cluster: Rig, tmp_path: Path, pipeline: An
     ]
     ended = subprocess.run(command, capture_output=True, text=True, check=False)
     assert ended.returncode == 0, ended.stdout + ended.stderr
-    assert "Nothing was changed" in ended.stderr
+    shown = dict(blocks("pipelines#"))["text"].splitlines()
+    assert missing_lines(shown, ended.stdout + ended.stderr) == []
     assert 'failures="0"' in (site / "verification.xml").read_text()
