@@ -2,7 +2,9 @@
 
 import re
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from functools import partial
+from http.client import HTTPConnection
 from itertools import pairwise
 from uuid import uuid4
 
@@ -10,11 +12,11 @@ from bench.figures import Aim, Figure, Round
 from bench.measure import MeasurementError
 from bench.repeating import repeat
 from bench.site import Kit, bare_kit
-from lab.counting import User, counter_data, counting
+from lab.counting import counter_data, counting
 from lab.lab import Lab
 from lab.phases import Phases
 
-ROUNDS, VISITORS = 3, 40
+ROUNDS, VISITORS, CONNECTIONS = 3, 40, 4
 MANY, SESSION_BYTES = 10_000, 10 * 1024
 # With room for ten times as many sessions.
 OPTIONS = "app_java_opts=-XX:TieredStopAtLevel=1 -Xmx2g"
@@ -46,11 +48,15 @@ def _longest_wait(kit: Kit, address: str) -> Round:
 
 
 def _add_sessions(address: str, count: int) -> None:
-    def add(_: int) -> None:
-        User(address).ask("GET", f"/ballast?bytes={SESSION_BYTES}")
+    def add(share: int) -> None:
+        # A connection for each session would use up this machine's ports.
+        with closing(HTTPConnection(address, timeout=60)) as connection:
+            for _ in range(share):
+                connection.request("GET", f"/ballast?bytes={SESSION_BYTES}")
+                connection.getresponse().read()
 
-    with ThreadPoolExecutor(4) as pool:
-        list(pool.map(add, range(count)))
+    with ThreadPoolExecutor(CONNECTIONS) as pool:
+        list(pool.map(add, [count // CONNECTIONS] * CONNECTIONS))
 
 
 def handover_figures(phases: Phases) -> list[Figure]:

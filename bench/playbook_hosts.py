@@ -23,7 +23,8 @@ def placed_paths(cluster: Cluster, member: Member) -> list[str]:
     result += [_folder(_folder(paths.needrestart_file)), _folder(paths.needrestart_file)]
     result += [paths.needrestart_file]
     if member in cluster.lb:
-        result += _wanted_by("nginx", paths.hold_unit_file)
+        result += _wanted_by("nginx.service", paths.hold_unit_file)
+        result += _wanted_by("timers.target", paths.log_limit_timer)
         result += [_folder(paths.error_pages), paths.error_pages, _folder(Paths.nginx_unit_options)]
         result += [
             *lb_paths(cluster.settings),
@@ -48,13 +49,14 @@ def placed_paths(cluster: Cluster, member: Member) -> list[str]:
             Paths.redis_admin_password_file,
             paths.redis_password_file,
         ]
-        result += [*eviction_files(paths), *_wanted_by("redis-server", Paths.redis_room_unit_file)]
+        result += eviction_files(paths)
+        result += _wanted_by("redis-server.service", Paths.redis_room_unit_file)
     return result
 
 
-def _wanted_by(service: str, unit_file: str) -> list[str]:
-    """Return the folder and the link that enable a unit for a service."""
-    wants = f"/etc/systemd/system/{service}.service.wants"
+def _wanted_by(other: str, unit_file: str) -> list[str]:
+    """Return the folder and the link that enable a unit for another one."""
+    wants = f"/etc/systemd/system/{other}.wants"
     return [wants, f"{wants}/{PurePosixPath(unit_file).name}"]
 
 
