@@ -3,7 +3,7 @@
 import contextlib
 import shutil
 
-from docker.errors import NotFound
+from docker.errors import APIError, NotFound
 
 from lab.cloud import apply_cloud
 from lab.engine import engine
@@ -48,6 +48,16 @@ def bring_up(topology: Topology) -> int:
     return len(hosts)
 
 
+def _remove_network(name: str) -> None:
+    try:
+        engine().networks.get(name).remove()
+    except APIError:
+        # Docker can miscount an empty network's hosts until it restarts (moby/moby#42119). The
+        # next lab with this name uses that network.
+        if engine().networks.get(name).containers:
+            raise
+
+
 def bring_down(topology: Topology) -> int:
     """Remove all that `bring_up` created except the images, and return the number of hosts removed.
 
@@ -56,6 +66,6 @@ def bring_down(topology: Topology) -> int:
     removed = remove_hosts(topology.name)
     with contextlib.suppress(NotFound):
         apply_cloud(topology, Cloud())
-        engine().networks.get(topology.name).remove()
+        _remove_network(topology.name)
     shutil.rmtree(topology.state, ignore_errors=True)
     return len(removed)
