@@ -3,6 +3,7 @@
 test_one_vm.py follows the guide to a second server, and test_adoption.py the one to moving in.
 """
 
+import os
 import shutil
 from dataclasses import replace
 
@@ -182,6 +183,8 @@ def test_postgresql_is_installed_and_dumped_before_a_release(vm, tmp_path):
     reader.follow("postgresql#")
     build(reader.kit, "1.1", lambda jar: library(jar, "add"))
     reader.add(SETTINGS, "watch_seconds = 0")
+    # The hook runs the command by its name.
+    reader.variables["PATH"] = f"{BIN}:{os.environ['PATH']}"
     reader.follow("postgresql#Dump it before each release")
     dumped = grown.run("app2", "pg_restore -f - /var/lib/postgresql/shop-*.dump")
     now = grown.run("app2", "cd / && runuser -u postgres pg_dump shop")
