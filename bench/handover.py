@@ -53,7 +53,10 @@ def _add_sessions(address: str, count: int) -> None:
         with closing(HTTPConnection(address, timeout=60)) as connection:
             for _ in range(share):
                 connection.request("GET", f"/ballast?bytes={SESSION_BYTES}")
-                connection.getresponse().read()
+                response = connection.getresponse()
+                response.read()
+                if response.status != 200:
+                    raise MeasurementError(f"A new session got status {response.status}.")
 
     with ThreadPoolExecutor(CONNECTIONS) as pool:
         list(pool.map(add, [count // CONNECTIONS] * CONNECTIONS))

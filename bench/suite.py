@@ -69,7 +69,7 @@ def own_site_figures(phases: Phases) -> list[Figure]:
 
 def _deploy_until_idle(site: Site) -> None:
     site.deploy()
-    # Making them would take a processor from the first rounds.
+    # Making the class archives would take a processor from the first rounds.
     floors.wait_for_archives(site)
 
 

@@ -57,12 +57,15 @@ def _go_back(state: State, host: Host, run: Run) -> bool:
     record = record_of(run)
     record.has_visitors = True
     record.changed.update((member.name, slot) for member in run.cluster.app for slot in SLOTS)
-    record.lost_sessions += _in_memory(run.cluster, run.facts)
+    in_memory = _in_memory(run.cluster, run.facts)
     hosts, crowded = _adopted_hosts(run.cluster, run.facts), _crowded(run.cluster, run.facts)
     try:
         switch_of(run).bring_back(hosts, crowded)
     except RefusedError as error:
+        # The slots may have stopped or not.
+        record.lost_sessions += [None for count in in_memory if count != 0]
         return refuse(state, host, f"{error}. Fix that, and run the same command again.")
+    record.lost_sessions += in_memory
     return True
 
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from lab.topology import PROJECT
 from tests.lab.installed import InstalledKit
 
-# What differs between two runs: IDs, times and counts, but not a count of 0.
+# What differs between two runs: IDs, times and counts, but not a count of 0, a status or a port.
 VARYING = {
     r"…": ".*",
     # A short phase has no time.
@@ -53,6 +53,8 @@ def missing_lines(shown, output):
 
 
 def _pattern(line):
+    if fixed := re.match(r"(status|port) \d+", line):
+        return rf"{fixed[0]}\b{_pattern(line[fixed.end() :])}"
     for varying, pattern in VARYING.items():
         if found := re.match(varying, line):
             return pattern + _pattern(line[found.end() :])

@@ -59,8 +59,11 @@ def test_every_guides_command_is_followed_by_a_test():
         ("Requests: 433 served, 0 failed, …", False),
         ("Requests: 433 served, 7 failed, …", True),
         ("✓ Stop: 203.0.113.10", False),
+        ("answers with status 302", True),
+        ("answers with status 503", False),
     ],
 )
 def test_shown_output_may_differ_only_in_what_varies(line, is_printed):
     output = "✓ Start: 10.77.0.12 (blue)\nRequests: 9 served, 10 failed, longest wait 0.1 s."
+    output += "\nThe site answers with status 302"
     assert (missing_lines([line], output) == []) == is_printed
