@@ -152,8 +152,10 @@ def sentence(run: Run, measured: Measured) -> str:
     if is_adopting or run.settings.release == ORIGINAL:
         gaps.append("for the old site")
     uncounted = [None for slot in crashed if slot.store == "sticky" and not slot.is_shared]
+    # Each exercise has reported these, and "0 failed" would seem to deny that.
+    left_out = " That leaves out the drill's own visitors." if record.exercises else ""
     return (
         f"Requests: {_requests(measured.visited, gaps)}. "
         f"Sessions: {_sessions(run, measured.after)} kept ({_sessions(run, measured.before)} "
-        f"before), {_sum([*record.lost_sessions, *uncounted])} lost."
+        f"before), {_sum([*record.lost_sessions, *uncounted])} lost.{left_out}"
     )

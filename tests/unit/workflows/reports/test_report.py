@@ -57,6 +57,15 @@ def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tm
     ) in caplog.messages
 
 
+def test_last_line_of_a_drill_says_that_it_leaves_out_the_drills_visitors(hosts, tmp_path, caplog):
+    run = hosts.run(report_folder=str(tmp_path))
+    hosts.all_facts["app1"], hosts.answers["open_requests"] = SERVER, []
+    caplog.set_level(logging.INFO, "pyinfra")
+    record_of(run).exercises.append({"exercise": "Kill an app server", "failed": 605})
+    write_report(run, Outcome(HELD, None, has_worked=True))
+    assert "lost. That leaves out the drill's own visitors." in caplog.text
+
+
 def test_timeline_follows_an_address_from_one_release_to_the_next():
     seen = [
         requests(3, time=100),
