@@ -108,6 +108,8 @@ def _page(rows: Sequence[StatusRow], found: Found, locks: Iterable[str], backup:
         for row in rows:
             for symptom in symptoms(row.role, found[row.host]):
                 console.print(f"{row.host}: {symptom}", markup=False, style="red")
+        if any(row.state == "critical" for row in rows):
+            console.print("What to do: session-cluster docs troubleshooting")
         console.print(_versions(rows))
         for text in sorted(locks):
             if lock := read_lock(text):
