@@ -4,8 +4,11 @@ from dataclasses import replace
 
 import pytest
 
+from roles.engine.errors import RefusedError
 from session_cluster.adoption.state import adoption_errors, is_pending
-from session_cluster.rollout.old_site import announced_adoption
+from session_cluster.reports.record import record_of
+from session_cluster.rollout import way_back
+from session_cluster.rollout.old_site import Switch, announced_adoption
 from session_cluster.rollout.wiring import goal_of, runner_of
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
@@ -67,6 +70,19 @@ def test_later_release_keeps_the_old_apps_unless_it_breaks_the_database(adoption
     assert not is_pending(run) and adopted(runner_of(run, goal_of(run))) == OLD
     breaking = replace(goal_of(run), migrates="breaking")
     assert "still has visitors" in runner_of(run, breaking).plan.refusal
+
+
+@pytest.mark.parametrize(("fails", "lost"), [(False, [3, 3]), (True, [None, None])])
+def test_way_back_counts_lost_sessions_only_if_it_succeeds(adoption, monkeypatch, fails, lost):
+    def bring_back(*_):
+        if fails:
+            raise RefusedError("shop.service doesn't start")
+
+    monkeypatch.setattr(Switch, "bring_back", bring_back)
+    monkeypatch.setattr(way_back, "refuse", lambda *_: False)
+    run = adoption(DRAINING, RUNNING)
+    assert way_back._go_back(None, None, run) != fails
+    assert record_of(run).lost_sessions == lost
 
 
 def test_run_waits_for_a_host_that_is_bringing_the_old_site_back(adoption):

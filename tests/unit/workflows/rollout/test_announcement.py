@@ -67,6 +67,12 @@ def test_visitors_of_a_draining_slot_keep_their_release(plan, profiles, data, li
     assert MOVE not in said
 
 
+def test_maintenance_mode_starts_before_a_release_and_ends_after_it(plan, hosts):
+    assert "Maintenance mode starts before that." in plan("sticky", "sticky", maintenance=True)
+    hosts.all_facts["192.0.2.1"] = ["maintenance yes", *FRESH_HOST.splitlines()]
+    assert "Maintenance mode ends after that." in plan("sticky", "sticky")
+
+
 @pytest.mark.parametrize(("step", "goes_back"), [({}, False), ({"shows": "Cart"}, True)])
 def test_watch_promises_a_rollback_only_if_it_would_make_one(plan, step, goes_back):
     said = plan("clustered", "clustered", migrations="breaking", journey=[{"get": "/", **step}])
