@@ -49,7 +49,7 @@ def test_single_server_with_files_holds_requests_also_if_the_run_dies(sticky, tm
     try:
         with regulars(sticky) as visitors:
             output = sticky.deploy_well(STICKY, "release_label=files").output
-            assert "app1 restarts in place: the app has files" in output
+            assert "app1 restarts in place: two instances would share the app's files" in output
             assert "wait for one restart" in output
             bad = releases.light_that_answers_500(tmp_path / "bad.jar")
             assert killed_at(sticky, "Run the health checks", STICKY, bad)
