@@ -29,12 +29,12 @@ ROUNDS, REQUESTS = 3, 2000
 OK = b"HTTP/1.1 200"
 DATA = ("session_profile=sticky", "connections_per_address=0", "watch_seconds=0")
 IN_PLACE = "restarts=in_place"
-# Prints the kilobytes of processes. Those of the same program share its files, which count once.
-MEMORY = """for each in {processes}; do cat /proc/$each/status; done | awk '
-    $1 == "Name:" {{ name = $2 }}
-    $1 == "RssAnon:" {{ sum += $2 }}
-    $1 == "RssFile:" && $2 > files[name] {{ files[name] = $2 }}
-    END {{ for (name in files) sum += files[name]; print sum }}'"""
+# Adds up processes' status files. Those of the same program share its files, which count once.
+KILOBYTES = """awk '
+    $1 == "Name:" { name = $2 }
+    $1 == "RssAnon:" { sum += $2 }
+    $1 == "RssFile:" && $2 > files[name] { files[name] = $2 }
+    END { for (name in files) sum += files[name]; print sum }'"""
 
 
 def _on_host(site: Site, script: str) -> str:
@@ -52,8 +52,9 @@ def _idle_memory(site: Site) -> Round:
     units = (basename(paths.hold_unit_file), paths.supervisor_unit)
     _on_host(site, " && ".join(f"systemctl is-active {unit}" for unit in units))
     listed = f"$(ps -eo unit:99,pid | grep -F -e {' -e '.join(units)} | awk '{{ print $2 }}')"
-    bare = f"{PYTHON} -c 'import time; time.sleep(2)' & sleep 1; {MEMORY.format(processes='$!')}"
-    scripts = (MEMORY.format(processes=listed), bare)
+    services = f"for each in {listed}; do cat /proc/$each/status; done"
+    bare = f"""{PYTHON} -c 'print(open("/proc/self/status").read())'"""
+    scripts = (f"{statuses} | {KILOBYTES}" for statuses in (services, bare))
     return Round(*(int(_on_host(site, script)) * 1024 / 1e6 for script in scripts))
 
 
