@@ -63,7 +63,7 @@ def _browse(visitor, pages, noted, is_over, number, is_strict):
     # Spread over a second, and over the pages.
     is_over.wait(number / VISITORS)
     for page in islice(cycle(pages), number // 2, None):
-        # In `sticky`, only new visitors meet a new release.
+        # In `sticky` without a handover, only new visitors meet a new release.
         if number % 2 and page == pages[-1]:
             visitor.client.cookies.clear()
         began = monotonic()
