@@ -22,7 +22,6 @@ NO_FILE = "none"
 # ssh -G prints true and false where pyinfra expects yes and no.
 YES_OR_NO = {"stricthostkeychecking true": "yes", "stricthostkeychecking false": "no"}
 BRACKETS = re.compile(r"\[([^\]]+)\]")
-LIMIT_SECONDS = 30
 SSH_PORT = 22
 CONFIGURATION = "~/.ssh/config"
 KNOWN_HOSTS = "~/.ssh/known_hosts"
@@ -55,9 +54,8 @@ class SshSays:
 @cache
 def _options(name: str, file: str | None) -> tuple[str, ...]:
     command = ["ssh", "-G", *(["-F", file] if file else []), "--", name]
-    ended = subprocess.run(
-        command, stdin=subprocess.DEVNULL, capture_output=True, timeout=LIMIT_SECONDS, check=False
-    )
+    # No time limit, as in ssh itself: a `Match exec` may wait for the user to sign in.
+    ended = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, check=False)
     if ended.returncode:
         raise UnreadableError(" ".join(ended.stderr.decode(errors="replace").split()))
     return tuple(ended.stdout.decode(errors="replace").splitlines())
