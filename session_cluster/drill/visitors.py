@@ -6,12 +6,13 @@ from dataclasses import dataclass
 from itertools import cycle, islice
 from time import monotonic
 
-from gevent import joinall, killall, sleep, spawn
+from gevent import killall, sleep, spawn
 from gevent.event import Event
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import url_address
 from roles.engine.ssh.route import read_route
+from roles.engine.steps.joining import join_within
 from session_cluster.cluster.journey import StartPage
 from session_cluster.cluster.secrets import journey_secrets
 from session_cluster.cluster.settings import Settings
@@ -84,7 +85,7 @@ def watching(settings: Settings, visitors: list[Visitor]) -> Iterator[Noticed]:
         yield noticed
     finally:
         is_over.set()
-        noticed.recovered = len(joinall(jobs, settings.readiness_timeout)) == len(jobs)
+        noticed.recovered = join_within(jobs, settings.readiness_timeout)
         killall(jobs)
 
 

@@ -12,6 +12,7 @@ from roles.engine.member import Member
 from roles.engine.paths import EnginePaths
 from roles.engine.scripts import ScriptResult, run_script
 from roles.engine.steps.interruption import INTERRUPTED, at_interruption
+from roles.engine.steps.joining import join_within
 from roles.engine.steps.lock import (
     HELD,
     LOST,
@@ -128,7 +129,7 @@ class Holding:
             gevent.spawn(self._script, member, LockAction.RELEASE, entry, ended=ended)
             for member in self._taken
         ]
-        gevent.joinall(self._releasing, timeout=SCRIPT_TIMEOUT)
+        join_within(self._releasing, SCRIPT_TIMEOUT)
 
     def _renew(self, member: Member) -> None:
         # One greenlet per host, so that an unresponsive host doesn't delay the others.

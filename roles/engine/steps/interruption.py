@@ -10,6 +10,7 @@ import gevent
 from pyinfra.api.state import State, StateStage
 
 from roles.engine.pyinfra_internals import before_disconnecting
+from roles.engine.steps.joining import join_within
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 # The failure in the audit log.
@@ -25,7 +26,7 @@ def at_interruption(clean_up: Callable[[], object]) -> None:
 
 
 def _clean_up() -> None:
-    gevent.joinall([gevent.spawn(each) for each in _cleanups], timeout=CLEANUP_SECONDS)
+    join_within([gevent.spawn(each) for each in _cleanups], CLEANUP_SECONDS)
 
 
 def _say(text: str) -> None:

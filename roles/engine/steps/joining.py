@@ -1,0 +1,16 @@
+"""Waits for greenlets, with a time limit."""
+
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import Any
+
+from gevent import Greenlet, Timeout, joinall
+
+
+def join_within(jobs: Sequence["Greenlet[..., Any]"], seconds: float) -> bool:
+    """Wait for the jobs for at most that long; return whether all have ended."""
+    # joinall's own limit counts from the event loop's last pass, so it may already be over after
+    # blocking code, such as a prompt or output to a pager. Timeout counts from now.
+    with suppress(TimeoutError), Timeout(seconds, TimeoutError):
+        joinall(jobs)
+    return all(job.ready() for job in jobs)
