@@ -91,7 +91,9 @@ def site(hosts: dict, tmp_path: Path) -> Iterator[Site]:
 @pytest.mark.parametrize(
     ("commit", "hosts", "profile"),
     [
-        pytest.param("264c74bc", ONE_VM, STICKY, marks=pytest.mark.core, id="264c74bc-sticky"),
+        pytest.param("c077cf9f", ONE_VM, STICKY, marks=pytest.mark.core, id="c077cf9f-sticky"),
+        pytest.param("c077cf9f", LIGHT, CLUSTERED, id="c077cf9f-clustered"),
+        pytest.param("264c74bc", ONE_VM, STICKY, id="264c74bc-sticky"),
         pytest.param("264c74bc", LIGHT, CLUSTERED, id="264c74bc-clustered"),
     ],
 )
@@ -100,7 +102,7 @@ def test_upgrade_keeps_a_draining_slot_and_its_revision(site, tmp_path, commit, 
     site.run(older, "deploy.py", site.release("1.jar"), STICKY)
     assert f'"{VERSION}"' not in rig.run("app1", f"cat {Paths(APP).audit_log}")
     first = rig.releases()
-    second = (site.release("2.jar"), profile, NO_WATCH)
+    second = (site.release("2.jar"), profile, NO_WATCH, "linger=30m")
     with regulars(rig) as visitors:
         site.run(older, "deploy.py", *second)
         visitors.join()
@@ -113,6 +115,18 @@ def test_upgrade_keeps_a_draining_slot_and_its_revision(site, tmp_path, commit, 
         assert before["draining"]["process"] in processes or announced, output
         site.run(PROJECT, "rollback.py", f"release={first['app1']}", profile)
         assert rig.releases() == first
+
+
+@pytest.mark.parametrize("hosts", [ONE_VM], ids=["c077cf9f"])
+def test_upgrade_restarts_nothing_and_the_next_release_takes_the_sessions(site, tmp_path):
+    rig, first = site.rig, site.release("1.jar")
+    site.run(export("c077cf9f", tmp_path / "older"), "deploy.py", first, STICKY)
+    started = rig.started()
+    with regulars(rig):
+        site.run(PROJECT, "deploy.py", first, STICKY)
+        assert rig.started() == started
+        site.run(PROJECT, "deploy.py", site.release("2.jar"), STICKY, NO_WATCH)
+        assert "draining" not in rig.slots()
 
 
 # Connects to the hold service, and asks its question only when the file /run/ask exists.
