@@ -13,7 +13,7 @@ from types import FrameType
 from typing import Any, NoReturn
 
 from paramiko import PKey, Transport
-from pyinfra.api import Host
+from pyinfra.api import Host, Inventory
 from pyinfra.api.command import PyinfraCommand
 from pyinfra.api.state import BaseStateCallback, State, StateStage
 
@@ -204,6 +204,25 @@ def replace_readers(
     client.get_ssh_config = inventory.get_ssh_config = ssh_configuration
     client.get_host_keys = host_keys
     _replaced.extend((command_line, inventory, client))
+
+
+def after_reading_inventory(complete: Callable[[Inventory], None]) -> None:
+    """Call a function once all data is read, and before a connector gets any of it."""
+    command_line = _module("pyinfra_cli.cli")
+    make_inventory = command_line.make_inventory
+
+    def make(*arguments: Any, **named: Any) -> Inventory:
+        inventory: Inventory = make_inventory(*arguments, **named)
+        complete(inventory)
+        return inventory
+
+    command_line.make_inventory = make
+
+
+def add_missing_data(host: Host, defaults: Mapping[str, Any]) -> None:
+    """Add the values that a host lacks; pyinfra has no layer below the group `all`."""
+    given = host.data.dict()
+    host.host_data.update((name, value) for name, value in defaults.items() if name not in given)
 
 
 def are_readers_replaced() -> bool:

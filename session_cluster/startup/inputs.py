@@ -10,13 +10,18 @@ from pathlib import Path
 from typing import Any
 
 import click
+from pyinfra import logger
 from pyinfra.api import Inventory
 from pyinfra.context import ctx_inventory, state
 
 from roles.app.artifact import read_artifact
 from roles.engine.errors import RefusedError
 from roles.engine.folders import KIT
-from roles.engine.pyinfra_internals import replace_readers
+from roles.engine.pyinfra_internals import (
+    add_missing_data,
+    after_reading_inventory,
+    replace_readers,
+)
 from roles.engine.ssh.known_hosts import known_hosts
 from roles.engine.ssh.route import read_configuration
 from session_cluster.run.hosts import cluster_of
@@ -29,6 +34,7 @@ from session_cluster.startup.local_files import (
     with_files_of,
 )
 from session_cluster.startup.operator_files import (
+    ROLES,
     groups_of,
     misnamed_file,
     run_file,
@@ -39,7 +45,7 @@ from session_cluster.startup.typed_data import typed_data
 
 # Settings in an inventory file, where they have no effect, with that file.
 _stray: dict[str, tuple[str, Any]] = {}
-GROUP_DATA = "group_data"
+DEFAULTS = KIT / "group_data"
 
 
 def _folder() -> Path:
@@ -70,19 +76,47 @@ def validate_cluster(inventory: Inventory) -> None:
 
 
 def _group_data(folder: str) -> dict[str, dict[str, Any]]:
-    """Return the settings of each group; the kit's defaults precede those of the current folder."""
-    supplied = {
-        group: with_files_of(_folder(), settings) for group, settings in _settings_in(Path(folder))
+    """Return the user's settings for each group. In a checkout, they lie next to the defaults."""
+    has_defaults = Path(folder).resolve() == DEFAULTS.resolve()
+    return {
+        group: with_files_of(_folder(), settings)
+        for group, settings in _settings_in(Path(folder))
+        if not (has_defaults and group in ROLES)
     }
-    here = Path(state.cwd or "")
-    if Path(folder) != here / GROUP_DATA or here.samefile(KIT):
-        return supplied
-    defaults = dict(_settings_in(KIT / GROUP_DATA))
-    if not isfile(defaults["all"][KNOWN_HOSTS]):
+
+
+def _add_defaults(inventory: Inventory) -> None:
+    """Give each host the defaults that it still lacks.
+
+    As data of a group, they would outrank the user's all.py.
+    """
+    defaults = _read_defaults(["all", *inventory.groups])
+    for host in inventory:
+        own = dict(defaults["all"])
+        for group in host.groups:
+            own |= defaults.get(group, {})
+        add_missing_data(host, own)
+
+
+def _read_defaults(groups: Sequence[str]) -> dict[str, dict[str, Any]]:
+    files = (DEFAULTS / f"{group}.py" for group in groups)
+    defaults = {file.stem: settings_of(run_file(file)) for file in files if file.is_file()}
+    _warn_of_repeated_defaults(defaults)
+    if not Path(state.cwd or "").samefile(KIT) and not isfile(defaults["all"][KNOWN_HOSTS]):
         # The default is for a checkout, which has its inventories in a folder.
         defaults["all"][KNOWN_HOSTS] = "known_hosts"
-    defaults["all"] = with_files_of(_folder(), defaults["all"])
-    return supplied | {group: defaults[group] | supplied.get(group, {}) for group in defaults}
+    return {group: with_files_of(_folder(), settings) for group, settings in defaults.items()}
+
+
+def _warn_of_repeated_defaults(defaults: Mapping[str, Mapping[str, Any]]) -> None:
+    """In a checkout, users can edit these files. The kit can't tell which line is theirs."""
+    for group in ROLES:
+        for name, value in defaults.get(group, {}).items():
+            if defaults["all"].get(name, value) != value:
+                logger.warning(
+                    f"{name} in {DEFAULTS}/all.py has no effect, because {group}.py sets it too: "
+                    "remove one of the two lines."
+                )
 
 
 def _settings_in(path: Path) -> Iterator[tuple[str, dict[str, Any]]]:
@@ -103,3 +137,4 @@ def _command_line_data(typed: Sequence[str], login: Mapping[str, Any]) -> dict[s
 
 def replace_pyinfra_readers() -> None:
     replace_readers(_groups, _group_data, _command_line_data, read_configuration, known_hosts)
+    after_reading_inventory(_add_defaults)

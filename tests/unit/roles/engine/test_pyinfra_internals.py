@@ -20,6 +20,12 @@ INTERNALS = {
     "pyinfra_cli.cli:_set_override_data": (
         *("data", "ssh_user", "ssh_key", "ssh_key_password", "ssh_port", "ssh_password"),
     ),
+    "pyinfra_cli.cli:make_inventory": (
+        "inventory",
+        "override_data",
+        "cwd",
+        "group_data_directories",
+    ),
     "pyinfra_cli.cli:disconnect_all": ("state",),
     "pyinfra_cli.prints:json_encode": ("obj",),
     "paramiko.file:u": ("s", "encoding"),
