@@ -3,6 +3,7 @@
 import os
 import re
 import subprocess
+import time
 from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -23,6 +24,7 @@ from setup.library import COMMITTED
 PAIRS, SECONDS, WARM_UP_SECONDS = 16, 8, 5
 SESSIONS, CONNECTIONS = 200, 8
 PAGE = "/ballast?bytes=10240"
+IDLE_PAIRS, IDLE_SECONDS, ROWS = 3, 30, 100_000
 IN_MEMORY = (
     "org.springframework.boot.session.data.redis.autoconfigure.SessionDataRedisAutoConfiguration"
 )
@@ -40,8 +42,8 @@ def _pin(process: int) -> None:
 
 
 @contextmanager
-def _app(variables: Mapping[str, str]) -> Iterator[Callable[[], float]]:
-    """Start the app; provide a function that measures its responses per processor second."""
+def _started(variables: Mapping[str, str]) -> Iterator[tuple[int, str]]:
+    """Start the app; provide its process and its address."""
     command = ["java", "-XX:TieredStopAtLevel=1", "-jar", str(counter_jar("4")), "--server.port=0"]
     command += ["--server.address=127.0.0.1", f"--spring.autoconfigure.exclude={IN_MEMORY}"]
     environment = {**os.environ, **variables}
@@ -50,39 +52,64 @@ def _app(variables: Mapping[str, str]) -> Iterator[Callable[[], float]]:
             lines = (re.search(r"started on port (\d+)", line) for line in app.stdout or ())
             if not (started := next(filter(None, lines), None)):
                 raise MeasurementError(f"The app did not start: {' '.join(command)}")
-            users = [User(f"127.0.0.1:{started[1]}").log_in() for _ in range(SESSIONS)]
-            for user in users:
-                user.ask("GET", PAGE)
-            url, cookie = f"http://{users[0].address}{PAGE}", users[0].cookie
-            load(url, cookie, CONNECTIONS, WARM_UP_SECONDS)
-            _pin(app.pid)
-
-            def measure() -> float:
-                before = _processor_seconds(app.pid)
-                loaded = load(url, cookie, CONNECTIONS, SECONDS)
-                return loaded.answers / (_processor_seconds(app.pid) - before)
-
-            yield measure
+            if "SLOT_REPORT" in variables and not os.path.exists(variables["SLOT_REPORT"]):
+                raise MeasurementError("The app has not loaded the library.")
+            yield app.pid, f"127.0.0.1:{started[1]}"
         finally:
             app.kill()
 
 
+@contextmanager
+def _app(variables: Mapping[str, str]) -> Iterator[Callable[[], float]]:
+    """Start the app; provide a function that measures its responses per processor second."""
+    with _started(variables) as (process, address):
+        users = [User(address).log_in() for _ in range(SESSIONS)]
+        for user in users:
+            user.ask("GET", PAGE)
+        url, cookie = f"http://{address}{PAGE}", users[0].cookie
+        load(url, cookie, CONNECTIONS, WARM_UP_SECONDS)
+        _pin(process)
+
+        def measure() -> float:
+            before = _processor_seconds(process)
+            loaded = load(url, cookie, CONNECTIONS, SECONDS)
+            return loaded.answers / (_processor_seconds(process) - before)
+
+        yield measure
+
+
+def _slot(folder: str) -> dict[str, str]:
+    return {
+        "JDK_JAVA_OPTIONS": f"-javaagent:{COMMITTED}/loader.jar",
+        "SLOT_ID": "0123456789",
+        "SLOT_REPORT": f"{folder}/report",
+        "SLOT_HANDOVER": f"{folder}/order",
+        "SLOT_SHARED": folder,
+        "SLOT_RUNTIME": folder,
+        "SERVER_SERVLET_SESSION_STOREDIR": folder,
+    }
+
+
+def _idle_percent(variables: Mapping[str, str]) -> float:
+    """Return how much of a core the whole JVM uses, with one large session and no request."""
+    with _started(variables) as (process, address):
+        User(address).log_in().ask("GET", f"/rows?count={ROWS}")
+        time.sleep(WARM_UP_SECONDS)
+        before = _processor_seconds(process)
+        time.sleep(IDLE_SECONDS)
+        return 100 * (_processor_seconds(process) - before) / IDLE_SECONDS
+
+
+def _idle_pair() -> Round:
+    with TemporaryDirectory() as folder, ThreadPoolExecutor() as pool:
+        return Round(*pool.map(_idle_percent, (_slot(folder), {})))
+
+
 def _pair(is_library_first: bool) -> Round:
     with TemporaryDirectory() as folder:
-        slot = {
-            "JDK_JAVA_OPTIONS": f"-javaagent:{COMMITTED}/loader.jar",
-            "SLOT_ID": "0123456789",
-            "SLOT_REPORT": f"{folder}/report",
-            "SLOT_HANDOVER": f"{folder}/order",
-            "SLOT_SHARED": folder,
-            "SLOT_RUNTIME": folder,
-            "SERVER_SERVLET_SESSION_STOREDIR": folder,
-        }
         order = 1 if is_library_first else -1
-        first, second = (_app(slot), _app({}))[::order]
+        first, second = (_app(_slot(folder)), _app({}))[::order]
         with first as one, second as other, ThreadPoolExecutor() as pool:
-            if not os.path.exists(slot["SLOT_REPORT"]):
-                raise MeasurementError("The app has not loaded the library.")
             # At the same time: the machine's speed changes by more than the library costs.
             return Round(*list(pool.map(call, (one, other)))[::order])
 
@@ -92,4 +119,8 @@ def library_figures(phases: Phases) -> list[Figure]:
     turns = cycle((True, False))
     rounds = repeat(phases, "Compare two JVMs", PAIRS, lambda: _pair(next(turns)))
     aim = Aim(0.98, "ratio", at_least=True)
-    return [Figure("Responses with the library", "answers/s", "without it", rounds, aim)]
+    idle = repeat(phases, "Compare two idle JVMs", IDLE_PAIRS, _idle_pair)
+    return [
+        Figure("Responses with the library", "answers/s", "without it", rounds, aim),
+        Figure("Idle JVM with the library", "% of a core", "without it", idle, Aim(0.5, "value")),
+    ]

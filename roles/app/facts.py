@@ -1,7 +1,7 @@
 """Facts about the app on a host."""
 
-from dataclasses import dataclass
-from typing import cast
+from dataclasses import dataclass, replace
+from typing import Self, cast
 
 from roles.agent.slots.names import SLOTS, State
 from roles.engine.facts import Found, all_of, by_name, fact, facts, flag, number, read_facts, text
@@ -56,6 +56,9 @@ class SlotFacts:
     # The sessions in its memory, and those that a restart would end; None if that is unknown.
     sessions: int | None = number()
     unsaveable: int | None = number()
+    # The JVM tells `unsaveable` only when asked. Sessions may be too busy or large to be checked.
+    needs_inspection: bool = flag()
+    unchecked: int = number(0)
     # It drains, and only test visitors have a session there.
     is_vacant: bool = flag()
     # Its JVM can take part in a handover, or else may know why not.
@@ -73,6 +76,22 @@ def _slots(found: Found) -> tuple[SlotFacts, ...]:
         return read_facts(SlotFacts, {**own, "name": [name]})
 
     return tuple(map(read, SLOTS))
+
+
+def _inspected(slot: SlotFacts, result: SlotFacts) -> SlotFacts:
+    if not slot.needs_inspection:
+        return slot
+    if result.unsaveable is None:
+        # There was no answer. A restart would still save what it can.
+        result = replace(slot, unsaveable=0, unchecked=slot.sessions or 0)
+    return replace(
+        slot,
+        needs_inspection=False,
+        unsaveable=result.unsaveable,
+        unchecked=result.unchecked,
+        can_share=slot.can_share and not result.reason_to_stay,
+        reason_to_stay=result.reason_to_stay,
+    )
 
 
 @dataclass(frozen=True)
@@ -148,6 +167,10 @@ class AppFacts(SystemFacts):
     def slot(self, state: State) -> SlotFacts:
         """Return the active or the draining slot; an empty one if there is none."""
         return next((each for each in self.slots if each.state == state), SlotFacts())
+
+    def with_inspection(self, found: Found) -> Self:
+        """Return the facts with the output of the query inspect_slots."""
+        return replace(self, slots=tuple(map(_inspected, self.slots, _slots(found))))
 
     def is_intact(self, slot: SlotFacts) -> bool:
         """Return whether a slot runs from the files that passed its health checks."""

@@ -75,7 +75,8 @@ def _cost(cluster: Cluster, facts: HostFacts, role: str) -> str | None:
     if role == "app" and (in_memory or len(cluster.app) == 1):
         wait = f"its requests wait, and get 503 after {cluster.settings.readiness_timeout} s"
         lost = [slot.sessions if slot.unsaveable is None else slot.unsaveable for slot in in_memory]
-        count = "an unknown number" if None in lost else sum(filter(None, lost))
+        is_unknown = None in lost or any(slot.unchecked for slot in in_memory)
+        count = "an unknown number" if is_unknown else sum(filter(None, lost))
         return f"{wait}; sessions that can't be saved: {count}"
     return None
 

@@ -37,6 +37,7 @@ def _plan(run: Run) -> dict[Member, Updates]:
     finding = {each: Once(partial(find_updates, run, each)) for each in run.members}
     updates = {each: job.get() for each, job in finding.items()}
     refuse_unhealthy(run, [each for each in run.members if not updates[each].unfinished])
+    run.inspect_sessions(each for each in cluster.app if updates[each].interrupts("app"))
     all_facts = {each: run.facts(each) for each in run.members}
     order, lines = patch_order(cluster, all_facts, updates), list[str]()
     for each in order:

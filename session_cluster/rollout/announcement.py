@@ -76,7 +76,16 @@ def _visitors(settings: Settings, plan: Plan) -> Iterator[str]:
         )
     if unsaved := [slot for slot in draining if slot.unsaveable != 0]:
         yield f"Sessions on {listed(unsaved)} can't be saved and keep their release to the end."
-    yield f"Sessions that end: {_lost_sessions(plan)}." if plan.losses else "0 sessions lost."
+    unchecked = {str(slot): slot.unchecked for slot in plan.held if slot.unchecked}
+    for where, count in unchecked.items():
+        yield (
+            f"{count} of the sessions on {where} were too busy or too large to inspect. The "
+            "restart drops their attributes that can't be serialized."
+        )
+    if plan.losses:
+        yield f"Sessions that end: {_lost_sessions(plan)}."
+    elif not unchecked:
+        yield "0 sessions lost."
 
 
 @dataclass(frozen=True)

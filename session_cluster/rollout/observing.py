@@ -1,6 +1,6 @@
 """Turns the hosts' facts into the planner's view of the site."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from time import time
 
@@ -38,6 +38,7 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         is_suspended=found.is_suspended,
         sessions=0 if is_starting else found.sessions,
         unsaveable=0 if found.store == "clustered" else found.unsaveable,
+        unchecked=found.unchecked,
         families=families_of(found.families.split(",")),
         is_vacant=found.is_vacant,
         can_share=found.can_share,
@@ -54,6 +55,7 @@ class Observer:
     cluster: Cluster
     facts: FactsOf
     refresh: Callable[[Member], None]
+    inspect_sessions: Callable[[Iterable[Member]], None]
     decision: Decision
     purpose: Purpose
     old_site: Callable[[], OldSite]
@@ -62,6 +64,9 @@ class Observer:
     def read_again(self) -> None:
         """Read the hosts that a rollout changes; one that can't be read keeps its last facts."""
         Group().map(self.refresh, {*self.cluster.app, *self.cluster.lb})
+
+    def inspect(self, servers: Iterable[str]) -> None:
+        self.inspect_sessions(map(self.cluster.member, servers))
 
     def learn(self, obstacles: Mapping[str, str]) -> bool:
         """Replace the expected obstacles by these; return False if `restarts` leaves no choice."""

@@ -46,6 +46,11 @@ class Runner:
         self.lbs.read()
         self.servers.restarted.clear()
         plan = plan_rollout(self.site, self.goal)
+        # An inspection runs the app's code, so a server with nothing to do gets none.
+        if plan.changed_servers:
+            self.observer.inspect(plan.changed_servers)
+            self.site = self.observer.site()
+            plan = plan_rollout(self.site, self.goal)
         if self._is_breaking and self.old_site.is_adopted and self.old_site.backends:
             plan.refusal = OLD_APP_HAS_VISITORS
         return plan

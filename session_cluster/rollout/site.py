@@ -33,6 +33,7 @@ class Slot:
     is_suspended: bool = False
     sessions: int | None = 0
     unsaveable: int | None = 0
+    unchecked: int = 0
     families: tuple[str, ...] = ()
     is_vacant: bool = False
     can_share: bool = False
@@ -136,6 +137,13 @@ class Plan:
         """The plan without its numbers of sessions, which change all the time."""
         methods = {(slot.server, name) for name, slots in self.methods.items() for slot in slots}
         return methods, set(map(str, self.held)), set(self.losses)
+
+    @property
+    def changed_servers(self) -> set[str]:
+        changing = (
+            step for step in self.steps if step.action not in ("probe", "check", "recheck", "watch")
+        )
+        return {slot.server for step in changing for slot in step.slots}
 
     @property
     def standby(self) -> list[Slot]:

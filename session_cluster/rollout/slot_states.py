@@ -103,7 +103,7 @@ class SlotStates:
         digest = sha256(seed.encode()).hexdigest()
         ids = ((family + digest[start:])[:ID_LENGTH] for start in range(ID_LENGTH))
         identity = next(each for each in ids if each != other.id)
-        return replace(new, id=identity, families=(), sessions=0, unsaveable=0)
+        return replace(new, id=identity, families=(), sessions=0, unsaveable=0, unchecked=0)
 
     def runs_as(self, new: Slot) -> bool:
         old = self.slots[str(new)]
@@ -115,7 +115,7 @@ class SlotStates:
 
     def _cost(self, old: Slot, new: Slot) -> float:
         """Return the sessions that a restart ends; more may begin until then."""
-        is_saved = old.store == new.store and old.unsaveable is not None
+        is_saved = old.store == new.store and old.unsaveable is not None and not old.unchecked
         if old not in self.in_use(old.server) or (is_saved and not old.loss(new.store)):
             return 0
         loss = self.site.sessions_in_redis if old.store == "clustered" else old.loss(new.store)

@@ -70,7 +70,9 @@ def announcer_of(run: Run) -> Announcer:
 
 def observer_of(run: Run, purpose: Purpose) -> Observer:
     old_site = partial(_old_site, run)
-    return Observer(run.cluster, run.facts, run.refresh, run.decision, purpose, old_site)
+    return Observer(
+        run.cluster, run.facts, run.refresh, run.inspect_sessions, run.decision, purpose, old_site
+    )
 
 
 def router_of(run: Run, is_recovery: bool = False) -> Router:

@@ -1,5 +1,6 @@
 """The hosts of an inventory with their facts, which are read at the same time, once per stage."""
 
+from collections.abc import Iterable
 from functools import cache
 
 from gevent import Greenlet, spawn
@@ -7,6 +8,7 @@ from pyinfra.api import Inventory
 from pyinfra.api.state import StateStage
 
 from roles.engine.errors import RefusedError
+from roles.engine.facts import facts_in
 from roles.engine.member import InventoryHost, Member
 from roles.engine.pyinfra_internals import are_readers_replaced
 from roles.engine.steps.run import Hosts
@@ -14,7 +16,7 @@ from roles.system.preflight import not_root
 from session_cluster.cluster.cluster import Cluster, build_cluster
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.cluster.paths import Paths
-from session_cluster.run.gathering import fact_variables, gather_facts
+from session_cluster.run.gathering import FACTS_TIMEOUT, fact_variables, gather_facts
 
 
 def inventory_hosts(inventory: Inventory) -> list[InventoryHost]:
@@ -83,6 +85,17 @@ class ClusterHosts(Hosts):
         job = spawn(self._try_to_read, member)
         if isinstance(job.get(), HostFacts):
             self._facts.setdefault(self.stage, {})[member.name] = job
+
+    def inspect_sessions(self, servers: Iterable[Member]) -> None:
+        """Add to the facts of app servers whether their sessions in memory can move."""
+        for server in servers:
+            facts = self.facts(server)
+            if any(slot.needs_inspection for slot in facts.slots):
+                self._facts[self.stage][server.name] = spawn(self._inspect, server, facts)
+
+    def _inspect(self, server: Member, facts: HostFacts) -> HostFacts:
+        result = self.ask(server, "inspect_slots", timeout=FACTS_TIMEOUT)
+        return facts.with_inspection(facts_in(result.lines))
 
     def used_redis(self) -> set[str]:
         """Return the addresses at which app servers without Sentinel keep their sessions."""

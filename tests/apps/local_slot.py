@@ -57,6 +57,15 @@ class LocalSlot:
         ):
             yield client
 
+    def inspect(self):
+        """Ask for an inspection, and return the lines of its result."""
+        question, answer = Path(f"{self.folder}.inspect"), self.folder / "inspection"
+        answer.unlink(missing_ok=True)
+        question.write_text("1")
+        text = retry(stop=stop_after_delay(30), wait=wait_fixed(0.2))(answer.read_text)()
+        question.unlink()
+        return text.splitlines()[1:]
+
     def hand_over(self):
         """Give the saved sessions to the next start, as a rollout does."""
         (self.sessions / "SESSIONS.ser").rename(self.sessions / "next.ser")

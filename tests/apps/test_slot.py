@@ -41,8 +41,8 @@ def app(folder, boot, properties=""):
     return jar
 
 
-def counts(loaded, live, unsaveable):
-    return f"loaded {loaded}", f"live {live}", "expired 0", f"unsaveable {unsaveable}"
+def counts(loaded, live):
+    return f"loaded {loaded}", f"live {live}", "expired 0", "saves 1"
 
 
 @pytest.mark.parametrize("boot", ["2.7", "3.1", "3.5", "4"])
@@ -53,11 +53,13 @@ def test_session_of_a_jar_goes_on_in_a_war(slot, tmp_path, boot):
         assert client.get("/extra").text == DEFAULT_BEANS
         session = client.cookies["JSESSIONID"]
         assert session.endswith(f".{SLOT_ID}")
-        slot.await_report(*counts(loaded=0, live=1, unsaveable=1))
+        slot.await_report(*counts(loaded=0, live=1))
+        assert slot.inspect()[:2] == ["unsaveable 1", "unchecked 0"]
     assert slot.count == ["saved 1", "damaged 1"]
     slot.hand_over()
     with slot.running(war, must_load=1) as client:
-        slot.await_report(*counts(loaded=1, live=1, unsaveable=0))
+        slot.await_report(*counts(loaded=1, live=1))
+        assert slot.inspect() == ["unsaveable 0", "unchecked 0"]
         assert client.get("/extra").text == DEFAULT_BEANS
         assert client.cookies["JSESSIONID"] == session
     assert "session-cluster: cannot" not in slot.log
@@ -86,7 +88,7 @@ def test_actuators_own_port_is_no_second_web_server(slot, tmp_path):
     with slot.running(app(tmp_path, "4"), app_java_opts="-Dmanagement.server.port=0") as client:
         slot.await_line("Started Mirror")
         client.post("/", data={"text": "my cart"})
-        slot.await_report(*counts(loaded=0, live=1, unsaveable=0))
+        slot.await_report(*counts(loaded=0, live=1))
     assert slot.log.count("Tomcat started on port") == 2
     assert slot.count == ["saved 1", "damaged 0"]
 

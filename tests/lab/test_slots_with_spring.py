@@ -64,3 +64,18 @@ def test_app_with_a_log_file_runs_twice_only_for_sessions_that_cannot_be_loaded(
     with regulars(sticky, *app):
         output = sticky.deploy_well(*app, new).output
     assert "would share the log file" in output and "drains its sessions instead" in output
+
+
+@pytest.mark.one_server
+def test_only_a_run_that_would_move_sessions_inspects_them(settled):
+    app = faults_with("unsaveable")
+    sticky = settled.after_a_deploy(*app)
+    answers = f"find /run/session-cluster-{APP}@* -name inspection"
+    sticky.run("app1", f"{answers} -delete")
+    with regulars(sticky, *app):
+        sticky.deploy_well(*app, script="status.py")
+        sticky.deploy_well(*app)
+        assert not sticky.run("app1", answers)
+        output = sticky.deploy_well(*app, "release_label=next").output
+    assert re.search(r"drains, because the class \S+ cannot be serialized", output), output
+    assert sticky.run("app1", answers)

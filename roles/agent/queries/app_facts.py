@@ -104,6 +104,7 @@ def _running(machine: Machine, slot: Slot, asked: Asked, process: int, is_fresh:
         "fingerprint": app_fingerprint(environment, properties, unit, release),
         "sessions": counts.real,
         "unsaveable": counts.unsaveable,
+        "needs_inspection": counts.needs_inspection,
         "is_vacant": is_vacant(machine, slot, counts),
         "can_share": counts.can_share,
         "reason_to_stay": counts.reason_to_stay,

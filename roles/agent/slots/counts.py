@@ -21,7 +21,7 @@ HANDOVER_VERSION = 1
 
 
 class Counts(NamedTuple):
-    """Numbers of sessions; None is unknown. `unsaveable` is None if none can be saved."""
+    """Numbers of sessions; None is unknown. `unsaveable` is also None if saving is off."""
 
     loaded: int | None = None
     live: int | None = None
@@ -34,6 +34,10 @@ class Counts(NamedTuple):
     can_share: bool = False
     reason_to_stay: str = ""
     tests: int = 0
+    # It saves its sessions, but only an inspection tells how many would fail (inspection.py).
+    needs_inspection: bool = False
+    # The sessions that were too busy or too large for the inspection.
+    unchecked: int = 0
 
     @property
     def real(self) -> int | None:
@@ -59,6 +63,7 @@ def count_sessions(machine: Machine, slot: Slot) -> Counts:
         can_share=found("handover") == HANDOVER_VERSION,
         reason_to_stay=reason_in(report),
         tests=found("tests", 0),
+        needs_inspection=found("saves") == 1,
     )
 
 

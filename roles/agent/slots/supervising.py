@@ -8,6 +8,7 @@ from roles.agent.limits import EARLIEST_RESTART, LATEST_RESTART, LEAST_MB, NO_ST
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import changes, handover
 from roles.agent.slots.counts import Counts, count_sessions
+from roles.agent.slots.inspection import inspect_sessions
 from roles.agent.slots.installing import install_slot
 from roles.agent.slots.readiness import Checks, await_readiness
 from roles.agent.slots.saved_sessions import outcome, saved_count
@@ -73,20 +74,20 @@ class Supervisor(NamedTuple):
         elif EARLIEST_RESTART <= late <= LATEST_RESTART and not slot.record.is_past:
             # A later run has planned with the slot as it is, and may be leaving the active release.
             if not has_run or is_alive(machine, slot.layout.lock_file, slot.record.drained_by):
-                self._move_to_active_revision(slot, counts)
+                self._move_to_active_revision(slot)
         # A run may want the slot back.
         elif abs(late) > NO_STOP_SECONDS and not has_run and has_no_session(counts, is_idle):
             self._stop(slot, "has no sessions left, and stops")
 
-    def _move_to_active_revision(self, slot: Slot, counts: Counts) -> None:
+    def _move_to_active_revision(self, slot: Slot) -> None:
         """Restart a slot at the end of `linger`, while the load balancers hold its requests."""
         machine, files = self.machine, self.machine.files
         slot = with_record(files, slot, slot.record._replace(is_past=True))
         newer = read_other(files, slot).record.revision
         if newer == slot.record.revision:
             return
-        if slot.record.store == "sticky" and counts.unsaveable != 0:
-            machine.say(f"{slot.name} keeps its release, because its sessions can't be saved")
+        if slot.record.store == "sticky" and (reason := self._reason_against_restart(slot)):
+            machine.say(f"{slot.name} keeps its release, because {reason}")
             return
         folder = slot.path(".next")
         changes.suspend(machine, slot, "supervisor")
@@ -103,6 +104,15 @@ class Supervisor(NamedTuple):
         changes.set_oom_score(machine, slot, changes.FIRST_TO_END)
         machine.say(f"{slot.name} continues with {newer}")
         self._note_outcome(slot)
+
+    def _reason_against_restart(self, slot: Slot) -> str:
+        counts = inspect_sessions(self.machine, slot)
+        if counts.unsaveable != 0:
+            return "its sessions can't be saved"
+        is_too_late = int(self.machine.clock.now()) - slot.record.until > LATEST_RESTART
+        if counts.unchecked or is_too_late:
+            return "its sessions could not be inspected in time"
+        return ""
 
     def _revert(self, slot: Slot, reason: str) -> None:
         self.machine.say(f"{slot.name} returns to its checked revision: {reason}")

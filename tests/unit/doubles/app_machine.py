@@ -34,7 +34,13 @@ class SteppingClock(Clock):
     """Time passes only in `sleep`, in whole seconds. Then the `listeners` get their turn."""
 
     def __init__(self, now=1_800_000_000):
-        self._now, self.listeners = now, []
+        self._now, self.listeners, self.before_waiting = now, [], []
+
+    def wait_for(self, condition, seconds):
+        """What takes much less than a second happens without a step."""
+        for listener in self.before_waiting:
+            listener()
+        return super().wait_for(condition, seconds)
 
     def now(self):
         return self._now
@@ -141,6 +147,11 @@ class AppMachine:
         self._is_supervising = False
         self.files.make_folder(self.layout.releases)
         self._interruption = None
+        clock.before_waiting.append(self._answer_questions)
+
+    def _answer_questions(self):
+        for jvm in self.systemd.jvms():
+            jvm.answer_question()
 
     def renew_lock(self, run):
         self.files.remove(self.layout.lock_file)
@@ -187,6 +198,12 @@ class AppMachine:
     def facts(self):
         assert self._call("queries.app_facts", {})
         return read_facts(AppFacts, facts_in(self.said))
+
+    def inspected_facts(self):
+        facts, said = self.facts(), []
+        machine = self.machine._replace(files=self.files, say=said.append)
+        assert call("queries.inspect_slots", machine, self._variables) == 0
+        return facts.with_inspection(facts_in(said))
 
     def reboot(self):
         """Lose the power, and start again."""

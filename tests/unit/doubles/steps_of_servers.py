@@ -69,6 +69,7 @@ def start_a_slot(hosts: AnsweringHosts) -> None:
         (command,) = step._inner(run, server)
         command.function(run.inventory.state, run.host(server), *command.args)
     slot_actions_of(run, "deploy").act("start", Slot(server.name, "blue"))
+    run.ask(server, "inspect_slots")
     run.ask(server, "connections", {"endpoints": ""})
 
 

@@ -4,6 +4,7 @@ import json
 from typing import NamedTuple
 
 START_SECONDS = 2
+UNSERIALIZABLE = "stays the class shop.Cart cannot be serialized\n"
 UNLOADABLE = "java.lang.IllegalStateException: This release cannot load the saved sessions"
 
 
@@ -29,6 +30,7 @@ class App(NamedTuple):
     is_of_earlier_kit: bool = False
     # Its state outside the sessions would not move.
     keeps_tokens: bool = False
+    answers_questions: bool = True
 
 
 def sessions_in(files, path):
@@ -47,7 +49,7 @@ class Jvm:
         self.id = self._variables.get("SLOT_ID", "")
         self._folder = self._variables.get("SERVER_SERVLET_SESSION_STOREDIR")
         self.sessions, self._loaded, self._expired = set(), 0, 0
-        self.listens, self.oom_score = False, 0
+        self.listens, self.oom_score, self.inspections = False, 0, 0
         self.test_sessions, self._answered, self._shared = 0, [], None
 
     def finish_start(self, is_port_free):
@@ -97,6 +99,7 @@ class Jvm:
         stored = sessions_in(self._files, path)
         if phase == "copy":
             self._files.write(path, json.dumps(list(stored | self.sessions)))
+            answer = UNSERIALIZABLE if self._unsaveable() else ""
         elif phase == "rehearse":
             if receiver == self.id and stored - self.sessions and not self.app.loads_sessions:
                 answer = "stays the release cannot load the class shop.Cart\n"
@@ -110,6 +113,14 @@ class Jvm:
             self._answered = order
             answers = f"{self._variables['SLOT_REPORT']}.handover"
             self._files.write(answers, f"{phase} {name}\n{answer}")
+
+    def answer_question(self):
+        folder = self._variables.get("SLOT_RUNTIME")
+        if (question := self._files.line(f"{folder}.inspect")) and self.app.answers_questions:
+            self.inspections += 1
+            count = len(self._unsaveable())
+            result = f"unsaveable {count}\nunchecked 0\n{UNSERIALIZABLE if count else ''}"
+            self._files.write(f"{folder}/inspection", f"{question}\n{result}")
 
     def tick(self):
         self.follow_handover()
@@ -147,8 +158,8 @@ class Jvm:
             saves = str(app.saves_sessions).lower()
             report = f"{self._loaded} {live} {self._expired} {unsaveable} {saves}\n"
         elif app.saves_sessions:
-            report += f"unsaveable {unsaveable}\nvisitors {len(self.sessions)}\n"
-            report += "stays of its state\n" if unsaveable or app.keeps_tokens else "handover 1\n"
+            report += f"saves 1\nvisitors {len(self.sessions)}\n"
+            report += "stays of its state\n" if app.keeps_tokens else "handover 1\n"
         if path := self._variables.get("SLOT_REPORT"):
             self._files.remove(path)
             self._files.write(path, report)

@@ -189,3 +189,21 @@ def test_slot_is_not_restarted_behind_the_back_of_a_later_run(run, release):
     server.clock.listeners.insert(0, lambda: server.renew_lock(run))
     server.wait(2 * LINGER)
     assert server.jvm("blue").release == release
+
+
+def test_sessions_are_inspected_only_for_the_restart_at_the_end_of_linger():
+    server = draining()
+    old, active = server.jvm("blue"), server.jvm("green")
+    server.facts()
+    server.wait(LINGER)
+    assert old.inspections == 0
+    server.wait(LINGER)
+    assert (old.inspections, active.inspections) == (1, 0)
+
+
+def test_sessions_of_a_jvm_that_does_not_answer_count_as_unchecked():
+    server = draining(App(answers_questions=False))
+    assert server.inspected_facts().slot("draining").unchecked == 2
+    server.wait(2 * LINGER)
+    assert server.jvm("blue").release == "old"
+    assert "could not be inspected in time" in server.journal[0]

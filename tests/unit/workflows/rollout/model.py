@@ -41,7 +41,7 @@ class Model(RunningSite):
 
     def site(self):
         now, servers = self.clock.now(), []
-        self.facts = {name: self.hosts[name].facts() for name in self.inventory}
+        self.facts = {name: self.hosts[name].inspected_facts() for name in self.inventory}
         for name, facts in self.facts.items():
             slots = tuple(slot_of(name, facts, each, each.revision, now) for each in facts.slots)
             servers.append(Server(name, name, slots, **self.objections.get(name, {})))

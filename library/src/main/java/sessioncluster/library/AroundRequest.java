@@ -1,5 +1,6 @@
 package sessioncluster.library;
 
+import java.io.IOException;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.apache.catalina.connector.Request;
@@ -10,18 +11,21 @@ import org.apache.catalina.valves.ValveBase;
 final class AroundRequest extends ValveBase {
 
     private final Visitors visitors;
+    private final OpenRequests requests;
     private final Supplier<SharedSessions> shared;
     private final BiConsumer<Request, Response> observer;
 
-    AroundRequest(Visitors visitors, Supplier<SharedSessions> shared, BiConsumer<Request, Response> observer) {
+    AroundRequest(Slot slot, Supplier<SharedSessions> shared, BiConsumer<Request, Response> observer) {
         super(true);
-        this.visitors = visitors;
+        visitors = slot.visitors;
+        requests = slot.requests;
         this.shared = shared;
         this.observer = observer;
     }
 
     @Override
-    public void invoke(Request request, Response response) {
+    public void invoke(Request request, Response response) throws IOException {
+        Runnable leave = requests.begin(request);
         String id = request.getRequestedSessionId();
         SharedRequest begun = inHandover(request, id);
         visitors.openRequests.increment();
@@ -38,6 +42,7 @@ final class AroundRequest extends ValveBase {
                 Tasks.attempt("share a request's session", ending::end);
             }
             visitors.openRequests.decrement();
+            leave.run();
         }
         Tasks.attempt("look at a request", () -> observer.accept(request, response));
     }

@@ -16,8 +16,7 @@ final class EventStreams {
 
     static final String TASK = "end idle event streams";
     static final Duration IDLE = Duration.ofSeconds(3);
-
-    private static final String EVENTS = "text/event-stream";
+    static final String EVENTS = "text/event-stream";
 
     // Tomcat reuses requests and responses, but not these keys.
     private final Map<AsyncContextImpl, Open> open = new ConcurrentHashMap<>();

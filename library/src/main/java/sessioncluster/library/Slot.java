@@ -11,6 +11,7 @@ final class Slot {
     final Report report;
     final Description description;
     final Visitors visitors = new Visitors();
+    final OpenRequests requests = new OpenRequests();
     final Logins logins = new Logins();
     final Examination examination = new Examination();
     // State outside the sessions, which would stay behind in a handover.
@@ -22,13 +23,17 @@ final class Slot {
     Slot(Map<String, String> variables) {
         this.variables = variables;
         report = new Report(variable("SLOT_REPORT").map(Path::of));
-        description = new Description(variable("SLOT_RUNTIME").map(folder -> Path.of(folder, "app")));
-        variable("SLOT_RUNTIME").ifPresent(folder -> examination.start(Path.of(folder + ".suspect"), Path.of(folder, "threads")));
+        description = new Description(runtimeFolder().map(folder -> folder.resolve("app")));
+        runtimeFolder().ifPresent(folder -> examination.start(Path.of(folder + ".suspect"), folder.resolve("threads")));
     }
 
     /** Ends each session ID, so that nginx finds the slot. */
     Optional<String> id() {
         return variable("SLOT_ID");
+    }
+
+    Optional<Path> runtimeFolder() {
+        return variable("SLOT_RUNTIME").map(Path::of);
     }
 
     Optional<Path> sessionFolder() {

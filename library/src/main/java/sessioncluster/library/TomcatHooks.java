@@ -1,6 +1,7 @@
 package sessioncluster.library;
 
 import java.io.IOException;
+import java.util.Optional;
 import org.apache.catalina.Container;
 import org.apache.catalina.Context;
 import org.apache.catalina.Lifecycle;
@@ -63,7 +64,7 @@ final class TomcatHooks implements LifecycleListener {
     private void watchRequests(Context context) {
         OtherCookies cookies = new OtherCookies(context);
         // The host's pipeline also includes error pages and the app's request listeners.
-        context.getParent().getPipeline().addValve(new AroundRequest(slot.visitors, this::shared, (request, response) -> {
+        context.getParent().getPipeline().addValve(new AroundRequest(slot, this::shared, (request, response) -> {
             slot.visitors.noteIfTest(request);
             if (request.isAsync()) {
                 streams.add(request, response);
@@ -104,25 +105,28 @@ final class TomcatHooks implements LifecycleListener {
         slot.logins.registerAllOf(manager);
         // A session may have timed out during the restart.
         loaded = manager.getActiveSessions() + manager.getExpiredSessions();
-        SessionCounts counts = new SessionCounts(manager, slot.visitors, loaded, saves);
-        slot.report.show(() -> counts.lines().map(lines -> lines + testLine() + handoverLines(manager, counts)));
-        Tasks.everySecond("try to serialize sessions", () -> {
-            // It would end sessions that are in use in the other JVM.
-            if (shared() == null) {
-                counts.inspect();
-            }
-        });
+        if (saves && slot.runtimeFolder().isPresent()) {
+            new Inspector(manager, slot, slot.runtimeFolder().get()).start();
+        }
+        slot.report.show(() -> reportLines(manager, saves));
+    }
+
+    /** Only Tomcat's counters. There are none once it stops, because it then ends the sessions that it has saved. */
+    private Optional<String> reportLines(StandardManager manager, boolean saves) {
+        String lines = "loaded " + loaded + "\nlive " + manager.getActiveSessions() + "\nexpired " + manager.getExpiredSessions()
+                + "\n" + (saves ? "saves 1\n" : "") + testLine() + handoverLines(manager);
+        return manager.getState().isAvailable() ? Optional.of(lines) : Optional.empty();
     }
 
     private String testLine() {
         return slot.visitors.tests() == 0 ? "" : "tests " + slot.visitors.tests() + "\n";
     }
 
-    private String handoverLines(Manager manager, SessionCounts counts) {
+    private String handoverLines(Manager manager) {
         if (handover == null) {
             return "";
         }
-        String ability = slot.reasonToStay.or(counts::problem).map(reason -> "stays " + reason).orElse("handover 1");
+        String ability = slot.reasonToStay.map(reason -> "stays " + reason).orElse("handover 1");
         return "visitors " + slot.visitors.count(manager) + "\n" + ability + "\n";
     }
 

@@ -16,13 +16,28 @@ import org.apache.catalina.session.StandardSession;
 /** Serializes attributes without keeping the result. Like Tomcat, one trial writes objects that they share once. */
 final class Trial {
 
-    enum Result { SAVEABLE, CHANGING, UNSAVEABLE }
+    enum Result { SAVEABLE, CHANGING, UNSAVEABLE, GIVEN_UP }
+
+    interface Limit {
+        /** Returns whether the trial may go on, now that it has met this many objects. */
+        boolean allows(long objects);
+    }
 
     private static final int ATTEMPTS = 3;
 
     private final CRC32 checksum = new CRC32();
+    private final Limit limit;
     private ObjectOutputStream stream;
     private String culprit;
+    private boolean hasGivenUp;
+
+    Trial() {
+        this(objects -> true);
+    }
+
+    Trial(Limit limit) {
+        this.limit = limit;
+    }
 
     /** Returns the attributes that Tomcat is meant to save; none if the session has ended. */
     static Map<String, Object> attributesOf(StandardSession session) {
@@ -47,10 +62,10 @@ final class Trial {
             return Result.UNSAVEABLE;
         }
         boolean hasChanged = false;
-        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+        for (int attempt = 0; attempt < ATTEMPTS && !hasGivenUp; attempt++) {
             try {
                 write(value);
-                return Result.SAVEABLE;
+                return hasGivenUp ? Result.GIVEN_UP : Result.SAVEABLE;
             } catch (IOException | RuntimeException | LinkageError | StackOverflowError failure) {
                 // The stream would take what it has begun to write for written.
                 stream = null;
@@ -61,16 +76,15 @@ final class Trial {
                         || failure.getCause() instanceof ConcurrentModificationException;
             }
         }
+        if (hasGivenUp) {
+            return Result.GIVEN_UP;
+        }
         return hasChanged ? Result.CHANGING : Result.UNSAVEABLE;
     }
 
     /** Describes the last value that was unsaveable. */
     String problem() {
-        return cannotSerialize(culprit);
-    }
-
-    static String cannotSerialize(String type) {
-        return "the class " + type + " cannot be serialized";
+        return "the class " + culprit + " cannot be serialized";
     }
 
     long checksum() {
@@ -80,9 +94,27 @@ final class Trial {
     private void write(Object value) throws IOException {
         if (stream == null) {
             checksum.reset();
-            stream = new ObjectOutputStream(new CheckedOutputStream(OutputStream.nullOutputStream(), checksum));
+            stream = new LimitedStream();
         }
         stream.writeObject(value);
         stream.flush();
+    }
+
+    private final class LimitedStream extends ObjectOutputStream {
+        private long objects;
+
+        LimitedStream() throws IOException {
+            super(new CheckedOutputStream(OutputStream.nullOutputStream(), checksum));
+            enableReplaceObject(true);
+        }
+
+        @Override
+        protected Object replaceObject(Object object) throws IOException {
+            if (!limit.allows(++objects)) {
+                hasGivenUp = true;
+                throw new IOException("The trial has reached its limit");
+            }
+            return object;
+        }
     }
 }

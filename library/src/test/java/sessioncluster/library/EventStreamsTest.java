@@ -7,6 +7,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.servlet.AsyncContext;
@@ -77,7 +78,7 @@ class EventStreamsTest {
             request.startAsync().setTimeout(0);
             response.setContentType(type);
         });
-        app.context.getPipeline().addValve(new AroundRequest(new Visitors(), () -> null, (request, response) -> {
+        app.context.getPipeline().addValve(new AroundRequest(new Slot(Map.of()), () -> null, (request, response) -> {
             streams.add(request, response);
             seen.complete(request.getAsyncContext());
         }));

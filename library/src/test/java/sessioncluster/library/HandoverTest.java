@@ -212,7 +212,6 @@ class HandoverTest {
     void aFieldThatCannotBeSerializedIsNamed() throws Exception {
         old.sessionWith(new ArrayList<>(List.of(new Thread())));
         String reason = "stays the class java.lang.Thread cannot be serialized\n";
-        App.await(() -> old.read("report").endsWith(reason));
         assertEquals(reason, slots.order("copy"));
     }
 
@@ -233,7 +232,7 @@ class HandoverTest {
         slots.send(old, "begin", "../none", Visitors.TEST_HEADER).join();
         old.context.getManager().findSession(id).setNew(false);
         slots.send(old, "count", id, Visitors.TEST_HEADER).join();
-        old.awaitReport("loaded 0\nlive 2\nexpired 0\nunsaveable 0\ntests 1\nvisitors 1\nhandover 1\n");
+        old.awaitReport("loaded 0\nlive 2\nexpired 0\nsaves 1\ntests 1\nvisitors 1\nhandover 1\n");
         slots.share();
         assertEquals(1, next.context.getManager().getActiveSessions());
     }

@@ -31,7 +31,7 @@ class SavedSessionsTest {
         try (App app = new App(folder)) {
             app.variables.put("SLOT_MUST_LOAD", "1");
             assertEquals("cart", app.startWithLibrary().session(id).getAttribute("value"));
-            assertEquals("loaded 1\nlive 1\nexpired 0\nunsaveable 0\n", app.read("report"));
+            assertEquals("loaded 1\nlive 1\nexpired 0\nsaves 1\n", app.read("report"));
             assertNothingSaved();
         }
     }

@@ -7,8 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import javax.servlet.http.Cookie;
 import org.apache.catalina.session.StandardManager;
 import org.junit.jupiter.api.Test;
@@ -26,19 +24,7 @@ class TomcatHooksTest {
         try (App app = new App(folder).startWithLibrary()) {
             app.sessionWith("cart");
             app.sessionWith("logout").invalidate();
-            app.sessionWith(new Object());
-            app.sessionWith(new ArrayList<>(List.of(new Object())));
-            app.awaitReport("loaded 0\nlive 3\nexpired 1\nunsaveable 2\n");
-        }
-    }
-
-    @Test
-    void sampleIsScaledUp() throws Exception {
-        try (App app = new App(folder).startWithLibrary()) {
-            for (int made = 0; made < 500; made++) {
-                app.sessionWith(new Object());
-            }
-            app.awaitReport("loaded 0\nlive 500\nexpired 0\nunsaveable 500\n");
+            app.awaitReport("loaded 0\nlive 1\nexpired 1\nsaves 1\n");
         }
     }
 

@@ -6,6 +6,7 @@ import java.io.Serializable;
 import java.security.Principal;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -82,6 +83,14 @@ public class Counter {
             request.setAttribute("ballast", ballast, SCOPE_SESSION);
         }
         return ballast.length;
+    }
+
+    /** Gives the session many small objects, like a search result. */
+    @GetMapping("/rows")
+    int rows(@RequestParam("count") int count, WebRequest request) {
+        Object[] rows = IntStream.range(0, count).mapToObj(row -> new Object[] {row, "row " + row, new Tally()}).toArray();
+        request.setAttribute("rows", rows, SCOPE_SESSION);
+        return rows.length;
     }
 }
 

@@ -1,0 +1,50 @@
+package sessioncluster.library;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.apache.catalina.Manager;
+
+/** Answers each of the kit's questions with one inspection. Without a question, it doesn't look at any session. */
+final class Inspector {
+
+    private static final Duration LOOK = Duration.ofMillis(100);
+
+    private final Manager manager;
+    private final Slot slot;
+    private final Path folder;
+    private String answered;
+
+    Inspector(Manager manager, Slot slot, Path folder) {
+        this.manager = manager;
+        this.slot = slot;
+        this.folder = folder;
+    }
+
+    void start() throws IOException {
+        // It was meant for an earlier JVM.
+        answered = question();
+        slot.requests.trackSessionsOf(manager);
+        Tasks.every(LOOK, "inspect the sessions", this::answer);
+    }
+
+    private void answer() throws IOException {
+        String question = question();
+        if (!question.isEmpty() && !question.equals(answered)) {
+            answered = question;
+            String result = new Inspection(slot, Inspection::freeHeap).of(manager);
+            Report.replace(folder.resolve("inspection"), question + "\n" + result);
+        }
+    }
+
+    private String question() throws IOException {
+        Path file = Path.of(folder + ".inspect");
+        try {
+            return file.toFile().exists() ? Files.readString(file).strip() : "";
+        } catch (NoSuchFileException withdrawn) {
+            return "";
+        }
+    }
+}
