@@ -9,15 +9,20 @@ from roles.agent.limits import OLD_STOP_SECONDS
 from roles.agent.machine.machine import Machine
 
 # Runs in the app's folder, and reads the variables from there, so that no process list shows them.
-LAUNCHER = """import os, shutil, signal
+# They are the user's, and could have LD_PRELOAD: no program may get them while it is root.
+LAUNCHER = """import os, pwd, signal
 for each in signal.SIGPIPE, signal.SIGXFSZ: signal.signal(each, signal.SIG_DFL)
 def read(name): return open(name, "rb").read()
-command, (user, group) = read("cmdline").split(bytes(1))[:-1], read("ids").split()
+command, (user, group) = read("cmdline").split(bytes(1))[:-1], map(int, read("ids").split())
 lines = read("environ").split(bytes(1))
 variables = dict(each.split(b"=", 1) for each in lines if each.find(b"=") > 0)
-os.chdir(read("cwd")[:-1])
-switch = [b"setpriv", b"--reuid=" + user, b"--regid=" + group, b"--init-groups"]
-os.execve(shutil.which("setpriv"), switch + command, variables)
+folder = read("cwd")[:-1]
+os.chdir(folder)
+os.initgroups(pwd.getpwuid(user).pw_name, group)
+os.setgid(group)
+os.setuid(user)
+if os.getcwdb() != folder: os.chdir(folder)
+os.execvpe(command[0], command, variables)
 """
 
 

@@ -1,16 +1,13 @@
 # shellcheck shell=sh
 # Fails unless the app's user can write to all folders. With `creates`, it first makes the missing ones.
 . engine/scripts/parts/common.sh
+. app/scripts/parts/entering.sh
 
 create() { # create FOLDER
-    # The app may have placed the link, to get a folder somewhere else.
-    if [ "$(realpath -m "$1")" != "$1" ]; then
+    if ! create_and_enter "$1" 0750; then
         say "app_folders has $1, which is missing and behind a link: create it for the user $app_name."
         exit 1
     fi
-    mkdir -p "$(dirname "$1")"
-    mkdir -m 0750 "$1"
-    chown -h "$app_name:$app_name" "$1"
 }
 
 # An existing folder may be another program's, so it keeps its owner.

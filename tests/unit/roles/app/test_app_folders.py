@@ -47,15 +47,23 @@ def test_folder_in_a_home_is_mounted_into_an_empty_one():
 @pytest.fixture
 def script(tmp_path):
     """Run the script with fake commands for root's part; a file `closed` denies access."""
-    fakes = {"chown": f'echo "$*" >>{tmp_path}/owned', "setpriv": f"[ ! -e {tmp_path}/closed ]"}
+    fakes = {
+        "chown": f'echo "$* $PWD" >>{tmp_path}/owned',
+        "setpriv": f"[ ! -e {tmp_path}/closed ]",
+    }
     fakes["setpriv"] += ' && shift 3 && exec "$@"'
     for name, text in fakes.items():
         (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
         (tmp_path / name).chmod(0o755)
 
-    def run(folder, creates="yes"):
-        variables = {"app_name": "shop", "folders": str(folder), "creates": creates}
-        text = script_text("app_folders", variables | hold_lock(tmp_path / "state"))
+    def run(folder, creates="yes", name="app_folders"):
+        variables = {
+            "app_name": "shop",
+            "folders": str(folder),
+            "creates": creates,
+            "shares": creates,
+        }
+        text = script_text(name, variables | hold_lock(tmp_path / "state"))
         environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
         return subprocess.run(["sh", "-c", text], env=environment, capture_output=True, text=True)
 
@@ -66,7 +74,7 @@ def test_missing_folder_is_created_for_the_app_but_not_by_a_look(script, tmp_pat
     folder = tmp_path / "srv/uploads"
     assert script(folder, creates="").returncode == 1 and not folder.parent.exists()
     assert script(folder).returncode == script(folder, creates="").returncode == 0
-    assert (tmp_path / "owned").read_text() == f"-h shop:shop {folder}\n"
+    assert (tmp_path / "owned").read_text() == f"shop:shop . {folder}\n"
     assert folder.stat().st_mode & 0o777 == 0o750
 
 
@@ -77,7 +85,10 @@ def test_existing_folder_keeps_its_owner(script, tmp_path):
     assert not (tmp_path / "owned").exists()
 
 
-def test_nothing_is_created_behind_a_link(script, tmp_path):
+@pytest.mark.parametrize("name", ["app_folders", "share_folders"])
+@pytest.mark.parametrize("folder", ["link/new", "link/new/deeper", "dangling", "dangling/deeper"])
+def test_nothing_is_created_behind_a_link(script, tmp_path, name, folder):
     (tmp_path / "link").symlink_to(tmp_path)
-    assert "behind a link" in script(tmp_path / "link/new").stdout
-    assert not (tmp_path / "new").exists()
+    (tmp_path / "dangling").symlink_to(tmp_path / "new")
+    assert "behind a link" in script(tmp_path / folder, name=name).stdout
+    assert not (tmp_path / "new").exists() and not (tmp_path / "owned").exists()
