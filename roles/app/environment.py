@@ -28,7 +28,7 @@ COOKIE = "server.servlet.session.cookie"
 INTERNAL_PROXIES = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES"
 EXCLUDE = "SPRING_AUTOCONFIGURE_EXCLUDE"
 # The kit's properties that must stay hidden.
-SECRET = {"spring.data.redis.password", "spring.data.redis.url"}
+SECRET = {"spring.data.redis.password", "spring.data.redis.url", "java.opts"}
 # Set for several Redis hosts. Operators can't set any property with this prefix.
 SENTINEL = {f"spring.data.redis.sentinel.{name}" for name in ("master", "nodes", "username")}
 

@@ -5,6 +5,7 @@ from collections.abc import Iterable
 from urllib.parse import quote
 
 from roles.app.causes import advice
+from roles.app.passwords import without_url_passwords
 
 LOG_LINES, LINE_LENGTH = 12, 400
 # Spring Boot's analysis of a failed start; an exception, or an error of the JVM itself; and an
@@ -32,6 +33,8 @@ def masked(text: str, secrets: Iterable[str]) -> str:
     lines = {line.strip() for secret in secrets for line in secret.splitlines()}
     for secret in sorted(filter(None, lines), key=len, reverse=True):
         text = text.replace(secret, "***").replace(quote(secret), "***")
+    # The JAR, or the revision of a rollback, may have others than the settings.
+    text = without_url_passwords(text)
     # Logs quote visitors, and a terminal would obey their escape sequences.
     return "".join(c if c.isprintable() or c in "\n\t" else ascii(c)[1:-1] for c in text)
 

@@ -20,6 +20,7 @@ from roles.lb.backends import Backend
 from roles.lb.conflicts import ports_without_default, replaced_files, unused_defaults
 from roles.lb.facts import LbFacts
 from roles.lb.files import lb_files, lb_fingerprint
+from roles.lb.masking import masked_site
 from roles.lb.nginx_features import host_nginx
 from roles.lb.paths import LbPaths
 from roles.lb.settings import LbSettings
@@ -108,7 +109,12 @@ def _texts(run: LbRun, member: Member, routing: Routing) -> dict[str, str | None
 def installed_files(run: LbRun, member: Member, routing: Routing) -> list[InstalledFile]:
     """Return a load balancer's files for a routing, except its worker limits."""
     texts = _texts(run, member, routing)
-    return [InstalledFile(path, text, plain) for path, text in texts.items() if text is not None]
+    own = run.settings.paths.own_site_file
+    return [
+        InstalledFile(path, text, masked_site if path == own else plain)
+        for path, text in texts.items()
+        if text is not None
+    ]
 
 
 def worker_sizes(run: LbRun, member: Member) -> dict[str, str]:

@@ -14,7 +14,7 @@ from session_cluster.check.report import Report
 from session_cluster.check.scratch import scratch_password
 from session_cluster.check.stages import Stages
 from session_cluster.cluster.database_urls import address, database_name, password_in
-from session_cluster.cluster.secrets import app_secrets, journey_secrets, secrets_in_files
+from session_cluster.cluster.secrets import app_secrets, journey_secrets, secrets_in_settings
 from session_cluster.cluster.settings import Settings
 from session_cluster.init.app import description
 
@@ -28,7 +28,7 @@ def check_app(settings: Settings, servers: int, previous: Settings | None) -> Re
     secrets = [*journey_secrets(settings.journey).values()]
     for each in filter(None, (settings, previous)):
         found = app_secrets(each)
-        secrets += [*map(found.__getitem__, each.app_secrets), *secrets_in_files(each)]
+        secrets += [*map(found.__getitem__, each.app_secrets), *secrets_in_settings(each)]
         preflight.refuse_unsafe_start(read_artifact(each.jar), each)
     if url := settings.scratch_database_url:
         secrets += [scratch_password(settings), password_in(url)]

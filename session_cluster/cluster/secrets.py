@@ -3,17 +3,20 @@
 import os
 import re
 from collections.abc import Iterable, Sequence
+from urllib.parse import unquote
 
-from roles.app.own_files import missing_file_error
+from roles.app.own_files import missing_file_error, read_app_files
+from roles.app.passwords import SECRET_NAME, secrets_in_text
 from roles.app.settings import AppSettings
-from roles.app.spring import application_json, owned_property
+from roles.app.spring import application_json, flattened, owned_property
 from roles.engine.errors import RefusedError
 from roles.engine.text_files import is_one_line
 from session_cluster.cluster.journey import Step, variables
 
-SECRET_NAME = re.compile(r"(?i)pass|pwd|secret|token|credential|key$")
 # Masking shorter values, such as "prod" or "1", would make a log unreadable.
 LONG = 8
+# What stands after a name such as "password-policy.enabled", or begins a placeholder.
+NO_SECRET = re.compile(r"(?i)true|false|.{0,3}")
 
 
 def read_secrets(names: Iterable[str], setting: str) -> dict[str, str]:
@@ -52,11 +55,21 @@ def app_secrets(settings: AppSettings) -> dict[str, str]:
     return exported | in_file
 
 
-def secrets_in_files(settings: AppSettings) -> list[str]:
-    """Return the values in app_env_file and app_files that must not be shown in a log."""
-    named = settings.file_properties | settings.env_file_variables
-    return [
-        str(value)
-        for name, value in named.items()
-        if SECRET_NAME.search(name) or (name in settings.env_file_variables and len(value) >= LONG)
+def secrets_in_settings(settings: AppSettings) -> list[str]:
+    """Return the values in the app's settings and files that must not be shown in a log."""
+    in_env_file = settings.env_file_variables
+    private = settings.file_properties | in_env_file
+    secrets = [str(value) for name, value in private.items() if SECRET_NAME.search(name)]
+    secrets += [value for value in in_env_file.values() if len(value) >= LONG]
+    properties = [pair for each in settings.given_properties for pair in flattened(each)]
+    texts = [
+        settings.app_java_opts,
+        *(str(value) for _, value in properties),
+        *(os.environ.get(name, "") for name in settings.app_secrets),
+        *(each.decode(errors="replace") for each in read_app_files(settings.app_files).values()),
     ]
+    likely = [str(value) for name, value in properties if SECRET_NAME.search(name)]
+    likely += [secret for text in texts for secret in secrets_in_text(text)]
+    likely = [each for each in likely if not NO_SECRET.fullmatch(each)]
+    # A driver may log a URL's password after decoding it.
+    return [*secrets, *likely, *map(unquote, likely)]

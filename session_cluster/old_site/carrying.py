@@ -10,9 +10,9 @@ from roles.agent.slots.names import second_port_of
 from roles.app.actuator import PLACES, PORT
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
+from roles.app.passwords import SECRET_NAME
 from roles.app.settings import AppSettings
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical, owned_property
-from session_cluster.cluster.secrets import SECRET_NAME
 from session_cluster.old_site.front import Instance
 from session_cluster.old_site.places import Places, find_places
 from session_cluster.old_site.sessions import (

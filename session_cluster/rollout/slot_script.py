@@ -16,7 +16,7 @@ from roles.engine.scripts import ScriptResult
 from roles.redis.app_environment import redis_place, redis_tls_variables
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.journey import variables as variables_of_journey
-from session_cluster.cluster.secrets import secrets_in_files
+from session_cluster.cluster.secrets import secrets_in_settings
 from session_cluster.migrations.locations import DesiredMigrations
 from session_cluster.migrations.log import LINES
 from session_cluster.rollout.site import Slot
@@ -76,7 +76,7 @@ class SlotScript:
         settings = self.cluster.settings
         names = [*settings.app_secrets, *variables_of_journey(settings.journey)]
         exported = (os.environ.get(name, "") for name in names)
-        return [self.decision.redis_password() or "", *exported, *secrets_in_files(settings)]
+        return [self.decision.redis_password() or "", *exported, *secrets_in_settings(settings)]
 
     def _files(self, action: str, member: Member) -> dict[str, str]:
         if action != "start":

@@ -22,6 +22,7 @@ from roles.redis.settings import supplied_password
 from roles.redis.tls_plan import check_redis_certificate
 from session_cluster.cluster.facts import HostFacts
 from session_cluster.cluster.jar_checks import refuse_packaged_contradictions, version_error
+from session_cluster.cluster.private_files import refuse_served_secrets
 from session_cluster.cluster.secrets import app_secrets, journey_secrets
 from session_cluster.cluster.settings import Settings
 from session_cluster.run.decision import Decision
@@ -65,7 +66,10 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
             self.desired_release = artifact.release(settings.release_label)
             secrets = app_secrets(settings)
             if settings.static_folder:
-                read_static_folder(settings.static_folder)
+                ssh_keys = {host.data.get("ssh_key") or "" for host in inventory}
+                refuse_served_secrets(
+                    settings, read_static_folder(settings.static_folder), ssh_keys
+                )
         if work != "status" and settings.uses_redis:
             supplied_password(settings.redis_password_from, settings.local_secrets)
         self.redis = RedisRun(self, self.cluster.redis_group, self.used_redis, self._sets_up_redis)

@@ -117,7 +117,9 @@ def move_in(hosts: AnsweringHosts, folder: Path) -> None:
     (folder / "site.conf").write_text(
         "server { root $shop_static; location / { proxy_pass http://shop; } }"
     )
-    own = {"nginx_site": folder / "site.conf", "static_folder": folder, "app_name": "shop"}
+    (folder / "dist").mkdir()
+    (folder / "dist/index.html").touch()
+    own = {"nginx_site": folder / "site.conf", "static_folder": folder / "dist", "app_name": "shop"}
     run = hosts.run(app_jar=folder / "site.jar", adopt_folders={"/srv/uploads": ""}, **own)
     run.inventory.state.current_stage = StateStage.Execute
     lb, server = run.cluster.lb[0], run.cluster.app[0]

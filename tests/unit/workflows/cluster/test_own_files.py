@@ -1,5 +1,8 @@
 """app_files and app_env_file: what the kit reads from them, and what it never shows."""
 
+import os
+import shutil
+
 import pytest
 
 from roles.app.artifact import read_artifact
@@ -10,8 +13,9 @@ from roles.app.log import masked
 from roles.engine.errors import RefusedError
 from roles.engine.installed_files import environment
 from session_cluster.check.scratch import safe_settings
-from session_cluster.cluster.secrets import app_secrets, secrets_in_files
+from session_cluster.cluster.secrets import app_secrets, secrets_in_settings
 from session_cluster.old_site.files import render_env_file
+from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.jars import write_app
 
@@ -73,7 +77,7 @@ def test_no_line_of_a_secret_is_shown_in_a_diff_or_a_log(site):
     )
     shown = "\n".join(line.shown for line in environment(lambda name: name == "Z")(text))
     assert not any(word in shown for word in ("first", "SECOND", "third")) and 'Z="z"' in shown
-    assert masked("a SECOND= hunter2", secrets_in_files(found.settings)) == "a *** ***"
+    assert masked("a SECOND= hunter2", secrets_in_settings(found.settings)) == "a *** ***"
 
 
 def test_any_change_of_a_file_is_a_new_revision(site):
@@ -110,3 +114,45 @@ def test_check_stays_away_from_a_database_that_the_files_name(site, given):
     safe = safe_settings(settings, settings, True, False)
     used = Configuration(read_artifact(safe.jar), safe, app_secrets(safe))
     assert used.value("spring.datasource.url") == "jdbc:postgresql://db/scratch"
+
+
+@pytest.mark.parametrize(
+    "given",
+    [
+        {"files": {"application.yml": "spring.mongodb.uri: mongodb://shop:hunter%32@db/shop"}},
+        {"files": {"application.properties": "db.url=jdbc:mysql://db/a?user=b&password=hunter2"}},
+        {"files": {"db.xml": "<url>jdbc:oracle:thin:shop/hunter2@db</url>"}},
+        {"files": {"pay.json": '{"web":{"id":1,"client_secret":"hunter2"}}'}},
+        {"files": {"k.pem": "-----BEGIN PRIVATE KEY-----\nhunter2\n-----END PRIVATE KEY-----"}},
+        {"env": "QUEUE=amqp://shop:hunter2@queue"},
+        {"spring_properties": {"mail": {"password": "hunter2", "password-check": "true"}}},
+        {"app_environment": {"DB": "jdbc:sqlserver://db;user=a;password=hunter2;encrypt=true"}},
+        {"app_java_opts": "-Xss1m -Djavax.net.ssl.keyStorePassword=hunter2"},
+    ],
+)
+def test_log_shows_no_password_wherever_it_is_set(site, given):
+    secrets = secrets_in_settings(site(**given).settings)
+    assert masked("true: shop with hunter2", secrets) == "true: shop with ***"
+
+
+def test_log_shows_no_password_of_an_unknown_url():
+    log = "redis://:a@b@cache:6379/0 and jdbc:mysql://db:3306/shop?password=c&ssl=true"
+    assert (
+        masked(log, [])
+        == "redis://:***@cache:6379/0 and jdbc:mysql://db:3306/shop?password=***&ssl=true"
+    )
+
+
+@pytest.mark.parametrize("publish", [os.link, os.symlink, shutil.copy])
+@pytest.mark.parametrize("setting", ["app_env_file", "app_files", "backup_private_key"])
+def test_private_file_among_the_static_ones_is_refused(tmp_path, monkeypatch, publish, setting):
+    private, nginx, static = tmp_path / "private", tmp_path / "site.conf", tmp_path / "dist"
+    private.write_text("PAY_KEY=hunter2")
+    nginx.write_text("server { root $shop_static; location /api { proxy_pass http://shop; } }")
+    static.mkdir()
+    publish(private, static / "config.txt")
+    data = {setting: {"pay": private} if setting == "app_files" else private}
+    with pytest.raises(RefusedError, match=f"config.txt, which is the file of {setting}"):
+        AnsweringHosts(monkeypatch).run(
+            app_name="shop", nginx_site=nginx, static_folder=static, **data
+        )

@@ -144,3 +144,28 @@ def test_files_script_returns_exact_files_and_a_tuned_nginx_conf(
     )
     assert [tuned] == script_output([("sized", expected)])
     assert conf.read_text() == NGINX_CONF
+
+
+def test_no_secret_of_the_own_nginx_file_or_the_jvms_options_is_shown(hosts, tmp_path, caplog):
+    text = """# The token is SECRET
+map $http_x_key $is_known { SECRET 1; root SECRET; }
+server {
+    listen 80;
+    location / { proxy_set_header X-Key SECRET; proxy_pass http://shop; }
+    location /hook/SECRET {
+        if ($arg_key != 'SECRET') { return 403; }
+        proxy_set_header Authorization "Bearer;
+            SECRET";
+        proxy_pass http://127.0.0.1:9200/?key=SECRET;
+    }
+}
+"""
+    (tmp_path / "site.conf").write_text(text.replace("SECRET", SECRET))
+    own = {"nginx_site": tmp_path / "site.conf", "app_java_opts": f"-Dpay.key={SECRET}"}
+    run = diff_run(hosts, tmp_path, app_name="shop", **own)
+    hosts.answers["files"] = script_output(
+        [(run.paths.own_site_file, text.replace("SECRET", "f0rmer"))]
+    )
+    printed = printed_diff(run, caplog)
+    assert SECRET not in printed and "f0rmer" not in printed
+    assert "listen 80;" in printed and "proxy_pass ********; (changed)" in printed
