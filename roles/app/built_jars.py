@@ -1,14 +1,33 @@
 """Finds the JAR that a build has made, whatever its version is."""
 
+import os
 import re
+from collections.abc import Iterator
 from glob import escape, glob
 from pathlib import Path
 
 # Maven and Gradle also leave files that can't be started.
 BY_PRODUCT = re.compile(r"-(plain|sources|javadoc|tests)(?=\.[jw]ar$)|(?<=ar)\.original$")
-VERSION = re.compile(r"-\d+(\.\d+)+([.-](SNAPSHOT|RELEASE|M\d+|RC\d+))*(?=(-\w+)?\.[jw]ar$)")
-# Where they put the app, also for a project with modules; and the folder itself.
-BUILT = ("target/", "build/libs/", "*/target/", "*/build/libs/", "")
+# A version starts with a number or a commit hash, and takes the rest of the name: any suffix may
+# change with the next build. The 2 in shop-2fa is a part of a word.
+VERSION = re.compile(
+    r"(?<=[-_.])(?:(?:v|r|b|rc|build)?\d+|\d+\.\d\w*|\d{6}\w*|g?(?=[a-f]*\d)[\da-f]{7,40}"
+    r"|[a-f]{7,8}|SNAPSHOT)(?:[-_.+~][^/]*)?(?=\.[jw]ar$)|(?<=[a-z])\d+\.\d[^/]*(?=\.[jw]ar$)",
+    re.IGNORECASE,
+)
+# These tell the app from other JARs of the same version.
+CLASSIFIER = re.compile(
+    r"-(exec|executable|boot|app|all|fat|uber|runnable|standalone|prod|production|staging)$"
+)
+# These words belong to the version.
+QUALIFIER = re.compile(
+    r"snapshot|release|final|ga|alpha|beta|rc|pre|preview|dev|dirty|hotfix|[a-f]{7,}", re.IGNORECASE
+)
+# Where the build of a module puts the app.
+BUILT = ("target", "build/libs")
+NO_MODULES = ("node_modules", "target", "build")
+SOURCES = (("src", "main"), ("src", "test"))
+DEEPEST_MODULE = 6
 
 
 def matching_jars(path: Path) -> list[Path]:
@@ -24,11 +43,63 @@ def only_match(path: Path) -> Path:
 
 
 def jars_of_project(folder: Path) -> list[Path]:
-    patterns = (folder / f"{place}*.{kind}" for place in BUILT for kind in ("jar", "war"))
+    places = [module / built for module in _modules(folder) for built in BUILT]
+    patterns = (place / f"*.{kind}" for place in (*places, folder) for kind in ("jar", "war"))
     return [each for pattern in patterns for each in matching_jars(pattern)]
+
+
+def _modules(folder: Path, depth: int = 0) -> Iterator[Path]:
+    """Yield a folder, and those below it that may be modules."""
+    yield folder
+    # A link may lead in a circle, or out of the project.
+    if depth == DEEPEST_MODULE or (depth > 0 and os.path.islink(folder)):
+        return
+    # glob leaves out hidden folders, such as .git, and doesn't fail for unreadable ones.
+    for name in sorted(glob("*/", root_dir=folder)):
+        child = folder / name
+        if child.name not in NO_MODULES and child.parts[-2:] not in SOURCES:
+            yield from _modules(child, depth + 1)
 
 
 def for_any_version(jar: Path) -> Path:
     """Return a path that also finds the next version; the JAR's own if it would find others now."""
-    pattern = jar.with_name(VERSION.sub("-*", jar.name))
+    version = VERSION.search(jar.name)
+    if not version:
+        return jar
+    pattern = jar.with_name(f"{jar.name[: version.start()]}*{_classifier(jar)}{jar.suffix}")
     return pattern if only_match(pattern) == jar else jar
+
+
+def _classifier(jar: Path) -> str:
+    """Return the end of a name that is the same for each build, such as "-exec"."""
+    if known := CLASSIFIER.search(jar.stem):
+        return known[0]
+    # Any other word is one if the library lies beside it.
+    library, _, word = jar.stem.rpartition("-")
+    is_word = word.isalpha() and not QUALIFIER.fullmatch(word)
+    if is_word and os.path.isfile(jar.with_name(library + jar.suffix)):
+        return f"-{word}"
+    return ""
+
+
+def newer_build_warning(jar: Path) -> str:
+    """Return a sentence if a newer build of the same app lies beside a JAR; otherwise ""."""
+    version = VERSION.search(jar.name)
+    if not version or not os.path.isfile(jar):
+        return ""
+    app, classifier = jar.name[: version.start()], _classifier(jar)
+    pattern = f"{app}*{classifier}{jar.suffix}"
+    newer = [
+        each
+        for each in matching_jars(jar.with_name(pattern))
+        # shop-admin-1.0.jar is another app than shop-1.0.jar.
+        if VERSION.match(each.name, len(app)) and _classifier(each) == classifier
+        if each.is_file() and os.path.getmtime(each) > os.path.getmtime(jar)
+    ]
+    if not newer:
+        return ""
+    newest = max(newer, key=os.path.getmtime)
+    return (
+        f"app_jar chooses {jar.name}, but {newest.name} in the same folder is newer. To deploy "
+        f"each new build, write {pattern} as its file name, and delete the old builds."
+    )
