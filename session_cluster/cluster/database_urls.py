@@ -29,6 +29,15 @@ BYPASSING = re.compile(
     r"|datasource\.(hikari|tomcat|dbcp2|druid|[\w.]*(master|primary)))\.(jdbc-?)?url",
     re.IGNORECASE,
 )
+JDBC_URL = re.compile(r"jdbc:(?P<driver>[a-z][\w+.-]*):(?P<rest>\S.*)")
+# What follows the names of well-known drivers. MySQL's may have a mode, such as replication:.
+AFTER_DRIVER = {
+    "postgresql": r"//[^/?\s]*/[^/?]*(\?.*)?|(//?|[^/:?]*)(\?.*)?",
+    "mysql": r"([\w-]+:)?//.*",
+    "mariadb": r"([\w-]+:)?//.*",
+    "sqlserver": r"//[^/;]*(;.*)?",
+    "oracle": r"\w+:.*@.*",
+}
 PORTS = {"postgresql": 5432, "mysql": 3306, "mariadb": 3306, "sqlserver": 1433}
 
 
@@ -39,6 +48,17 @@ def databases(configuration: Configuration) -> dict[str, str]:
         for name in configuration.entries
         if (value := configuration.value(name)) and (URL.search(value) or SERVER.search(name))
     }
+
+
+def is_jdbc_url(url: str) -> bool:
+    """Return whether a URL has the form that its driver expects, as far as the kit knows it."""
+    found = JDBC_URL.fullmatch(url)
+    if not found:
+        return False
+    # Spring replaces a placeholder, which may stand for several parts.
+    if "${" in found["rest"]:
+        return True
+    return bool(re.fullmatch(AFTER_DRIVER.get(found["driver"], ".*"), found["rest"]))
 
 
 def password_in(url: str) -> str:

@@ -17,6 +17,7 @@ from session_cluster.cluster.database_urls import (
     EMBEDDED_DRIVERS,
     database_name,
     databases,
+    is_jdbc_url,
     password_in,
 )
 from session_cluster.cluster.settings import Settings
@@ -106,7 +107,7 @@ def _site_settings(url: str, user: str, variable: str, others: list[str]) -> dic
 
 def _valid_url(url: str) -> None:
     # No error repeats the URL, which may contain a password.
-    if url and not url.startswith("jdbc:"):
+    if url and not is_jdbc_url(url):
         raise RefusedError("That is no JDBC URL: write it as in jdbc:postgresql://10.0.0.20/shop.")
     if found := re.match(f"jdbc:({'|'.join(MISSPELT)}):", url):
         raise RefusedError(f"No driver knows {found[0]} Write jdbc:{MISSPELT[found[1]]}: instead.")
