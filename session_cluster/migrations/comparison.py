@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cache
+from posixpath import dirname
 from typing import Literal
 
 from pyinfra.api.state import StateStage
@@ -10,7 +11,15 @@ from pyinfra.api.state import StateStage
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.migrations.judging import judge
-from roles.app.migrations.migration import UNREADABLE_KEY, Judgement, Migration, edited, pending
+from roles.app.migrations.migration import (
+    CALLBACK_KEY,
+    UNREADABLE_KEY,
+    Judgement,
+    Migration,
+    applied_checksum,
+    edited,
+    pending,
+)
 from roles.app.migrations.reading import schema_mode
 from roles.app.revisions import has_kept
 from roles.engine.member import Member
@@ -53,12 +62,13 @@ def compare(desired: Sequence[Migration], running: Sequence[Stored]) -> Changes:
     seen = [each for each in desired if not each.is_outside]
     new = {each.key for old in running for each in pending(seen, old.checksums)}
     changed = {each.key for old in running for each in edited(seen, old.checksums)}
-    keys = {each.key for each in desired}
+    new |= {each.key for old in running for each in _from_other_folders(seen, old)}
+    keys = {key for each in desired for key in each.keys}
     left = {
         each.key: each
         for old in running
         for each in old.migrations
-        if keys.isdisjoint(each.keys) and not each.key.startswith(UNREADABLE_KEY)
+        if keys.isdisjoint(each.keys) and not each.key.startswith((UNREADABLE_KEY, CALLBACK_KEY))
     }
     unseen = [
         f"The kit can't see the migrations in {e.name}."
@@ -71,7 +81,12 @@ def compare(desired: Sequence[Migration], running: Sequence[Stored]) -> Changes:
             "file go unnoticed this time."
         )
     earlier = [each for each in desired if each.key not in new]
-    judged = judge([each for each in seen if each.key in new or each.always_runs], earlier)
+    due = [each for each in seen if each.key in new or each.always_runs]
+    applied = {key: checksum for old in running for key, checksum in old.checksums.items()}
+    repeated = [each for each in due if applied_checksum(each, applied) is not None]
+    # The texts of those that are left are gone, so the history has a gap.
+    gaps = [replace(each, text="") for each in left.values()]
+    judged = judge(due, [*gaps, *earlier], repeated)
     return Changes(
         # One that runs at each start has met the running release before, so only real harm counts.
         [each for each in judged if each.migration.key in new or each.risk == "breaking"] or (),
@@ -80,6 +95,17 @@ def compare(desired: Sequence[Migration], running: Sequence[Stored]) -> Changes:
         unseen,
         doubts=tuple(dict.fromkeys(each.doubt for each in desired if each.doubt)),
     )
+
+
+def _from_other_folders(desired: Sequence[Migration], running: Stored) -> list[Migration]:
+    """Return those that share only their version with one that is listed, as another vendor's."""
+    listed = {each.key: each for each in running.migrations}
+    return [
+        each
+        for each in desired
+        if (old := listed.get(each.key))
+        if dirname(old.file) != dirname(each.file) and old.checksum != each.checksum
+    ]
 
 
 def for_new_release(changes: Changes, configuration: Configuration, setting: Setting) -> Changes:
@@ -129,7 +155,8 @@ def _of_rollback(run: Run, replaced: dict[str, Member]) -> Changes:
     revision = run.decision.revision
     source = next(each for each in run.cluster.app if has_kept(run.facts(each), revision))
     known = read_list(run, source, revision, list(applied.values())).checksums
-    return Changes(left=[each for key, each in applied.items() if key not in known])
+    missing = (each for key, each in applied.items() if key not in known)
+    return Changes(left=[each for each in missing if not each.is_callback])
 
 
 def _find_changes(run: Run) -> Changes:

@@ -36,6 +36,9 @@ def read_list(run: Run, server: Member, revision: str, likely: Sequence[Migratio
     has_list = revision in run.facts(server).with_migrations
     if not has_list and not likely:
         return Stored(())
+    if has_list:
+        # Earlier kits have not listed these.
+        likely = [each for each in likely if each.is_callback]
     files = "\n".join(dict.fromkeys(each.file for each in likely if each.file))
     variables = {"revision": revision, "files": files}
     result = run.ask(server, "list_migrations", variables, LIST_SECONDS)
@@ -45,7 +48,9 @@ def read_list(run: Run, server: Member, revision: str, likely: Sequence[Migratio
             f"({''.join(result.lines[-1:])}). Check the host, and run this again."
         )
     found = facts_in(result.lines)
-    if has_list:
-        return Stored([Migration(*json.loads(line)) for line in found["listed"]])
     contained = [each for each in likely if each.file in found["contains"]]
+    if has_list:
+        listed = [Migration(*json.loads(line)) for line in found["listed"]]
+        has_callbacks = any(each.is_callback for each in listed)
+        return Stored(listed if has_callbacks else listed + contained)
     return Stored(contained, is_estimate=bool(contained))

@@ -1,7 +1,9 @@
 """Tracks the objects that a release's migrations create, and their risks."""
 
 from collections import defaultdict
-from dataclasses import dataclass
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
 
 from roles.app.migrations.history import History
 from roles.app.migrations.migration import RISKS, Risk
@@ -22,6 +24,10 @@ class NewColumn:
     # Existing rows have got other values, so they no longer show that its default is valid.
     is_filled: bool = False
 
+    @property
+    def fails_inserts(self) -> bool:
+        return self.is_required and not self.has_default
+
 
 class Batch:
     """`new` has the tables, views and so on that the running release can't know.
@@ -39,6 +45,8 @@ class Batch:
         # Dropped with IF EXISTS, and unknown to the history: a habit, if they are created next.
         self.cleared: set[str] = set()
         self.perhaps_new: set[str] = set()
+        # These hide an old table of the same name, until they are dropped.
+        self.temporary: set[str] = set()
         self.columns: dict[tuple[str, str], NewColumn] = {}
         self._found: dict[int, list[tuple[Risk, str]]] = defaultdict(list)
 
@@ -54,6 +62,32 @@ class Batch:
         for column in self.columns.values():
             column.may_be_old = True
 
+    def switch_schema(self, schema: str) -> None:
+        """From now on, each name may mean another object."""
+        self._report_required_columns()
+        self.columns.clear()
+        self.cleared.clear()
+        self.dropped_uniques.clear()
+        self.doubt_new()
+        self.history.schema, self.last_query = schema, ""
+
+    @contextmanager
+    def perhaps_skipped(self) -> Iterator[None]:
+        """Keep the harm of the statements within, but don't rely on what they create or cure."""
+        new = set(self.new)
+        columns = {key: replace(column) for key, column in self.columns.items()}
+        yield
+        created = self.new - new
+        self.new -= created
+        self.perhaps_new.update(name for name in created if not self.history.may_have(name))
+        for key in self.columns.keys() - columns.keys():
+            self.columns[key].may_be_old = not self.history.lacks_column(*key)
+        for key, before in columns.items():
+            if before.fails_inserts:
+                self.columns[key] = before
+            elif key in self.columns and not before.has_default:
+                self.columns[key].has_default = False
+
     def restore(self, name: str) -> None:
         """Note that something which this migration may have dropped is back, with all it had."""
         found = self._found[self.current]
@@ -65,23 +99,26 @@ class Batch:
             self.new.remove(old)
             self.new.add(new)
 
-    def create(self, name: str, is_table: bool) -> None:
+    def create(self, name: str, is_table: bool, identity: str) -> None:
         """Note something new. A view or a routine that has just been dropped may be as before."""
         dropped = ("breaking", f"drops {name}")
         for found in () if is_table else self._found.values():
             found[:] = [
                 ("unknown", f"replaces {name}") if each == dropped else each for each in found
             ]
-        self.new.add(name)
+        self.new.add(identity)
 
     def verdicts(self, count: int) -> list[tuple[Risk, str]]:
         """Return each migration's greatest risk, with the first reason for it."""
         # Only the end counts: a default may be added or dropped by a later statement.
-        for (table, name), column in self.columns.items():
-            if column.is_required and not column.has_default:
-                self.current = column.changed_by
-                self.report("breaking", f"adds {table}.{name} as NOT NULL without a default")
+        self._report_required_columns()
         return [_worst(self._found[number]) for number in range(count)]
+
+    def _report_required_columns(self) -> None:
+        for (table, name), column in self.columns.items():
+            if column.fails_inserts:
+                reason = f"adds {table}.{name} as NOT NULL without a default"
+                self._found[column.changed_by].append(("breaking", reason))
 
 
 def _worst(found: list[tuple[Risk, str]]) -> tuple[Risk, str]:

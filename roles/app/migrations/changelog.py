@@ -2,12 +2,15 @@
 
 import json
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 from xml.etree import ElementTree
 
 from roles.app.limits import ALL_MIGRATIONS_SIZE, Allowance, LimitError
 from roles.app.migrations.class_path import ClassPath, UnreadableError
+from roles.app.migrations.statements import without_layout
+from roles.app.migrations.values import boolean
 from roles.app.spring_yaml import read_yaml
 
 FORMATS = (".xml", ".yaml", ".yml", ".json", ".sql")
@@ -17,6 +20,9 @@ CHANGE_SET = re.compile(
     r'^[ \t]*--[ \t]*changeset[ \t]+("[^"]+"|[^:\n]+):[ \t]*("[^"]+"|\S+)(.*)', re.I | re.M
 )
 OPTION = re.compile(r'(\w+):[ \t]*("[^"]*"|\S+)')
+PRECONDITIONS = re.compile(r"^[ \t]*--[ \t]*preconditions\b(.*)", re.I | re.M)
+PROPERTY = re.compile(r"^[ \t]*--[ \t]*property[ \t]+(.*)", re.I | re.M)
+INCLUDE = re.compile(r"^[ \t]*--[ \t]*(?:include[ \t]+file|includeAll[ \t]+path):", re.I | re.M)
 VALID_CHECKSUM = re.compile(r"^[ \t]*--[ \t]*validCheckSum", re.I | re.M)
 
 
@@ -27,12 +33,28 @@ class Node:
     tag: str
     values: dict[str, str] = field(default_factory=dict)
     children: list["Node"] = field(default_factory=list)
+    # It has an item that is neither a value nor an element, or a value twice.
+    is_malformed: bool = False
 
     def __getitem__(self, name: str) -> str:
         return self.values.get(name.lower(), "")
 
     def is_true(self, name: str) -> bool:
-        return self[name].lower() == "true"
+        return boolean(self[name]) is True
+
+    def is_false(self, name: str) -> bool:
+        return boolean(self[name]) is False
+
+    def may_be_true(self, name: str) -> bool:
+        return bool(self[name]) and not self.is_false(name)
+
+    def may_be_false(self, name: str) -> bool:
+        return bool(self[name]) and not self.is_true(name)
+
+    def walk(self) -> Iterator["Node"]:
+        yield self
+        for child in self.children:
+            yield from child.walk()
 
     def all(self, tag: str) -> list["Node"]:
         return [child for child in self.children if child.tag == tag]
@@ -90,15 +112,24 @@ def _from_documents(documents: list[Any] | None) -> Node:
 def _from_data(tag: str, data: Any) -> Node:
     node = Node(tag)
     for item in data if isinstance(data, list) else [data]:
-        for name, value in item.items() if isinstance(item, dict) else ():
+        if not isinstance(item, dict):
+            if item and item != "empty":
+                node.is_malformed = True
+            continue
+        for name, value in item.items():
             if name in ("changes", "columns"):
-                node.children += _from_data(name, value).children
+                items = _from_data(name, value)
+                node.children += items.children
+                if items.is_malformed or (items.values and not items.children):
+                    node.is_malformed = True
             elif isinstance(value, dict | list):
                 node.children.append(_from_data(str(name), value))
             elif tag == "changes":
                 # Such as `- sql: drop table loan`.
                 node.children.append(Node(str(name), {"body": str(value or "")}))
             elif value is not None:
+                if str(name).lower() in node.values:
+                    node.is_malformed = True
                 node.values[str(name).lower()] = str(value)
     return node
 
@@ -109,13 +140,18 @@ def _from_sql(text: str) -> Node:
         whole = Node("sql", {"body": text})
         return Node(ROOT, {}, [Node("changeSet", {"id": "raw", "author": "includeAll"}, [whole])])
     root, parts = Node(ROOT, _options(header[1])), CHANGE_SET.split(text)
+    root.is_malformed = bool(INCLUDE.search(text))
+    root.children += [Node("property", _options(line)) for line in PROPERTY.findall(text)]
+    if outside := without_layout(parts[0], mysql=True):
+        root.children.append(Node("sql", {"body": outside}))
     for start in range(1, len(parts), 4):
         author, name, options, body = parts[start : start + 4]
         values = {**_options(options), "id": name.strip('"'), "author": author.strip('" ')}
         if VALID_CHECKSUM.search(body):
             values["validchecksum"] = "any"
         sql = Node("sql", {"body": body, "enddelimiter": values.get("enddelimiter", "")})
-        root.children.append(Node("changeSet", values, [sql]))
+        conditions = [Node("preConditions", _options(line)) for line in PRECONDITIONS.findall(body)]
+        root.children.append(Node("changeSet", values, [*conditions, sql]))
     return root
 
 

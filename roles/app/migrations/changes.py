@@ -1,8 +1,10 @@
 """Write a change of Liquibase as SQL, as exactly as its judgement needs."""
 
 import re
+from collections.abc import Iterator
 
 from roles.app.migrations.changelog import Node
+from roles.app.migrations.values import boolean
 
 ALTER = "ALTER TABLE {tableName} "
 # The changes that do no harm, whatever they are about.
@@ -37,6 +39,49 @@ TEMPLATES = {
     "renameTable": "ALTER TABLE {oldTableName} RENAME TO {newTableName}",
     "renameView": "ALTER VIEW {oldViewName} RENAME TO {newViewName}",
 }
+# The booleans that decide what a change does.
+FLAGS = ("nullable", "primaryKey", "unique", "replaceIfExists", "fullDefinition")
+# The values that hold SQL.
+SCRIPTS = ("body", "sql", "selectquery", "proceduretext", "procedurebody")
+SCRIPT_CHANGES = ("sql", "sqlFile", "createProcedure")
+# The elements that a change with a judgement of its own may contain.
+PARTS = ("column", "constraints", "comment", "where", "whereParams", "param")
+TABLE_OPTIONS = re.compile(
+    r"(?i)(?:[\s,]*+(?:DEFAULT )?(?:ENGINE|CHARSET|CHARACTER SET|COLLATE|ALGORITHM|LOCK|ROW_FORMAT"
+    r"|TABLESPACE|AFTER)[\s=]++\w++)*+[\s;]*"
+)
+
+
+def unclear_parts(changes: list[Node]) -> Iterator[str]:
+    """Yield what as_sql() leaves out of a change set, although it may matter."""
+    only_creates = all(each.tag in ("createTable", "createIndex", "modifySql") for each in changes)
+    for change in changes:
+        if change.tag == "modifySql":
+            for text in (each["value"] for each in change.all("append")):
+                is_one_statement = not re.search(r";\s*\S|\$\{", text)
+                if not (TABLE_OPTIONS.fullmatch(text) or (only_creates and is_one_statement)):
+                    yield "appends to the SQL of its changes"
+        elif change.tag == "createIndex" or change.tag not in (*HARMLESS, "createTable"):
+            yield from _unclear_parts_of(change)
+
+
+def _unclear_parts_of(change: Node) -> Iterator[str]:
+    is_judged_by_parts = change.tag in ("addColumn", "update", *SCRIPT_CHANGES)
+    for node in change.walk():
+        if node.is_malformed or (
+            is_judged_by_parts and node is not change and node.tag not in PARTS
+        ):
+            yield f"has a part that the kit can't read ({node.tag})"
+        for name in FLAGS:
+            if node[name] and boolean(node[name]) is None:
+                yield f"has an unclear value for {name}"
+        if node["checkConstraint"]:
+            yield f"adds a constraint to {change['tableName']}"
+        needs_default = node.tag == "addDefaultValue" or _is_required(node)
+        if needs_default and any(each.startswith("${") for each in _defaults(node)):
+            yield "has an unclear default"
+    if change.tag in SCRIPT_CHANGES and not change.values.keys() & SCRIPTS:
+        yield f"has a part that the kit can't read ({change.tag})"
 
 
 def as_sql(change: Node) -> str:
@@ -47,6 +92,10 @@ def as_sql(change: Node) -> str:
         case "sql" | "sqlFile" | "createProcedure":
             script = change["body"] or change["sql"] or change["procedureText"]
             script = script or change["procedureBody"]
+            if change.is_true("replaceIfExists"):
+                script = re.sub(
+                    r"(?i)\bCREATE\s+(?!\s|OR\b)", "CREATE OR REPLACE ", script, count=1
+                )
             delimiter = change["endDelimiter"].replace("\\n", "").replace("\\", "").strip()
             if delimiter in ("", "$$"):
                 return script
@@ -64,6 +113,10 @@ def as_sql(change: Node) -> str:
             return _filled(ALTER, change) + ", ".join(f"DROP COLUMN {name}" for name in dropped)
         case "createIndex" if change.is_true("unique"):
             return f"{_filled(ALTER, change)}ADD UNIQUE ({', '.join(names)})"
+        case "createView" if change.is_true("fullDefinition") and not change.is_true(
+            "replaceIfExists"
+        ):
+            return change["body"] or change["selectQuery"]
         case "createView":
             verb = "CREATE OR REPLACE" if change.is_true("replaceIfExists") else "CREATE"
             return _filled(verb + " VIEW {viewName}", change)
@@ -80,28 +133,48 @@ def as_sql(change: Node) -> str:
     return "" if change.tag in HARMLESS else change.tag
 
 
+def _defaults(node: Node) -> list[str]:
+    kinds = ("Numeric", "Boolean", "Date", "Computed", "SequenceNext")
+    values = [node[f"defaultValue{kind}"] for kind in kinds if node[f"defaultValue{kind}"]]
+    # Only a text can be empty.
+    return [*values, node["defaultValue"]] if "defaultvalue" in node.values else values
+
+
 def _has_default(node: Node) -> bool:
-    values = (value for name, value in node.values.items() if name.startswith("defaultvalue"))
-    return any(value.strip().lower() != "null" for value in values)
+    return any(value.strip("() ").lower() != "null" for value in _defaults(node))
+
+
+def _is_required(column: Node) -> bool:
+    # Liquibase passes on whatever follows the name of a type.
+    if re.search(r"(?i)\b(NOT\s+NULL|PRIMARY\s+KEY)\b", column["type"]):
+        return True
+    rules = (column, *column.all("constraints"))
+    return any(each.is_false("nullable") or each.is_true("primaryKey") for each in rules)
 
 
 def _added(column: Node) -> str:
-    rules = Node("", {k: v for each in column.all("constraints") for k, v in each.values.items()})
-    is_required = rules["nullable"].lower() == "false" or rules.is_true("primaryKey")
     has_default = (
         _has_default(column)
         or column.is_true("autoIncrement")
-        or "serial" in column["type"].lower()
+        or re.search(
+            r"(?i)serial|\b(DEFAULT(?!\s+NULL)|GENERATED|AUTO_INCREMENT)\b", column["type"]
+        )
     )
     # Liquibase's types depend on the database. No other type counts as wider than this one.
-    return f"ADD COLUMN {_names(column['name'])} json" + (
-        " NOT NULL" * is_required + " DEFAULT 0" * has_default + " UNIQUE" * rules.is_true("unique")
-    )
+    parts = [f"ADD COLUMN {_names(column['name'])} json"]
+    if _is_required(column):
+        parts.append("NOT NULL")
+    if has_default:
+        parts.append("DEFAULT 0")
+    if any(each.is_true("unique") for each in column.all("constraints")):
+        parts.append("UNIQUE")
+    return " ".join(parts)
 
 
 def _filled(template: str, change: Node) -> str:
     def name(found: re.Match[str]) -> str:
         schema = change["schemaName"] or change["baseTableSchemaName"]
+        schema = schema or change["catalogName"] or change["baseTableCatalogName"]
         is_qualified = schema and "column" not in found[1].lower()
         return (f"{_names(schema)}." if is_qualified else "") + _names(change[found[1]])
 

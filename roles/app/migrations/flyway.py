@@ -1,19 +1,25 @@
 """Find Flyway's migrations as Flyway does."""
 
 import re
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from posixpath import basename, dirname
+from posixpath import basename, commonpath, dirname
 
 from roles.app.configuration import Configuration
 from roles.app.migrations.class_path import ClassPath, UnreadableError, on_class_path
-from roles.app.migrations.migration import Migration, checksum_of, opaque
+from roles.app.migrations.migration import CALLBACK_KEY, Migration, checksum_of, opaque, with_inputs
+from roles.app.migrations.values import boolean, expanded, map_entry
 from roles.app.spring import canonical
 
 VERSION = r"\d+(?:[._]\d+)*"
 ADVICE = "set spring.flyway.locations in spring_properties."
 NONE_FOUND = f"The app has Flyway, but the kit finds no migration. If there are some, {ADVICE}"
+# The events of a start that succeeds.
+CALLBACK = (
+    r"(?:(?:before|after)(?:Migrate|EachMigrate|EachMigrateStatement|Validate)|afterConnect"
+    r"|beforeRepeatables|afterVersioned|afterMigrate(?:Applied|OperationFinish))"
+)
 WILDCARDS = {"**/": "(?:.*/)?", "**": ".*", "*": "[^/]*", "?": "[^/]"}
 WILDCARD = re.compile(r"(\*\*/|\*\*|\*|\?)")
 
@@ -21,12 +27,12 @@ WILDCARD = re.compile(r"(\*\*/|\*\*|\*|\?)")
 def flyway_migrations(
     files: ClassPath, configuration: Configuration, vendor: str, reported: Sequence[str]
 ) -> Iterator[Migration]:
-    """Yield the unreadable locations, the versioned migrations, then the repeatable ones."""
+    """Yield the unreadable locations, then the migrations and callbacks as they run."""
     paths, unreadable, doubt = list[str](), list[Migration](), ""
     configured = configuration.values("spring.flyway.locations") or ["db/migration"]
     locations = [each.replace("{vendor}", vendor or "{vendor}") for each in configured]
     if reported:
-        locations = [*(each for each in locations if "{vendor}" not in each), *reported]
+        locations = [*(each for each in locations if not _is_reported(each, reported)), *reported]
     for folder in dict.fromkeys(map(on_class_path, locations)):
         if ":" in folder or "{vendor}" in folder:
             unreadable.append(files.opaque(folder))
@@ -41,7 +47,37 @@ def flyway_migrations(
         doubt = f"The kit takes the files in {folders} for Flyway's migrations. If not, {ADVICE}"
         if not paths:
             yield replace(opaque("flyway:", ""), doubt=NONE_FOUND)
+    callbacks = list(_callbacks(files, configuration, paths))
+    yield from (each for each in callbacks if each.name.startswith("before"))
     yield from (replace(each, doubt=doubt) for each in _read(files, configuration, paths))
+    yield from (each for each in callbacks if each.name.startswith("after"))
+
+
+def _is_reported(location: str, reported: Sequence[str]) -> bool:
+    """Return whether the running release has told what a location with {vendor} stands for."""
+    start, placeholder, end = on_class_path(location).rstrip("/").partition("{vendor}")
+    pattern = re.compile(rf"{re.escape(start)}\w+{re.escape(end)}/?")
+    return bool(placeholder) and any(pattern.fullmatch(on_class_path(each)) for each in reported)
+
+
+def _callbacks(
+    files: ClassPath, configuration: Configuration, paths: list[str]
+) -> Iterator[Migration]:
+    if boolean(configuration.value("spring.flyway.skip-default-callbacks")):
+        return
+    separator = re.escape(configuration.value("spring.flyway.sql-migration-separator") or "__")
+    pattern = re.compile(rf"{CALLBACK}(?:{separator}.*)?(?i:{_suffixes(configuration)})")
+    for path in dict.fromkeys(paths):
+        if pattern.fullmatch(basename(path)):
+            callback = Migration(
+                key=CALLBACK_KEY + path,
+                name=basename(path),
+                file=path,
+                checksum="",
+                repeats=True,
+                always_runs=True,
+            )
+            yield _with_text(files, callback, configuration)
 
 
 def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> list[Migration]:
@@ -50,23 +86,32 @@ def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> l
 
     pattern, target = _file_name(configuration), setting("target")
     last = _numbers(target) if re.fullmatch(VERSION, target) else None
-    has_baseline = setting("baseline-on-migrate") == "true"
+    has_baseline = boolean(setting("baseline-on-migrate")) is True
     baseline = _numbers(setting("baseline-version") or "1") if has_baseline else ()
-    found = {}
+    found = []
+    folders: dict[str, set[str]] = defaultdict(set)
     for path in paths:
         if name := pattern.fullmatch(basename(path)):
             version = _numbers(name["version"] or "")
             description = "" if version else (name["description"] or "").replace("_", " ")
             key = ".".join(map(str, version)) or f"R:{description}"
             if last is None or version <= last:
-                found[not version, version, key, dirname(path)] = path
-    folders = Counter(key for _, _, key, _ in found)
+                found.append((not version, version, key, dirname(path), path))
+                folders[key].add(dirname(path))
+    variant_names = {name for same in folders.values() for name in _differing_names(same)}
+    conditional = {
+        path.removesuffix(".conf")
+        for path in paths
+        if path.endswith(".conf") and _has_condition(files, path)
+    }
     # The newest come first, because only new ones are judged, and the texts have a common limit.
-    migrations, may_change = [], setting("validate-on-migrate") == "false"
-    for (repeats, version, key, folder), path in sorted(found.items(), reverse=True):
+    migrations, may_change = [], boolean(setting("validate-on-migrate")) is False
+    for repeats, version, key, folder, path in sorted(set(found), reverse=True):
+        has_twin = len(folders[key]) > 1
+        variant = "/".join(name for name in folder.split("/") if name in variant_names)
         code = Migration(
             # One Flyway would refuse a version twice, so the app has one for each folder.
-            key=f"{key}@{folder}" if folders[key] > 1 else key,
+            key=f"{key}@{folder}" if has_twin else key,
             name=basename(path).removesuffix(".class"),
             file=path,
             # Flyway has no checksum for code.
@@ -75,23 +120,67 @@ def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> l
             may_change=may_change,
             is_baseline=() < version <= baseline,
             shares_schema=has_baseline,
+            may_be_skipped=path in conditional,
+            variant=folder if has_twin and not variant else variant,
         )
-        is_code = path.endswith(".class")
-        migrations.append(code if is_code else _with_text(files, code, setting("encoding")))
+        migrations.append(_with_text(files, code, configuration))
     return migrations[::-1]
 
 
-def _with_text(files: ClassPath, migration: Migration, encoding: str) -> Migration:
+def _differing_names(folders: set[str]) -> set[str]:
+    """Return h2 and mysql for db/h2/2024 and db/mysql/2024."""
+    common = commonpath([f"/{each}" for each in folders])
+    return {f"/{each}".removeprefix(common).strip("/").partition("/")[0] for each in folders} - {""}
+
+
+def _with_text(files: ClassPath, migration: Migration, configuration: Configuration) -> Migration:
     try:
-        migration = replace(migration, checksum=files.checksum(migration.file))
+        checksum = files.checksum(migration.file)
     except UnreadableError:
         return files.opaque(migration.file)
+    if migration.file.endswith(".class"):
+        # A repeatable class decides by itself when it runs again.
+        if migration.repeats:
+            return replace(migration, checksum=with_inputs(migration.checksum, checksum))
+        return migration
     try:
-        # The line ending tells an empty file from code.
-        return replace(migration, text=f"{files.text(migration.file, encoding)}\n")
+        script = files.text(migration.file, configuration.value("spring.flyway.encoding").strip())
     except UnreadableError:
         # It is too large. With its key and checksum, it is new only once.
-        return replace(migration, is_opaque=True)
+        return replace(migration, checksum=checksum, is_opaque=True)
+    replaces = boolean(configuration.value("spring.flyway.placeholder-replacement")) is not False
+    text = _with_values(script, configuration) if replaces else script
+    # Flyway takes the checksum of a repeatable migration after it has replaced the placeholders.
+    has_timestamp = replaces and migration.repeats and "${flyway:timestamp}" in text.lower()
+    if migration.repeats and text != script:
+        checksum = with_inputs(checksum, text.replace("\n", ""))
+    return replace(
+        migration,
+        checksum=checksum,
+        # The line ending tells an empty file from code.
+        text=f"{text}\n",
+        always_runs=migration.always_runs or has_timestamp,
+    )
+
+
+def _with_values(script: str, configuration: Configuration) -> str:
+    def setting(name: str) -> str:
+        return configuration.value(f"spring.flyway.placeholder-{name}")
+
+    def value_of(name: str) -> str | None:
+        if name.lower() == f"flyway{setting('separator') or ':'}timestamp":
+            return "${flyway:timestamp}"
+        return map_entry(configuration, "spring.flyway.placeholders", name)
+
+    prefix, suffix = re.escape(setting("prefix") or "${"), re.escape(setting("suffix") or "}")
+    return expanded(script, value_of, re.compile(rf"{prefix}([\w.:-]+?){suffix}"))
+
+
+def _has_condition(files: ClassPath, script_configuration: str) -> bool:
+    try:
+        return "shouldexecute" in files.text(script_configuration).lower()
+    except UnreadableError:
+        return True
 
 
 def _paths(files: ClassPath, folder: str) -> list[str]:
@@ -114,13 +203,17 @@ def _file_name(configuration: Configuration) -> re.Pattern[str]:
     versioned = setting("sql-migration-prefix", "V")
     repeatable = setting("repeatable-sql-migration-prefix", "R")
     separator = setting("sql-migration-separator", "__")
-    suffixes = configuration.values("spring.flyway.sql-migration-suffixes") or [".sql"]
     return re.compile(
         # A class with $ in its name is a part of another one.
         rf"(?!.*\$.*\.class$)(?:{versioned}(?P<version>{VERSION})|{repeatable}(?={separator}))"
-        rf"(?:{separator}(?P<description>.*))?(?i:{'|'.join(map(re.escape, suffixes))}|\.class)",
+        rf"(?:{separator}(?P<description>.*))?(?i:{_suffixes(configuration)}|\.class)",
         re.DOTALL,
     )
+
+
+def _suffixes(configuration: Configuration) -> str:
+    suffixes = configuration.values("spring.flyway.sql-migration-suffixes") or [".sql"]
+    return "|".join(map(re.escape, suffixes))
 
 
 def _numbers(version: str) -> tuple[int, ...]:

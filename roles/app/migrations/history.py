@@ -5,8 +5,10 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 
 from roles.app.migrations.migration import Migration
-from roles.app.migrations.statements import is_mysql, split_list, statements
+from roles.app.migrations.schemas import DEFAULT_SCHEMA, UNKNOWN_SCHEMA, statements_and_switches
+from roles.app.migrations.statements import is_mysql, split_list
 from roles.app.migrations.syntax import NAME, PART, plain
+from roles.app.migrations.values import placeholders_as_names
 
 TABLE = re.compile(
     r"(?P<verb>CREATE|ALTER) TABLE (?:IF (?:NOT )?EXISTS )?(?:ONLY )?"
@@ -30,11 +32,29 @@ def _word(name: str) -> re.Pattern[str]:
     return re.compile(rf"(?<!\w){re.escape(name.rpartition('.')[2])}(?!\w)", re.IGNORECASE)
 
 
-class History:
-    """The earlier migrations, oldest first."""
+def _with_schemas(migration: Migration) -> Iterator[tuple[str, str]]:
+    """Yield each statement with the schema that it is about."""
+    schema, mysql = DEFAULT_SCHEMA, is_mysql(migration.text, migration.vendor)
+    for statement, switch in statements_and_switches(migration.text, mysql):
+        if switch is not None:
+            schema = switch
+        elif (table := TABLE.match(statement)) and table["name"].startswith("public."):
+            # As pg_dump writes it.
+            yield statement, DEFAULT_SCHEMA
+        else:
+            yield statement, schema
 
-    def __init__(self, migrations: Sequence[Migration]) -> None:
-        self._migrations = migrations
+
+class History:
+    """The earlier migrations, oldest first.
+
+    Those that are `repeated` have run with another text, which may have had the same names.
+    """
+
+    def __init__(self, migrations: Sequence[Migration], repeated: Sequence[Migration]) -> None:
+        self._migrations, self._repeated = migrations, repeated
+        # Where names are looked up at present.
+        self.schema = DEFAULT_SCHEMA
 
     @cached_property
     def _text(self) -> str:
@@ -42,12 +62,18 @@ class History:
 
     @cached_property
     def _words(self) -> set[str]:
-        return set(re.findall(r"\w+", self._text))
+        text = "\n".join([self._text, *(each.text.lower() for each in self._repeated)])
+        return set(re.findall(r"\w+", placeholders_as_names(text)))
+
+    @cached_property
+    def _schemas(self) -> set[str]:
+        used = {schema for each in self._migrations for _, schema in _with_schemas(each)}
+        return used - {UNKNOWN_SCHEMA}
 
     @cached_property
     def _is_complete(self) -> bool:
         """Whether they have made all of the schema, with names that the kit can read."""
-        if any(not each.text or each.shares_schema for each in self._migrations):
+        if any(not each.text or each.shares_schema or each.unclear for each in self._migrations):
             return False
         builds_names = re.search(
             r"\$\{|\b(execute(?! function| procedure)|customchange)", self._text
@@ -64,26 +90,38 @@ class History:
     def mentions(self, name: str) -> bool:
         return set(re.findall(r"\w+", name.rpartition(".")[2])) <= self._words
 
+    def may_have(self, name: str) -> bool:
+        """Return whether they mention a name, or say nothing about the present schema."""
+        if self.schema != DEFAULT_SCHEMA and self.schema not in self._schemas:
+            return True
+        return self.mentions(name)
+
     def lacks(self, name: str) -> bool:
         """Return whether the database certainly has no table or routine of that name."""
-        return self._is_complete and not self.mentions(name)
+        return self._is_complete and not self.may_have(name)
 
     def lacks_column(self, table: str, name: str) -> bool:
         said = "\n".join(self.about(table)) if self._is_complete else ""
         has_others = re.search(
             r"(?i)\b(LIKE|INHERITS|PARTITION OF|RENAME|TABLE \S+ (AS|SELECT))\b", said
         )
-        return bool(said) and not has_others and not _word(name).search(said)
+        created = map(plain, re.findall("create" + TABLE_NAME, said.lower()))
+        return table in created and not has_others and not _word(name).search(said)
 
     def about(self, name: str) -> Iterator[str]:
-        """Yield the statements that may define something, newest first, back to unreadable code."""
+        """Yield the statements that may define something, newest first, as far as that is sure."""
         word = _word(name)
         for each in reversed(self._migrations):
             if not each.text:
                 return
-            if word.search(each.text):
-                found = filter(word.search, statements(each.text, is_mysql(each.text, each.vendor)))
-                yield from reversed([s for s in found if not KEEPS_DEFINITIONS.match(s)])
+            if not word.search(each.text):
+                continue
+            for statement, schema in reversed(list(_with_schemas(each))):
+                if not word.search(statement) or KEEPS_DEFINITIONS.match(statement):
+                    continue
+                if schema != self.schema or schema == UNKNOWN_SCHEMA or each.may_be_skipped:
+                    return
+                yield statement
 
     def definition(self, table: str, name: str) -> str:
         """Return the last thing said about a column or a constraint; "" if that is unknown."""

@@ -1,28 +1,56 @@
 """Judge what a release's migrations do to the release that is running."""
 
 from collections.abc import Sequence
+from contextlib import nullcontext
 
-from roles.app.migrations.migration import Judgement, Migration
+from roles.app.migrations.migration import RISKS, Judgement, Migration
 
 
-def judge(migrations: Sequence[Migration], earlier: Sequence[Migration] = ()) -> list[Judgement]:
-    """Judge the pending migrations of one release, in the order in which they run."""
+def judge(
+    migrations: Sequence[Migration],
+    earlier: Sequence[Migration] = (),
+    repeated: Sequence[Migration] = (),
+) -> list[Judgement]:
+    """Judge the pending migrations of one release, in the order in which they run.
+
+    Those that are `repeated` have run before, with another text.
+    """
     if not migrations:
         return []
+    worst = [Judgement(each, "compatible") for each in migrations]
+    # Each variant is for another database, so what one creates or cures doesn't help the others.
+    variants = sorted({each.variant for each in (*earlier, *migrations) if each.variant})
+    for variant in variants or [""]:
+        own = {n: each for n, each in enumerate(migrations) if each.variant in ("", variant)}
+        history = [each for each in earlier if each.variant in ("", variant)]
+        judgements = _judge_together(list(own.values()), history, repeated)
+        for number, judgement in zip(own, judgements, strict=True):
+            if RISKS.index(judgement.risk) > RISKS.index(worst[number].risk):
+                worst[number] = judgement
+    return worst
+
+
+def _judge_together(
+    migrations: Sequence[Migration], earlier: Sequence[Migration], repeated: Sequence[Migration]
+) -> list[Judgement]:
     # sqlglot is slow to import.
     from roles.app.migrations.batch import Batch
     from roles.app.migrations.history import History
     from roles.app.migrations.rules import apply_script
 
-    batch = Batch(History(earlier))
+    batch = Batch(History(earlier, repeated))
     for number, migration in enumerate(migrations):
         batch.current = number
+        if migration.unclear:
+            batch.report("unknown", migration.unclear)
         if migration.is_opaque:
             batch.report("unknown", "can't be read from the JAR")
         elif not migration.text:
             batch.report("unknown", "is code")
         else:
-            apply_script(batch, migration.text, migration.vendor)
+            is_conditional = migration.may_be_skipped or migration.is_baseline
+            with batch.perhaps_skipped() if is_conditional else nullcontext():
+                apply_script(batch, migration)
         if migration.is_baseline:
             batch.doubt_new()
     return [

@@ -8,11 +8,11 @@ from dataclasses import replace
 
 from roles.app.configuration import Configuration
 from roles.app.migrations.changelog import FORMATS, Node, read_changelog
-from roles.app.migrations.changes import as_sql
+from roles.app.migrations.changes import SCRIPTS, as_sql, unclear_parts
 from roles.app.migrations.class_path import ClassPath, UnreadableError, on_class_path
-from roles.app.migrations.migration import Migration, checksum_of, opaque
+from roles.app.migrations.conditions import Applies, Conditions
+from roles.app.migrations.migration import Migration, checksum_of, opaque, with_inputs
 from roles.app.migrations.statements import is_mysql, without_layout
-from roles.app.profile_expression import accepts
 
 DEFAULT = "db/changelog/db.changelog-master.yaml"
 MASTER = re.compile(r"(?i)(master|changelog|liquibase)(-root)?\.(xml|ya?ml|json)$")
@@ -21,9 +21,9 @@ NONE_FOUND = (
     "spring.liquibase.change-log in spring_properties."
 )
 NO_CHANGES = ("comment", "preconditions", "rollback", "validchecksum")
-# The values that hold SQL.
-SCRIPTS = ("body", "sql", "selectquery", "proceduretext", "procedurebody")
-OPERATORS = {"and": "&", "or": "|", ",": "|", "not": "!", "@": ""}
+# Liquibase reads these with an extension.
+OTHER_FORMATS = (".groovy", ".kts")
+FILTERS = ("filter", "resourceFilter", "minDepth", "maxDepth")
 
 
 class Changelogs:
@@ -32,9 +32,8 @@ class Changelogs:
     def __init__(self, files: ClassPath, configuration: Configuration, vendor: str) -> None:
         self._files, self._vendor = files, vendor
         self._first = on_class_path(configuration.value("spring.liquibase.change-log") or DEFAULT)
-        self._contexts = [
-            each.lower() for each in configuration.values("spring.liquibase.contexts")
-        ]
+        self._conditions = Conditions(configuration, vendor)
+        self._unread_files: set[str] = set()
         self._seen: set[str] = set()
 
     def migrations(self, reported: Sequence[str]) -> Iterator[Migration]:
@@ -68,7 +67,7 @@ class Changelogs:
                 found.append(path)
         return found
 
-    def _read(self, path: str) -> Iterator[Migration]:
+    def _read(self, path: str, included: Applies = Applies.YES) -> Iterator[Migration]:
         if path in self._seen:
             return
         self._seen.add(path)
@@ -77,69 +76,101 @@ class Changelogs:
         except UnreadableError:
             yield self._files.opaque(path)
             return
-        for node in filter(self._applies, root.children):
-            is_optional = "false" in (
-                node["errorIfMissing"].lower(),
-                node["errorIfMissingOrEmpty"].lower(),
-            )
+        if root.is_malformed or root["include"] or root["includeAll"] or root["changeSet"]:
+            yield self._files.opaque(path)
+        included = min(included, self._conditions.applies(root))
+        for written in root.children:
+            node = self._conditions.with_values(written)
+            applies = min(included, self._conditions.applies(node))
+            if applies == Applies.NO:
+                continue
             if node.tag == "changeSet":
-                yield self._migration(node, path, root["logicalFilePath"])
+                yield from self._change_set(written, path, root["logicalFilePath"], applies)
+            elif node.tag == "property":
+                self._conditions.define(node, applies)
             elif node.tag == "include":
-                file = _resolved(node, "file", path)
-                if self._files.has(file) or not is_optional or ":" in file:
-                    yield from self._read(file)
+                file = _resolved(written, "file", path)
+                if self._files.has(file) or not _may_be_missing(written, file):
+                    yield from self._read(file, applies)
             elif node.tag == "includeAll":
-                folder = _resolved(node, "path", path)
-                found = self._files.under(f"{folder}/")
-                if not found and (not is_optional or ":" in folder):
-                    yield self._files.opaque(folder)
-                for file in found:
-                    if file.lower().endswith(FORMATS) and file.endswith(node["endsWithFilter"]):
-                        yield from self._read(file)
+                yield from self._read_folder(written, path, applies)
             elif node.tag == "modifyChangeSets":
                 yield self._files.opaque(path)
+            elif node.tag.lower() not in (*NO_CHANGES, "removechangesetproperty"):
+                unclear = f"has a part that the kit can't read ({node.tag})"
+                yield replace(opaque(path, checksum_of(self._essence(written))), unclear=unclear)
 
-    def _applies(self, node: Node) -> bool:
-        """Return whether it is meant for this database and these contexts; if in doubt, it is."""
-        names = node["dbms"].lower().replace(",", " ").split()
-        wanted = {name for name in names if not name.startswith("!")}
-        # Liquibase tells MariaDB from MySQL by the server, which the URL doesn't.
-        own = {"mysql", "mariadb"} if self._vendor == "mysql" else {self._vendor}
-        if self._vendor and (
-            f"!{self._vendor}" in names or (wanted and not wanted & {"all", *own})
-        ):
-            return False
-        context = (node["contextFilter"] or node["context"]).lower()
-        if context and self._contexts and "$" not in context:
-            expression = re.sub(r"[,@]|[\w.-]+", lambda m: OPERATORS.get(m[0], m[0]), context)
-            if not accepts(expression, self._contexts):
-                return False
-        return not node.is_true("ignore")
+    def _read_folder(self, node: Node, path: str, applies: Applies) -> Iterator[Migration]:
+        folder, ending = _resolved(node, "path", path), node["endsWithFilter"].lower()
+        found = self._files.under(f"{folder}/")
+        if "${" in ending or (not found and not _may_be_missing(node, folder)):
+            yield self._files.opaque(folder)
+        if any(node[name] for name in FILTERS):
+            applies = Applies.PERHAPS
+        for file in found:
+            if file.lower().endswith(FORMATS + OTHER_FORMATS) and file.lower().endswith(ending):
+                yield from self._read(file, applies)
 
-    def _migration(self, node: Node, path: str, logical_path: str) -> Migration:
-        identity = f"{node['id']}::{node['author']}"
-        changes = [child for child in node.children if child.tag.lower() not in NO_CHANGES]
-        for change in changes:
+    def _change_set(
+        self, written: Node, path: str, logical_path: str, applies: Applies
+    ) -> Iterator[Migration]:
+        unread = self._load_files(written, path)
+        # A placeholder stands for the whole change set, unless it won't count as new.
+        if not unread or unread.is_outside or unread.file in self._unread_files:
+            yield self._migration(written, path, logical_path, applies)
+        if unread:
+            self._unread_files.add(unread.file)
+            yield unread
+
+    def _load_files(self, change_set: Node, path: str) -> Migration | None:
+        """Give the changes the texts of their files; return a placeholder if one is unreadable."""
+        for change in _changes(change_set):
             attribute = "file" if change.tag in ("loadData", "loadUpdateData") else "path"
-            if change[attribute] and self._applies(change):
+            if not change[attribute]:
+                continue
+            if self._conditions.applies(self._conditions.with_values(change)) != Applies.NO:
                 file = _resolved(change, attribute, path)
                 try:
                     change.values["body"] = self._files.text(file)
                 except UnreadableError:
                     return self._unread(file)
-        conditions = (each for each in node.children if each.tag.lower() == "preconditions")
-        is_optional = any(each["onFail"] in ("MARK_RAN", "CONTINUE") for each in conditions)
+        return None
+
+    def _migration(
+        self, written: Node, path: str, logical_path: str, applies: Applies
+    ) -> Migration:
+        """The key and the checksum come from the text as it is written, as in the hosts' lists."""
+        node = self._conditions.with_values(written)
+        identity = f"{written['id']}::{written['author']}"
+        changes = [each for each in _changes(node) if self._conditions.applies(each) != Applies.NO]
+        applies = min([applies, *map(self._conditions.applies, changes)])
+        always_runs = node.may_be_true("runAlways") or node.may_be_true("alwaysRun")
+        repeats = always_runs or node.may_be_true("runOnChange")
+        checksum = checksum_of("".join(map(self._essence, _changes(written))))
+        real_identity = f"{node['id']}::{node['author']}"
+        if real_identity != identity or (repeats and _changes(node) != _changes(written)):
+            checksum = with_inputs(checksum, real_identity + "".join(map(self._essence, changes)))
+        unclear = next(unclear_parts(changes), "")
+        if node.is_malformed or node["sql"] or node["sqlFile"] or node["body"]:
+            unclear = "has a part that the kit can't read (changeSet)"
+        # Whether such a file is a part of the checksum depends on the property.
+        has_optional_file = any(each["path"] and "${" in each["dbms"] for each in written.children)
+        is_optional = _is_optional(node)
         return Migration(
-            key=f"{on_class_path(node['logicalFilePath'] or logical_path or path)}::{identity}",
+            key=f"{on_class_path(written['logicalFilePath'] or logical_path or path)}::{identity}",
             name=f"{posixpath.basename(path)}::{identity}",
             file=path,
-            checksum=checksum_of("".join(map(self._essence, changes))),
-            always_runs=node.is_true("runAlways"),
+            checksum=checksum,
+            always_runs=always_runs,
             is_baseline=is_optional,
             shares_schema=is_optional,
-            repeats=node.is_true("runOnChange") or node.is_true("runAlways"),
-            text="\n;\n".join(as_sql(each) for each in changes if self._applies(each)) + "\n",
-            may_change=bool(node["validCheckSum"] or node.all("validCheckSum")),
+            repeats=repeats,
+            text="\n;\n".join(map(as_sql, changes)) + "\n",
+            may_change=bool(
+                node["validCheckSum"] or node.all("validCheckSum") or has_optional_file
+            ),
+            unclear=unclear,
+            may_be_skipped=applies == Applies.PERHAPS or node.may_be_false("failOnError"),
         )
 
     def _unread(self, file: str) -> Migration:
@@ -157,6 +188,27 @@ class Changelogs:
         }
         children = [self._essence(child) for child in node.children if child.tag != "comment"]
         return f"{node.tag}{values}({''.join(children)})"
+
+
+def _changes(change_set: Node) -> list[Node]:
+    return [child for child in change_set.children if child.tag.lower() not in NO_CHANGES]
+
+
+def _is_optional(change_set: Node) -> bool:
+    """Return whether Liquibase may go on without it, if a precondition fails."""
+    return any(
+        child[event].upper() not in ("", "HALT", "WARN")
+        for child in change_set.children
+        if child.tag.lower() == "preconditions"
+        for event in ("onFail", "onError")
+    )
+
+
+def _may_be_missing(include: Node, place: str) -> bool:
+    """Return whether an include is optional, and the kit has looked in the right place."""
+    if ":" in place or "${" in place + include["relativeToChangelogFile"] or "*" in place:
+        return False
+    return include.is_false("errorIfMissing") or include.is_false("errorIfMissingOrEmpty")
 
 
 def _resolved(node: Node, attribute: str, changelog: str) -> str:

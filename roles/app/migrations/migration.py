@@ -11,6 +11,7 @@ Risk = Literal["compatible", "unknown", "breaking"]
 RISKS: tuple[Risk, ...] = ("compatible", "unknown", "breaking")
 CHECKSUM_LENGTH = 16
 UNREADABLE_KEY = "unreadable:"
+CALLBACK_KEY = "callback:"
 
 
 @dataclass(frozen=True)
@@ -42,6 +43,19 @@ class Migration:
     shares_schema: bool = False
     # A sentence for the plan, if the kit had to guess where migrations are, or has found none.
     doubt: str = ""
+    # What the reader has not understood, such as "has an unclear value for nullable".
+    unclear: str = ""
+    # It has a condition that the kit can't evaluate: its harm counts, but nothing may rely on it.
+    may_be_skipped: bool = False
+    # Tells apart folders that have the same versions, such as "h2" and "mysql".
+    variant: str = ""
+    # A name without a schema is not in `public`.
+    has_own_schema: bool = False
+
+    @property
+    def is_callback(self) -> bool:
+        """True for Flyway's script for an event, such as afterMigrate.sql."""
+        return self.key.startswith(CALLBACK_KEY)
 
     @property
     def keys(self) -> tuple[str, ...]:
@@ -51,7 +65,7 @@ class Migration:
     @property
     def is_outside(self) -> bool:
         """True for a location outside the JAR, such as filesystem:/srv/sql."""
-        return self.is_opaque and ":" in self.file
+        return self.is_opaque and ":" in self.file.partition("${")[0]
 
 
 @dataclass(frozen=True)
@@ -81,13 +95,35 @@ def checksum_of_parts(parts: Iterable[str]) -> str:
     return checksum.hexdigest()[:CHECKSUM_LENGTH]
 
 
+def with_inputs(checksum: str, inputs: str) -> str:
+    """Add what makes a migration run again although its text is the same, such as a placeholder.
+
+    It is a separate part, because the lists of earlier kits don't have it.
+    """
+    return f"{checksum}+{checksum_of(checksum + inputs)}"
+
+
 def pending(migrations: Sequence[Migration], applied: Mapping[str, str]) -> list[Migration]:
     """Return those that will run; `applied` has the checksums of those that have run, by key."""
-    return [
-        each
-        for each in migrations
-        if each.key not in applied or (each.repeats and applied[each.key] != each.checksum)
-    ]
+    return [each for each in migrations if _is_pending(each, applied_checksum(each, applied))]
+
+
+def applied_checksum(migration: Migration, applied: Mapping[str, str]) -> str | None:
+    return next((applied[key] for key in migration.keys if key in applied), None)
+
+
+def _is_pending(migration: Migration, applied: str | None) -> bool:
+    if applied is None:
+        return True
+    if _is_other_text(migration, applied):
+        return migration.repeats
+    return "+" in applied and applied != migration.checksum
+
+
+def _is_other_text(migration: Migration, applied: str | None) -> bool:
+    if applied is None:
+        return False
+    return applied.partition("+")[0] != migration.checksum.partition("+")[0]
 
 
 def edited(migrations: Sequence[Migration], applied: Mapping[str, str]) -> list[Migration]:
@@ -96,5 +132,5 @@ def edited(migrations: Sequence[Migration], applied: Mapping[str, str]) -> list[
         each
         for each in migrations
         if not (each.repeats or each.may_change)
-        and applied.get(each.key, each.checksum) != each.checksum
+        and _is_other_text(each, applied_checksum(each, applied))
     ]

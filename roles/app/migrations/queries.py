@@ -9,7 +9,10 @@ from roles.app.migrations.syntax import parse, plain
 
 ROWS = "changes rows of {name}"
 MYSQL_STRING = re.compile(r'= ?"(?:[^"\\]|\\.)*+"')
-HARMLESS_FUNCTIONS = ("setval", "nextval", "set_config", "pg_get_serial_sequence")
+HARMLESS_FUNCTIONS = (
+    *("setval", "nextval", "currval", "set_config", "pg_get_serial_sequence"),
+    *("last_insert_id", "now", "sysdate", "unix_timestamp", "uuid_short", "uuid_to_bin"),
+)
 
 
 def apply_query(batch: Batch, statement: str, mysql: bool) -> None:
@@ -22,24 +25,29 @@ def apply_query(batch: Batch, statement: str, mysql: bool) -> None:
     if tree is None:
         batch.report("unknown", "has a query that the kit can't parse")
         return
-    if isinstance(tree, exp.Select) and any(
+    if isinstance(tree, exp.Query) and any(
         call.name.lower() not in HARMLESS_FUNCTIONS for call in tree.find_all(exp.Anonymous)
     ):
         batch.report("unknown", "calls a function")
+    for insert in tree.find_all(exp.Insert):
+        conflict, into = insert.args.get("conflict"), insert.this.find(exp.Table) or insert
+        if conflict and conflict.expressions:
+            batch.report("unknown", ROWS.format(name=_name(into)), _name(into))
     for change in tree.find_all(exp.Update, exp.Delete, exp.Merge):
         tables = {each.alias_or_name.lower(): each for each in change.this.find_all(exp.Table)}
         where = change.args.get("where")
         for assignment in change.expressions or [change]:
             column = assignment.this if isinstance(assignment.this, exp.Column) else exp.column("?")
             target = tables.get(column.table.lower(), change.this)
-            table, name = (
-                plain(f"{target.text('db')}.{target.name}".lstrip(".")),
-                plain(column.name),
-            )
+            table, name = _name(target), plain(column.name)
             if new := batch.columns.get((table, name)):
                 new.is_filled = True
             if (not new or new.may_be_old) and not _is_empty(name, where):
                 batch.report("unknown", ROWS.format(name=table), table)
+
+
+def _name(table: exp.Expr) -> str:
+    return plain(".".join(filter(None, (table.text("catalog"), table.text("db"), table.name))))
 
 
 def _is_empty(column: str, where: exp.Expr | None) -> bool:

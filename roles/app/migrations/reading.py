@@ -1,6 +1,7 @@
 """Read from a JAR and its configuration how the app changes its database at start-up."""
 
 import re
+from collections.abc import Iterator
 from dataclasses import replace
 
 from roles.app.archive import UNREADABLE, open_archive
@@ -9,8 +10,11 @@ from roles.app.configuration import Configuration
 from roles.app.migrations.class_path import ClassPath
 from roles.app.migrations.flyway import flyway_migrations
 from roles.app.migrations.migration import Migration, opaque
+from roles.app.migrations.values import boolean
 
 DRIVERS = {"postgresql-": "postgresql", "mysql-connector": "mysql", "mariadb-java": "mariadb"}
+OTHER_URL = re.compile(r"jdbc:([\w-]+:)?(sqlserver|oracle|db2|sqlite|hsqldb|derby|firebird\w*):")
+OTHER_DRIVERS = ("mssql-jdbc", "jtds-", "ojdbc", "jcc-")
 # From version 4, Spring Boot runs a tool only if it has the module for it.
 MODULAR_BOOT = re.compile(r"spring-boot-([4-9]|\d\d)\.")
 CONTROL = re.compile(r"[\x00-\x1f\x7f\x85\u2028\u2029\ud800-\udfff]")
@@ -33,17 +37,11 @@ def read_migrations(
     if not tools:
         return ()
     found: list[Migration] = []
-    vendor = _vendor(artifact, configuration)
     try:
         with open_archive(artifact.path) as archive, artifact.path.open("rb") as jar:
             files = ClassPath(archive, jar)
-            if "flyway" in tools:
-                found += flyway_migrations(files, configuration, vendor, places["flyway"])
-            if "liquibase" in tools:
-                # Only these apps wait for the import of the XML parser.
-                from roles.app.migrations.liquibase import Changelogs
-
-                found += Changelogs(files, configuration, vendor).migrations(places["liquibase"])
+            for tool in tools:
+                found += _read(tool, files, artifact, configuration, places[tool])
     except (OSError, *UNREADABLE):
         found.append(opaque(artifact.path.name, artifact.sha256))
     unique: dict[str, Migration] = {}
@@ -51,13 +49,37 @@ def read_migrations(
         key, name, file = (CONTROL.sub(" ", text) for text in (each.key, each.name, each.file))
         if schema_mode(configuration) == "update":
             each = replace(each, shares_schema=True)
-        unique.setdefault(key, replace(each, key=key, name=name, file=file, vendor=vendor))
+        if key in unique and unique[key].checksum != each.checksum:
+            # The tool runs one of the two, or refuses both.
+            unique[key] = replace(unique[key], may_be_skipped=True)
+            each = replace(each, may_be_skipped=True)
+            key = f"{key}#{each.checksum}"
+        unique.setdefault(key, replace(each, key=key, name=name, file=file))
     return tuple(unique.values())
+
+
+def _read(
+    tool: str,
+    files: ClassPath,
+    artifact: Artifact,
+    configuration: Configuration,
+    reported: list[str],
+) -> Iterator[Migration]:
+    vendor = _vendor(artifact, _url(tool, configuration))
+    if tool == "flyway":
+        found = flyway_migrations(files, configuration, vendor, reported)
+    else:
+        # Only these apps wait for the import of the XML parser.
+        from roles.app.migrations.liquibase import Changelogs
+
+        found = Changelogs(files, configuration, vendor).migrations(reported)
+    has_own_schema = _default_schema(tool, configuration).lower() != "public"
+    return (replace(each, vendor=vendor, has_own_schema=has_own_schema) for each in found)
 
 
 def schema_mode(configuration: Configuration) -> str:
     """Return what Hibernate does to the schema, such as "create-drop"; "" if that is not set."""
-    generates = configuration.value("spring.jpa.generate-ddl").lower() == "true"
+    generates = boolean(configuration.value("spring.jpa.generate-ddl"))
     mode = (
         configuration.value("spring.jpa.properties.hibernate.hbm2ddl.auto")
         or configuration.value("spring.jpa.properties[hibernate.hbm2ddl.auto]")
@@ -78,12 +100,27 @@ def _runs(tool: str, artifact: Artifact, configuration: Configuration, is_report
     return has(f"{tool}-core") and (is_reported or (is_enabled and has_module))
 
 
-def _vendor(artifact: Artifact, configuration: Configuration) -> str:
+def _url(tool: str, configuration: Configuration) -> str:
+    names = (f"{tool}.url", "datasource.hikari.jdbc-url", "datasource.url")
+    return next(filter(None, (configuration.value(f"spring.{name}") for name in names)), "")
+
+
+def _default_schema(tool: str, configuration: Configuration) -> str:
+    for name in (f"{tool}.default-schema", f"{tool}.schemas", "datasource.hikari.schema"):
+        if schemas := configuration.values(f"spring.{name}"):
+            return schemas[0]
+    found = re.search(r"[?&]currentSchema=([^&,]+)", _url(tool, configuration))
+    return found[1] if found else "public"
+
+
+def _vendor(artifact: Artifact, url: str) -> str:
     """Return the database's name from its URL, or else from the only driver; "" if in doubt."""
-    for name in ("flyway.url", "liquibase.url", "datasource.url", "datasource.hikari.jdbc-url"):
-        url = configuration.value(f"spring.{name}")
-        if found := re.search(r"^jdbc:(?:[\w-]+:)?(postgresql|mysql|mariadb|h2):", url):
-            return found[1]
+    if found := re.match(r"jdbc:(?:[\w-]+:)*?(postgresql|mysql|mariadb|h2)[:+_]", url):
+        return found[1]
+    if OTHER_URL.match(url) or any(
+        library.startswith(OTHER_DRIVERS) for library in artifact.libraries
+    ):
+        return ""
     vendors = {
         vendor
         for prefix, vendor in DRIVERS.items()

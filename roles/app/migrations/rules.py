@@ -7,12 +7,14 @@ migrations use. It parses those whose details matter.
 import re
 
 from roles.app.migrations.batch import Batch
-from roles.app.migrations.migration import Risk
+from roles.app.migrations.migration import Migration, Risk
 from roles.app.migrations.queries import ROWS, apply_query
 from roles.app.migrations.redefining import is_wider_view
-from roles.app.migrations.statements import is_mysql, split_list, statements
+from roles.app.migrations.schemas import DEFAULT_SCHEMA, UNKNOWN_SCHEMA, statements_and_switches
+from roles.app.migrations.statements import is_mysql, split_list
 from roles.app.migrations.syntax import NAME, plain
 from roles.app.migrations.tables import alter_table
+from roles.app.migrations.values import PLACEHOLDER, placeholders_as_names
 
 KIND = (
     r"(?P<kind>TABLE|(?:MATERIALIZED )?VIEW|SEQUENCE|TYPE|DOMAIN|SCHEMA|DATABASE|EXTENSION"
@@ -39,10 +41,22 @@ TRUNCATE = _pattern(r"TRUNCATE (?:TABLE )?(?P<names>.+)")
 # The first one that matches applies, unless its `name` is new.
 RULES: tuple[tuple[str, Risk, str], ...] = (
     (rf"INSERT (?:IGNORE )?(?:INTO )?{TARGET}.*\b(?:DO|KEY) UPDATE\b", "unknown", ROWS),
-    (rf"(?:REPLACE|MERGE) (?:INTO )?{TARGET}", "unknown", ROWS),
+    (rf"(?:REPLACE|MERGE|INSERT OR REPLACE|INSERT OVERWRITE) (?:INTO )?{TARGET}", "unknown", ROWS),
+    (
+        rf"DELETE (?:\S+ FROM .*(?: JOIN |,)|FROM {NAME} ?,)",
+        "unknown",
+        "deletes rows of joined tables",
+    ),
+    (
+        r"SET (?:.*, ?)?(?:@@)?(?:GLOBAL|PERSIST|PERSIST_ONLY|PASSWORD|DEFAULT ROLE)\b"
+        r"|RESET (?:MASTER|BINARY|REPLICA|SLAVE|PERSIST)\b",
+        "unknown",
+        "changes a setting of the server",
+    ),
+    (r"SET STATEMENT\b|COPY .* PROGRAM ''|ANALY[SZ]E (?:UPDATE|DELETE)\b", "unknown", "runs code"),
     (rf"DELETE (?:\S+ )?FROM {TARGET}", "unknown", "deletes rows of {name}"),
     (
-        r"(?:INSERT|COPY|COMMENT|GRANT|SET(?! GLOBAL)|RESET|USE|BEGIN$|START TRANSACTION"
+        r"(?:INSERT|COPY|COMMENT|GRANT|SET|RESET|USE|BEGIN$|START TRANSACTION"
         r"|BEGIN (?:WORK|TRANSACTION)|COMMIT|END$|ANALY[SZ]E|VACUUM|OPTIMIZE|REINDEX|REFRESH"
         r"|LOCK|UNLOCK|FLUSH|SHOW|DEALLOCATE|ALTER DEFAULT PRIVILEGES GRANT"
         r"|(?:CREATE (?:FULLTEXT |SPATIAL )?|DROP |ALTER )(?:INDEX|STATISTICS)"
@@ -62,22 +76,46 @@ RULES: tuple[tuple[str, Risk, str], ...] = (
     ),
     (r"(?:DO|CALL|EXECUTE|PREPARE|customChange|executeCommand)\b", "unknown", "runs code"),
 )
-CHANGES_SCHEMA = _pattern(r"USE |SET (?:\w+ )?(?:search_path|SCHEMA)\b")
-# SQL Server needs nothing between two statements.
-RUNS_ON = _pattern(r" (?:(?:DROP|ALTER|TRUNCATE) (?:TABLE|VIEW)|DELETE FROM|EXEC sp_rename) ")
-PLACEHOLDER = re.compile(r"\$\{([\w.:-]*)\}")
+# SQL Server needs nothing between two statements, and PostgreSQL has some within others.
+RUNS_ON = _pattern(
+    r"[ (](?:(?:DROP|ALTER|TRUNCATE|RENAME) (?:TABLE|VIEW)|DELETE FROM|EXEC sp_rename"
+    rf"|(?<!ON )UPDATE {NAME}(?: AS)?(?: \w+)? SET) |; ?\w"
+)
+HAS_BODY = _pattern(
+    rf"(?:CREATE|ALTER) (?:OR \w+ )?{OPTIONS}(?:CONSTRAINT )?(?:FUNCTION|PROCEDURE|TRIGGER)\b"
+)
+CONTAINERS = ("SCHEMA", "DATABASE", "EXTENSION")
+ROUTINES = ("FUNCTION", "PROCEDURE", "AGGREGATE")
+TEMPORARY = _pattern(r"CREATE (?:\w+ )?TEMP(?:ORARY)? ")
+SETS_VARIABLE = _pattern(r"SET @\w+ ?:?=(?P<value>.*\(.*)")
+CHANGES_ESCAPES = _pattern(
+    r"NO_BACKSLASH_ESCAPES|standard_conforming_strings\W+(?:TO\W+)?(?:off|false|no|0)"
+)
+PUBLIC = _pattern(r"""(?<![\w.])["`]?public["`]? ?\.""")
 
 
-def apply_script(batch: Batch, script: str, vendor: str) -> None:
-    """Tell the batch what a script does."""
-    mysql, batch.last_query = is_mysql(script, vendor), ""
+def apply_script(batch: Batch, migration: Migration) -> None:
+    """Tell the batch what a migration's script does."""
+    script = migration.text
+    mysql, batch.last_query = is_mysql(script, migration.vendor), ""
     if PLACEHOLDER.search(script):
         # It may stand for any earlier name.
         batch.history.distrust()
-    # A placeholder mostly stands for a name. If it stands for more, no rule will match.
-    script = PLACEHOLDER.sub(lambda found: re.sub(r"\W", "_", found[1]), script)
-    for statement in statements(script, mysql):
+    if "\\'" in script and CHANGES_ESCAPES.search(script):
+        batch.report("unknown", "changes how strings are read")
+    has_switched = False
+    for statement, switch in statements_and_switches(placeholders_as_names(script), mysql):
+        if migration.has_own_schema or batch.history.schema != DEFAULT_SCHEMA:
+            # public.loan is another table than loan here, and plain() removes one prefix.
+            statement = PUBLIC.sub("public.public.", statement)
         _apply(batch, statement, mysql)
+        if switch is not None:
+            leaves_own_schema = migration.has_own_schema and switch == DEFAULT_SCHEMA
+            batch.switch_schema(UNKNOWN_SCHEMA if leaves_own_schema else switch)
+            has_switched = True
+    if has_switched and batch.history.schema != DEFAULT_SCHEMA:
+        # Whether the next migration inherits the schema depends on the tool and the database.
+        batch.switch_schema(UNKNOWN_SCHEMA)
 
 
 def _apply(batch: Batch, statement: str, mysql: bool) -> None:
@@ -86,21 +124,14 @@ def _apply(batch: Batch, statement: str, mysql: bool) -> None:
         apply_query(batch, statement, mysql)
         return
     batch.last_query = ""
-    if CHANGES_SCHEMA.match(statement):
-        batch.doubt_new()
-    if RUNS_ON.search(statement) and not re.search(
-        r"(?i)\b(FUNCTION|PROCEDURE|TRIGGER)\b", statement
-    ):
+    if found := SETS_VARIABLE.match(statement):
+        apply_query(batch, f"SELECT {found['value']}", mysql)
+    if RUNS_ON.search(statement) and not HAS_BODY.match(statement):
         batch.report("unknown", "has statements without a separator")
     if found := CREATE.match(statement):
         _create(batch, found, mysql)
     elif found := DROP.match(statement) or TRUNCATE.match(statement):
-        for part in split_list(found["names"]):
-            target = re.match(TARGET, part, re.IGNORECASE)
-            name = plain(target["name"]) if target else "something"
-            if found.groupdict().get("perhaps") and _is_absent(batch, name, found["kind"]):
-                batch.cleared.add(name)
-            batch.report("breaking", f"{'drops' if verb == 'DROP' else 'empties'} {name}", name)
+        _drop_or_empty(batch, found, verb)
     elif found := ALTER_TABLE.match(statement):
         alter_table(batch, plain(found["name"]), found["actions"], mysql)
     elif found := UNIQUE_INDEX.match(statement):
@@ -117,9 +148,32 @@ def _apply(batch: Batch, statement: str, mysql: bool) -> None:
             if found := re.match(pattern, statement, re.IGNORECASE):
                 name = plain(found.groupdict().get("name") or "")
                 if risk != "compatible":
-                    batch.report(risk, reason.format(name=name), name)
+                    about = _identity(name, found.groupdict().get("kind", ""))
+                    batch.report(risk, reason.format(name=name), about)
                 return
         batch.report("unknown", "has a statement that the kit doesn't know")
+
+
+def _identity(name: str, kind: str) -> str:
+    """A new routine may have the name of an old table, and a new view has the rows of one."""
+    if kind.upper() in ROUTINES:
+        return f"routine {name}"
+    return f"view {name}" if kind.upper() == "VIEW" else name
+
+
+def _drop_or_empty(batch: Batch, found: re.Match[str], verb: str) -> None:
+    kind = found.groupdict().get("kind", "TABLE").upper()
+    for part in split_list(found["names"]):
+        target = re.match(TARGET, part, re.IGNORECASE)
+        name = plain(target["name"]) if target else "something"
+        if found.groupdict().get("perhaps") and _is_absent(batch, name, kind):
+            batch.cleared.add(name)
+        # A routine may be an old one with other arguments.
+        is_overloaded = kind in ROUTINES and "(" in part and batch.history.mentions(name)
+        about = "" if is_overloaded or kind in CONTAINERS else _identity(name, kind)
+        batch.report("breaking", f"{'drops' if verb == 'DROP' else 'empties'} {name}", about)
+        if verb == "DROP" and name in batch.temporary:
+            batch.new.discard(name)
 
 
 def _is_absent(batch: Batch, name: str, kind: str) -> bool:
@@ -137,21 +191,24 @@ def _is_absent(batch: Batch, name: str, kind: str) -> bool:
 
 def _create(batch: Batch, found: re.Match[str], mysql: bool) -> None:
     name, kind = plain(found["name"]), found["kind"].upper()
-    if kind in ("SCHEMA", "DATABASE", "EXTENSION"):
+    if kind in CONTAINERS:
         # An old table may have the same name.
         return
+    identity = _identity(name, kind)
+    if TEMPORARY.match(found.string) and not batch.history.lacks(name):
+        batch.temporary.add(name)
     if name in batch.cleared:
         batch.restore(name)
     if kind == "VIEW" and is_wider_view(next(batch.history.about(name), ""), found.string, mysql):
         batch.restore(name)
     elif (found["perhaps"] or found["replace"]) and _is_absent(batch, name, kind):
-        batch.new.add(name)
+        batch.new.add(identity)
     elif found["perhaps"]:
-        batch.perhaps_new.update([] if batch.history.mentions(name) else [name])
+        batch.perhaps_new.update([] if batch.history.may_have(name) else [identity])
     elif not found["replace"]:
-        batch.create(name, kind == "TABLE")
+        batch.create(name, kind == "TABLE", identity)
     elif kind == "TABLE":
         batch.report("breaking", f"replaces {name}", name)
     # PostgreSQL refuses a view that lacks a column of the one that it replaces.
     elif mysql or kind != "VIEW":
-        batch.report("unknown", f"may replace {name}", name)
+        batch.report("unknown", f"may replace {name}", identity)

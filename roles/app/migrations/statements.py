@@ -12,6 +12,7 @@ PLAIN_STRING = r"'[^']*+(?:''[^']*+)*+'"
 ESCAPED_STRING = r"'[^'\\]*+(?:(?:\\.|'')[^'\\]*+)*+'"
 # What is left of a statement in which a quote is never closed.
 UNCLOSED = "?"
+COMMENT_MARK = re.compile(r"/\*|\*/")
 
 
 def is_mysql(script: str, vendor: str) -> bool:
@@ -62,10 +63,26 @@ def statements(script: str, mysql: bool) -> Iterator[str]:
                 return
             case "comment":
                 parts.append(" ")
+                if not mysql and found[0].startswith("/*"):
+                    end = _end_of_comment(script, found.start())
+                    if end is None:
+                        yield UNCLOSED
+                        return
+                    position = end
             case "string":
                 parts.append("''")
             case None:
                 parts.append(found[0])
+
+
+def _end_of_comment(script: str, start: int) -> int | None:
+    """Except in MySQL, a comment may contain others."""
+    depth = 0
+    for mark in COMMENT_MARK.finditer(script, start):
+        depth += 1 if mark[0] == "/*" else -1
+        if depth == 0:
+            return mark.end()
+    return None
 
 
 def without_layout(script: str, mysql: bool) -> str:

@@ -26,6 +26,7 @@ COLUMN_LIKE_INDEX = re.compile(
 )
 DROP_CONSTRAINT = re.compile(rf"DROP (?:CONSTRAINT|INDEX|KEY) (?:IF EXISTS )?({PART})", re.I)
 RENAME_TABLE = re.compile(rf"RENAME (?:TO |AS )?({NAME})$", re.IGNORECASE)
+TAKES_TABLE = re.compile(rf"(?:ATTACH PARTITION|EXCHANGE .* WITH TABLE) ({NAME})", re.IGNORECASE)
 SEVERAL = re.compile(r"ADD (?:COLUMN ?)?\((.*)\)$", re.IGNORECASE)
 # Spellings that sqlglot doesn't parse, and others with the same risk.
 SPELLINGS = (
@@ -57,7 +58,11 @@ def alter_table(batch: Batch, table: str, actions: str, mysql: bool) -> None:
                 (table, batch.history.unique_columns(table, plain(found[1])))
             )
         if found := RENAME_TABLE.match(action):
-            batch.rename(table, plain(found[1]))
+            # On PostgreSQL, a table stays in its schema.
+            schema, dot, _ = table.rpartition(".")
+            batch.rename(table, plain(found[1]) if mysql else schema + dot + plain(found[1]))
+        elif (found := TAKES_TABLE.match(action)) and plain(found[1]) not in batch.new:
+            batch.report("unknown", f"changes {plain(found[1])}", plain(found[1]))
         elif table in batch.new or HARMLESS.match(action):
             continue
         elif found := SEVERAL.match(action):
@@ -111,16 +116,48 @@ def _define(batch: Batch, table: str, column: exp.ColumnDef) -> None:
     )
     defaults = [rule.this for rule in rules if isinstance(rule, exp.DefaultColumnConstraint)]
     has_default = (
-        any(not isinstance(default, exp.Null) for default in defaults)
+        any(not _is_null(default) for default in defaults)
         or any(isinstance(rule, GENERATED) for rule in rules)
         or (column.kind is not None and "SERIAL" in str(column.kind.this))
     )
     name = plain(column.name)
     may_be_old = bool(column.args.get("exists")) and not batch.history.lacks_column(table, name)
-    batch.columns[table, name] = NewColumn(is_required, has_default, batch.current, may_be_old)
-    is_constant = any(isinstance(default, exp.Literal) for default in defaults)
-    if is_constant and column.find(exp.UniqueColumnConstraint):
+    # Of two definitions, only one takes effect.
+    first = batch.columns.get((table, name))
+    if not (first and first.fails_inserts):
+        batch.columns[table, name] = NewColumn(is_required, has_default, batch.current, may_be_old)
+    is_unique = column.find(exp.UniqueColumnConstraint, exp.PrimaryKeyColumnConstraint)
+    checks = column.find_all(exp.CheckColumnConstraint)
+    if (is_unique and any(map(_is_constant, defaults))) or any(
+        _may_refuse_rows(check, name, has_default) for check in checks
+    ):
         batch.report("unknown", f"adds a constraint to {table}", table)
+
+
+def _bare(value: exp.Expr | None) -> exp.Expr | None:
+    while isinstance(value, exp.Paren | exp.Cast | exp.Neg):
+        value = value.this
+    return value
+
+
+def _is_null(value: exp.Expr | None) -> bool:
+    return isinstance(_bare(value), exp.Null)
+
+
+def _is_constant(value: exp.Expr) -> bool:
+    return isinstance(_bare(value), exp.Literal | exp.Boolean)
+
+
+def _may_refuse_rows(check: exp.Expr, column: str, has_default: bool) -> bool:
+    """Return whether the check of a new column may fail for a row that doesn't name it."""
+    names = {plain(each.name) for each in check.find_all(exp.Column)}
+    if has_default:
+        return names != {column}
+    condition = check.this.unnest()
+    alternatives = condition.flatten() if isinstance(condition, exp.Or) else [condition]
+    if any(plain(each.sql()) == plain(f"{column} IS NULL") for each in alternatives):
+        return False
+    return names != {column} or check.find(exp.Is, exp.Coalesce) is not None
 
 
 def _remove(batch: Batch, table: str, name: str, verb: str) -> NewColumn | None:
@@ -134,7 +171,7 @@ def _remove(batch: Batch, table: str, name: str, verb: str) -> NewColumn | None:
 def _alter_column(batch: Batch, table: str, action: exp.AlterColumn) -> None:
     name, parts = plain(action.name), action.args
     allows_null, default = parts.get("allow_null"), parts.get("default")
-    drops_default = (parts.get("drop") and allows_null is None) or isinstance(default, exp.Null)
+    drops_default = (parts.get("drop") and allows_null is None) or _is_null(default)
     if (column := batch.columns.get((table, name))) and not column.may_be_old:
         if allows_null is not None:
             column.is_required, column.changed_by = not allows_null, batch.current
@@ -147,6 +184,8 @@ def _alter_column(batch: Batch, table: str, action: exp.AlterColumn) -> None:
         batch.report("breaking", f"makes {table}.{name} NOT NULL")
     elif drops_default:
         batch.report("breaking", f"drops the default of {table}.{name}")
+    elif not (allows_null or default or parts.get("comment")):
+        batch.report("unknown", f"alters {table} in a way that the kit doesn't know", table)
 
 
 def _constrain(batch: Batch, table: str, action: exp.AddConstraint) -> None:
@@ -168,7 +207,9 @@ def _constrain(batch: Batch, table: str, action: exp.AddConstraint) -> None:
             at == table and set() < old <= names for at, old in batch.dropped_uniques
         )
     elif isinstance(rule, exp.CheckColumnConstraint):
-        is_harmless = all(columns) and not rule.find(exp.Is) and not has_untried_default
+        is_harmless = (
+            all(columns) and not rule.find(exp.Is, exp.Coalesce) and not has_untried_default
+        )
     else:
         is_harmless = rule is not None and all(columns) and not has_untried_default
     if not is_harmless:

@@ -133,6 +133,28 @@ def test_release_of_an_earlier_kit_is_searched_for_the_files(tmp_path):
     assert printed.stdout == "contains db/V1__create.sql\n"
 
 
+@pytest.mark.parametrize(("was_there", "method"), [(True, ""), (False, "breaking")])
+def test_callback_that_no_list_has_is_new_unless_the_release_contains_it(
+    run_with, hosts, was_there, method
+):
+    run = run_with(CREATE, CREATE | {"afterMigrate.sql": "delete from loan"})
+    if was_there:
+        hosts.answers["list_migrations"].append("contains db/migration/afterMigrate.sql")
+    assert changes_of(run).method == method
+
+
+def test_release_with_a_list_is_searched_for_callbacks(tmp_path):
+    (tmp_path / "revisions/0ld.abc").mkdir(parents=True)
+    (tmp_path / "revisions/0ld.abc/migrations").write_text("[]\n")
+    (tmp_path / "0ld").mkdir()
+    write_app(tmp_path / "0ld/app.jar", **{"db/afterMigrate.sql": ""})
+    variables = dict.fromkeys(("state", "releases"), str(tmp_path))
+    variables |= {"revision": "0ld.abc", "files": "db/afterMigrate.sql"}
+    text = script_text("list_migrations", variables)
+    printed = subprocess.run(["sh"], input=text, capture_output=True, text=True, check=True)
+    assert printed.stdout == "listed []\ncontains db/afterMigrate.sql\n"
+
+
 def test_requests_wait_longer_only_while_a_breaking_migration_holds_them(run_with, hosts):
     run = run_with(CREATE, CREATE | RENAME, session_profile="sticky")
     hosts.all_facts["app1"] += RUNNING

@@ -20,7 +20,7 @@ def applied(migrations):
 
 def test_order_and_names(tmp_path):
     names = "R__a_b.sql V10__x.sql sub/V2_1__x.SQL V02.0.sql V3__X.class V3__X$1.class U2__x.sql"
-    names += " B5__x.sql afterMigrate.sql V6__x.txt V7_x.sql Readme.sql V2__x.sql.conf"
+    names += " B5__x.sql afterClean.sql V6__x.txt V7_x.sql Readme.sql V2__x.sql.conf"
     paths = [*(f"db/migration/{name}" for name in names.split()), "db/migrations/V8__x.sql"]
     assert keys(tmp_path, paths) == ["2", "2.1", "3", "10", "R:a b"]
 

@@ -1,0 +1,110 @@
+"""Decides whether Liquibase uses an element of a changelog, and what its properties stand for."""
+
+import re
+from dataclasses import replace
+from enum import IntEnum
+
+from roles.app.classes import CLASSES
+from roles.app.configuration import Configuration
+from roles.app.limits import MOST_REPLACED
+from roles.app.migrations.changelog import Node
+from roles.app.migrations.values import expanded, map_entry
+from roles.app.profile_expression import accepts
+from roles.app.spring import canonical
+
+OPERATORS = {"and": "&", "or": "|", ",": "|", "not": "!", "@": ""}
+# Liquibase ignores these conditions on other elements.
+WITH_DBMS = ("changeSet", "property", "modifySql", "sql", "sqlFile", "createProcedure", "insert")
+WITH_CONTEXT = ("changeSet", "property", "modifySql", "include", "includeAll")
+
+
+class Applies(IntEnum):
+    """Of several conditions, the lowest counts."""
+
+    NO = 0
+    PERHAPS = 1
+    YES = 2
+
+
+class Conditions:
+    """The app's database, contexts and labels, and the properties that are defined so far."""
+
+    def __init__(self, configuration: Configuration, vendor: str) -> None:
+        self._configuration, self._vendor = configuration, vendor
+        self._contexts = [
+            each.lower() for each in configuration.values("spring.liquibase.contexts")
+        ]
+        self._filters_labels = any(
+            configuration.values(f"spring.liquibase.{name}") for name in ("labels", "label-filter")
+        )
+        # None stands for a value that the kit can't be sure of.
+        self._properties: dict[str, str | None] = {}
+        self._has_property_file = False
+
+    def define(self, node: Node, applies: Applies) -> None:
+        """Note a property. Its first definition counts, which may be in a file of properties."""
+        if node["file"]:
+            self._has_property_file = True
+        is_sure = (
+            applies == Applies.YES
+            and not self._has_property_file
+            and not node.may_be_false("global")
+            and len(node["value"]) <= MOST_REPLACED
+        )
+        self._properties.setdefault(node["name"].lower(), node["value"] if is_sure else None)
+
+    def with_values(self, node: Node) -> Node:
+        """Return a copy in which the known properties are replaced."""
+        values = {name: expanded(text, self._value_of) for name, text in node.values.items()}
+        return replace(node, values=values, children=list(map(self.with_values, node.children)))
+
+    def _value_of(self, name: str) -> str | None:
+        # The JVM's variables and system properties come before the changelog's own.
+        entry = self._configuration.entries.get(canonical(name))
+        if entry and not entry.source.startswith(CLASSES):
+            return None
+        given = map_entry(self._configuration, "spring.liquibase.parameters", name)
+        return self._properties.get(name.lower()) if given is None else given
+
+    def applies(self, node: Node) -> Applies:
+        by_database = self._by_database(node["dbms"].lower())
+        by_context = self._by_context((node["contextFilter"] or node["context"]).lower())
+        if node["ignore"].lower() == "true":
+            by_context = Applies.NO
+        elif node.may_be_true("ignore") or (node["labels"] and self._filters_labels):
+            by_context = min(by_context, Applies.PERHAPS)
+        if node.tag not in WITH_DBMS:
+            by_database = max(by_database, Applies.PERHAPS)
+        if node.tag not in WITH_CONTEXT:
+            by_context = max(by_context, Applies.PERHAPS)
+        return min(by_database, by_context)
+
+    def _by_database(self, dbms: str) -> Applies:
+        names = dbms.replace(",", " ").split()
+        if not names or "all" in names:
+            return Applies.YES
+        # In formatted SQL, a list ends at its first space.
+        is_readable = all(re.fullmatch(r"!?[\w-]+", name) for name in names) and not dbms.endswith(
+            ","
+        )
+        if not self._vendor or not is_readable:
+            return Applies.PERHAPS
+        wanted = {name for name in names if not name.startswith("!")}
+        if f"!{self._vendor}" in names:
+            return Applies.NO
+        if not wanted or self._vendor in wanted:
+            return Applies.YES
+        # Liquibase tells MariaDB from MySQL by the server, which the URL doesn't.
+        return Applies.PERHAPS if self._vendor == "mysql" and "mariadb" in wanted else Applies.NO
+
+    def _by_context(self, context: str) -> Applies:
+        if not context or not self._contexts:
+            # With @, a context must be named; the app's code may do that.
+            return Applies.PERHAPS if "@" in context else Applies.YES
+        if re.search(r"[^\w\s.,@!()-]", context):
+            return Applies.PERHAPS
+        expression = re.sub(r"[,@]|[\w.-]+", lambda m: OPERATORS.get(m[0], m[0]), context)
+        if accepts(expression, self._contexts):
+            return Applies.YES
+        # If it is invalid, neither an expression nor its opposite is accepted.
+        return Applies.NO if accepts(f"!({expression})", self._contexts) else Applies.PERHAPS
