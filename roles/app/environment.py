@@ -19,6 +19,7 @@ from roles.app.spring import (
     canonical,
     configured_names,
     configured_values,
+    variable_name,
 )
 from roles.engine.member import Member
 from roles.engine.templates import environment_value
@@ -69,12 +70,17 @@ def cookie_attributes(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
 
 
 def app_environment(
-    settings: AppSettings, member: Member, peers: Peers, artifact: Artifact | None = None
+    settings: AppSettings,
+    member: Member,
+    peers: Peers,
+    artifact: Artifact | None = None,
+    secrets: Mapping[str, str] | None = None,
 ) -> dict[str, str]:
     """Return an app server's environment for its session profile.
 
     Names follow Spring's rule for environment variables: upper case, _ for dots, no dashes.
     """
+    secrets = secrets or {}
     defaults, excluded = _defaults(settings, peers.uses_tls), dict[str, str]()
     # The health checks connect from the server itself, with a load balancer's headers.
     if proxies := internal_proxies([*peers.load_balancers, member.address]):
@@ -104,7 +110,7 @@ def app_environment(
         # An app that uses Redis for caches and locks only loses Spring Session.
         own = SESSION_AUTO_CONFIGURATIONS if peers.redis else REDIS_AUTO_CONFIGURATIONS
         needed = SESSION_AUTO_CONFIGURATIONS if artifact and keeps_own_sessions(artifact) else ()
-        others = _exclusions(settings) or (
+        others = _exclusions(settings, secrets) or (
             packaged_exclusions(artifact, settings) if artifact else []
         )
         classes = [name for name in own if name not in needed] + others
@@ -116,7 +122,8 @@ def app_environment(
         )
     # The environment would override the operator's properties, so it leaves out their defaults.
     defaults = {name: value for name, value in defaults.items() if canonical(name) not in names}
-    return environment | defaults | settings.app_environment | excluded
+    unmerged = {name: value for name, value in secrets.items() if name not in excluded}
+    return environment | defaults | settings.app_environment | excluded | unmerged
 
 
 def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
@@ -138,16 +145,15 @@ def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
         # As large as the load balancers accept.
         "SERVER_MAXHTTPREQUESTHEADERSIZE": f"{MOST_REQUEST_HEADERS_KB}KB",
         "SERVER_TOMCAT_MAXHTTPRESPONSEHEADERSIZE": f"{HEADER_BUFFER_KB}KB",
-        **{_variable(f"{COOKIE}.{key}"): value for key, value in cookie_defaults(uses_tls).items()},
+        **{
+            variable_name(f"{COOKIE}.{key}"): value
+            for key, value in cookie_defaults(uses_tls).items()
+        },
         "SERVER_TOMCAT_MAXHTTPFORMPOSTSIZE": request_limit,
         "MANAGEMENT_ENDPOINT_HEALTH_PROBES_ENABLED": "true",
         # A short Redis outage must not take all servers out of rotation at once.
         "MANAGEMENT_ENDPOINT_HEALTH_GROUP_READINESS_INCLUDE": "readinessState",
     }
-
-
-def _variable(name: str) -> str:
-    return name.replace(".", "_").replace("-", "").upper()
 
 
 def plain_names(settings: AppSettings, uses_tls: bool, of_redis: Iterable[str]) -> frozenset[str]:
@@ -162,11 +168,11 @@ def packaged_exclusions(artifact: Artifact, settings: AppSettings) -> list[str]:
     return list_elements(effective(properties, EXCLUDE))
 
 
-def _exclusions(settings: AppSettings) -> list[str]:
+def _exclusions(settings: AppSettings, secrets: Mapping[str, str]) -> list[str]:
     """Return the operator's exclusions, which the environment would otherwise replace."""
     return [
         str(name).strip()
-        for value in configured_values(EXCLUDE, *settings.given_properties)
+        for value in configured_values(EXCLUDE, *settings.given_properties, secrets)
         for name in (value if isinstance(value, list) else str(value).split(","))
     ]
 

@@ -68,14 +68,14 @@ def render_environment(
     static: str = "",
 ) -> str:
     """Return the environment file. Its comments make app_files and `static` part of a revision."""
-    environment = app_environment(settings, member, peers, artifact)
+    environment = app_environment(settings, member, peers, artifact, secrets)
     return render(
         "app/etc/app.env.j2",
         session_profile=settings.session_profile,
         **settings.actuator.urls,
         files=files_sum(read_app_files(settings.app_files)),
         static=static,
-        environment={**environment, **secrets},
+        environment=environment,
     )
 
 

@@ -3,11 +3,10 @@
 A missing file counts as empty here, because only a deploy needs it: see missing_file_error.
 """
 
-import re
 from collections.abc import Mapping
 from functools import cache
 from hashlib import sha256
-from io import BytesIO, StringIO
+from io import BytesIO
 from os import R_OK, access
 from os.path import isfile
 from pathlib import Path
@@ -15,13 +14,12 @@ from zipfile import ZipFile
 
 from roles.app.classes import CLASSES
 from roles.app.documents import Document, read_documents
+from roles.app.env_file import EnvFile, parse_env_file
 from roles.app.limits import MB, LimitError
 from roles.engine.errors import RefusedError
-from roles.engine.text_files import decoded
 
 # They travel inside of a script, and each revision keeps a copy.
 MOST_BYTES = 4 * MB
-VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 SUM_LENGTH = 12
 
 
@@ -79,25 +77,15 @@ def _documents(files: tuple[tuple[str, bytes], ...]) -> tuple[Document, ...]:
             raise RefusedError(f"app_files: expected {error}.") from None
 
 
-def read_env_file(path: str) -> dict[str, str]:
+def read_env_file(path: str) -> EnvFile:
     """Return the variables of a .env file; raises RefusedError, which shows none of its text."""
-    return _variables(path, _content(path)) if path else {}
+    return _env_file(path, _content(path))
 
 
 @cache
-def _variables(path: str, content: bytes) -> dict[str, str]:
-    # Imported here because most sites have no such file.
-    from dotenv.parser import parse_stream
-
-    variables = {}
-    for name, value, original, is_wrong in parse_stream(StringIO(decoded(content))):
-        if is_wrong or (name and (value is None or not VARIABLE.fullmatch(name))):
-            blank = original.string.removesuffix(original.string.lstrip())
-            line = original.line + blank.count("\n")
-            raise RefusedError(
-                f"{path}:{line} (app_env_file): expected NAME=value, with a name of letters, "
-                "digits and _, and with closed quotes."
-            )
-        if name:
-            variables[name] = value or ""
-    return variables
+def _env_file(path: str, content: bytes) -> EnvFile:
+    if len(content) > MOST_BYTES:
+        raise RefusedError(
+            f"{path} (app_env_file) is larger than {MOST_BYTES // MB} MB: expected only variables."
+        )
+    return parse_env_file(path, content)

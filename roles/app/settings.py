@@ -108,7 +108,7 @@ class AppSettings(SiteSettings):
     def env_file_variables(self) -> dict[str, str]:
         """The variables of app_env_file, unless a check has replaced them in app_environment."""
         replaced = set(map(canonical, self.app_environment))
-        found = read_env_file(self.app_env_file)
+        found = read_env_file(self.app_env_file).variables
         return {name: value for name, value in found.items() if canonical(name) not in replaced}
 
     @property
@@ -148,7 +148,7 @@ class AppSettings(SiteSettings):
             self.readiness_path,
             self.file_properties,
             self.spring_properties,
-            application_json(self.app_environment),
+            application_json(self.app_environment | self.env_file_variables),
             self.app_environment,
             self.env_file_variables,
         )

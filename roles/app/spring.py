@@ -76,6 +76,11 @@ def canonical(name: str) -> str:
     return re.sub("[._-]", "", name.lower())
 
 
+def variable_name(name: str) -> str:
+    """Return the environment variable for a property."""
+    return name.replace(".", "_").replace("-", "").upper()
+
+
 _REASONS = {canonical(name): reason for name, reason in OWNED.items()}
 _OVERRIDES = tuple(map(canonical, REDIS_OVERRIDES))
 

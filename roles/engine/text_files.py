@@ -11,6 +11,7 @@ ENCODINGS = {BOM_UTF8: "utf-8-sig", BOM_UTF16_LE: "utf-16", BOM_UTF16_BE: "utf-1
 NOT_IN_LINES = ("Cc", "Zl", "Zp", "Cs")
 # Called ANSI on Western Windows.
 ANSI = "cp1252"
+UNDECODED = re.compile(r"[\udc80-\udcff]+")
 NOT_WESTERN = re.compile(
     rb"[^#]*?([\x80-\xff]{4}|[\x81\x83\x8d\x8f\x90\x9d]|[\"'][\x80-\xff]{2,}[\"'])"
 )
@@ -22,13 +23,26 @@ def read_text(path: Path) -> str:
 
 
 def decoded(content: bytes) -> str:
-    """Decode the content of a text file, and normalize its line ends."""
+    """Decode the content of a text file, and normalize its line ends.
+
+    Each line and each comment is decoded by itself, so that one in ANSI can't garble the others.
+    """
+    parts = re.split("([\n#])", with_undecoded_bytes(content))
+    return "".join(as_ansi(part) if UNDECODED.search(part) else part for part in parts)
+
+
+def with_undecoded_bytes(content: bytes) -> str:
+    """Do the same, but leave bytes that are not UTF-8 for the caller to find with UNDECODED."""
     marked = (name for mark, name in ENCODINGS.items() if content.startswith(mark))
     try:
-        text = content.decode(next(marked, "utf-8"))
+        text = content.decode(next(marked, "utf-8"), errors="surrogateescape")
     except UnicodeDecodeError:
-        text = content.decode(ANSI, errors="replace")
+        text = content.decode(errors="surrogateescape")
     return text.replace("\r\n", "\n").replace("\r", "\n")
+
+
+def as_ansi(text: str) -> str:
+    return text.encode(errors="surrogateescape").decode(ANSI, errors="replace")
 
 
 def is_one_line(text: str) -> bool:

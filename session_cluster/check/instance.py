@@ -110,8 +110,9 @@ class Instance:
             "PATH": os.environ.get("PATH", os.defpath),
             "LANG": "C.UTF-8",
             **{f"{n.upper()}_DIRECTORY": str(self.disk / n) for n in ("state", "cache", "logs")},
-            **app_environment(settings, cluster.app[0], peers, read_artifact(settings.jar)),
-            **app_secrets(settings),
+            **app_environment(
+                settings, cluster.app[0], peers, read_artifact(settings.jar), app_secrets(settings)
+            ),
             **(actuator if settings.actuator.has_own_port else {}),
             "SERVER_PORT": str(self.port),
             "SPRING_CONFIG_ADDITIONALLOCATION": self._write_configuration(),

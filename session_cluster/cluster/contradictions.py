@@ -42,7 +42,7 @@ def _duplicate_variable(settings: Settings) -> str | None:
     variables = {
         "app_environment": list(settings.app_environment),
         "app_secrets": settings.app_secrets,
-        "app_env_file": list(read_env_file(settings.app_env_file)),
+        "app_env_file": list(read_env_file(settings.app_env_file).variables),
     }
     for one, other in combinations(variables, 2):
         if both := sorted({*variables[one]} & {*variables[other]}):

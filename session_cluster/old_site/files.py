@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from os.path import lexists, relpath
 from pathlib import Path
 
+from roles.app.environment import render_lines
 from roles.engine.errors import RefusedError
 from session_cluster.old_site.carrying import Carried
 from session_cluster.old_site.finding import OldSite
@@ -75,5 +76,4 @@ class SiteFiles:
 
 
 def render_env_file(variables: Mapping[str, str]) -> str:
-    quoted = {name: re.sub(r"[\\']", r"\\\g<0>", value) for name, value in variables.items()}
-    return "".join(f"{name}='{value}'\n" for name, value in quoted.items())
+    return f"{render_lines(variables)}\n"

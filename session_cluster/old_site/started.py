@@ -8,11 +8,12 @@ from posixpath import basename, join, normpath, splitext
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.documents import FILE
-from roles.app.own_files import VARIABLE, configuration_in
+from roles.app.own_files import configuration_in
 from roles.app.settings import AppSettings
 from roles.app.spring import canonical
 from session_cluster.old_site.front import Instance
 
+VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 # Variables of a login, a shell or systemd.
 INCIDENTAL = re.compile(
     r"PATH|HOME|USER|LOGNAME|SHELL|(OLD)?PWD|SHLVL|_|TERM|COLORTERM|MAIL|HOSTNAME|MOTD_SHOWN|STY"

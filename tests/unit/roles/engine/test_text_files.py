@@ -33,3 +33,7 @@ def test_one_line_excludes_line_breaks_and_control_characters(text: str, expecte
 )
 def test_national_encoding_is_noticed_outside_of_comments(text, encoding, line):
     assert garbled_line(f'# {text}\nshows = "{text}"'.encode(encoding)) == line
+
+
+def test_comment_in_another_encoding_garbles_no_value():
+    assert decoded("a = 'Grüße' ".encode() + "# 数据库".encode("gbk")).startswith("a = 'Grüße' #")

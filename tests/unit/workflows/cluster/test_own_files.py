@@ -52,9 +52,11 @@ def test_env_file_that_init_writes_is_read_back(site):
     ("text", "error"),
     [
         ("A=1\n\nB='hunter2", ".env:3 (app_env_file): expected NAME=value"),
-        ("a.b=hunter2", ".env:1 "),
+        ("a b=hunter2", ".env:1 "),
         ("hunter2", ".env:1 "),
         ("SERVER_PORT=1", "app_env_file has SERVER_PORT, which the kit sets itself"),
+        ("server.port=1", "app_env_file has SERVER_PORT, which the kit sets itself"),
+        pytest.param("#" * 4_000_000 + "\nA=1", "is larger than 4 MB", id="large"),
         ("TWICE=hunter2", "app_environment and app_env_file both have TWICE"),
     ],
 )
@@ -156,3 +158,22 @@ def test_private_file_among_the_static_ones_is_refused(tmp_path, monkeypatch, pu
         AnsweringHosts(monkeypatch).run(
             app_name="shop", nginx_site=nginx, static_folder=static, **data
         )
+
+
+@pytest.mark.parametrize(
+    "variables",
+    [
+        {"SPRING_AUTOCONFIGURE_EXCLUDE": "shop.Own"},
+        {"SPRING_APPLICATION_JSON": '{"server.servlet.context-path": "/shop"}'},
+        {"SPRING_SERVLET_MULTIPART_MAX_FILE_SIZE": "50MB"},
+    ],
+)
+def test_variable_has_the_same_effect_in_the_env_file_as_in_app_environment(site, variables):
+    def lines(**given):
+        found = site(session_profile="sticky", **given)
+        text = render_environment(
+            found.settings, found.app[0], Peers([]), app_secrets(found.settings)
+        )
+        return sorted(text.splitlines())
+
+    assert lines(env=render_env_file(variables)) == lines(app_environment=variables)

@@ -1,0 +1,176 @@
+"""Reads the content of `app_env_file`. docs/apps.md describes the dialect.
+
+Messages name a line, and never show its text.
+"""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from pathlib import PurePath
+
+from roles.app.spring import variable_name
+from roles.engine.errors import RefusedError
+from roles.engine.text_files import UNDECODED, as_ansi, with_undecoded_bytes
+
+SKIPPED = re.compile(r"(?:\s++|[#;].*+)*+")
+NAME = re.compile(r"(?:export[^\S\n]+)?'?([A-Za-z_][A-Za-z0-9_.-]*)'?[^\S\n]*=")
+QUOTED = re.compile(
+    r"""[^\S\n]*(?:'(?P<single>(?:\\[\s\S]|[^'\\])*+)'|"(?P<double>(?:\\[\s\S]|[^"\\])*+)")"""
+    r"[^\S\n]*(?:#.*)?$",
+    re.MULTILINE,
+)
+# As in 'C:\data\'.
+ENDS_WITH_BACKSLASH = re.compile(r"[^\S\n]*'([^'\n]*\\)'[^\S\n]*$", re.MULTILINE)
+REST_OF_LINE = re.compile(r".*")
+COMMENT = re.compile(r"\s#.*")
+# Shells and systemd read these escapes in double quotes alike. Only dotenv knows the others.
+COMMON_ESCAPES = {"\\": "\\", '"': '"', "$": "$", "`": "`", "\n": ""}
+DOTENV_ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "'": "'"}
+ESCAPE = re.compile(r"\\([\s\S])")
+# Up to version 0.3.0, `init --adopt` wrote such a file, with each backslash doubled.
+ADOPTED_TEXT = re.compile(r"(?:\w+='(?:\\[\\']|[^'\\])*+'\s*)+")
+ADOPTED_PATH = "private/*/app.env"
+# The keys of Spring's maps must keep their spelling, which a variable can't.
+MAP_KEY = re.compile(r"_|(^logging\.level|\.properties)\..*[A-Z-]")
+ASSIGNMENT = "expected NAME=value, with a name of letters, digits and _, and with closed quotes"
+
+
+@dataclass
+class EnvFile:
+    """The variables, and a warning for each one that may be meant differently."""
+
+    variables: dict[str, str] = field(default_factory=dict)
+    doubts: dict[str, str] = field(default_factory=dict)
+
+
+def parse_env_file(path: str, content: bytes) -> EnvFile:
+    """Raises RefusedError for the first line that it doesn't understand."""
+    found = EnvFile()
+    for name, value, doubt in _Reader(path, with_undecoded_bytes(content)).assignments():
+        found.variables[name] = value
+        if doubt:
+            found.doubts[name] = doubt
+    return found
+
+
+class _Reader:
+    def __init__(self, path: str, text: str) -> None:
+        self._path, self._text = path, text
+        self._position, self._line, self._first_line = 0, 1, 1
+        self._looks_adopted = bool(ADOPTED_TEXT.fullmatch(text))
+        self._doubt = ""
+
+    def assignments(self) -> Iterator[tuple[str, str, str]]:
+        while self._take(SKIPPED) and self._position < len(self._text):
+            self._first_line, self._doubt = self._line, ""
+            name, value = self._name(), self._decoded(self._value())
+            doubt = f"{self._place}: {name} {self._doubt}." if self._doubt else ""
+            yield name, value, doubt
+
+    @property
+    def _place(self) -> str:
+        return f"{self._path}:{self._first_line} (app_env_file)"
+
+    def _refusal(self, problem: str) -> RefusedError:
+        return RefusedError(f"{self._place}: {problem}.")
+
+    def _take(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
+        if found := pattern.match(self._text, self._position):
+            self._position = found.end()
+            self._line += found[0].count("\n")
+        return found
+
+    def _name(self) -> str:
+        if not (found := self._take(NAME)):
+            raise self._refusal(ASSIGNMENT)
+        name = found[1]
+        if name.isidentifier():
+            return name
+        if "." not in name or MAP_KEY.search(name):
+            raise self._refusal(
+                "no variable can have this name. Put the property into spring_properties, or into "
+                "an application.properties in app_files"
+            )
+        return variable_name(name)
+
+    def _value(self) -> str:
+        if quoted := self._take(QUOTED):
+            if quoted["single"] is None:
+                return ESCAPE.sub(self._escaped, quoted["double"])
+            return self._single_quoted(quoted["single"])
+        if literal := self._take(ENDS_WITH_BACKSLASH):
+            return literal[1]
+        return self._unquoted()
+
+    def _escaped(self, escape: re.Match[str]) -> str:
+        if escape[1] in DOTENV_ESCAPES:
+            self._doubt = (
+                r"has an escape such as \n, which the kit replaces and systemd would not. "
+                "If the backslash should stay, use single quotes"
+            )
+            return DOTENV_ESCAPES[escape[1]]
+        return COMMON_ESCAPES.get(escape[1], escape[0])
+
+    def _single_quoted(self, text: str) -> str:
+        if PurePath(self._path).match(ADOPTED_PATH):
+            return re.sub(r"\\([\\'])", r"\1", text)
+        if r"\\" in text:
+            if self._looks_adopted:
+                raise self._refusal(
+                    r"\\ in single quotes could mean one backslash or two. Use double quotes, "
+                    r"where \\ is one"
+                )
+            self._doubt = r"has \\ in single quotes, which stays two backslashes"
+        return text.replace(r"\'", "'")
+
+    def _unquoted(self) -> str:
+        lines = [self._rest_of_line()]
+        if lines[0].lstrip().startswith(("'", '"')):
+            raise self._refusal(ASSIGNMENT)
+        while self._is_continued(lines[-1]):
+            lines[-1] = lines[-1].removesuffix("\\")
+            self._position, self._line = self._position + 1, self._line + 1
+            lines.append(self._rest_of_line())
+        text = "".join(lines)
+        value = COMMENT.sub("", text).strip()
+        if "\\" in value:
+            self._doubt = (
+                "has a backslash outside of quotes, which the kit keeps and systemd would not. "
+                "Put the value in quotes to be sure"
+            )
+        elif value != text.strip():
+            self._doubt = "ends before ` #`. If that is no comment, put the value in quotes"
+        return value
+
+    def _rest_of_line(self) -> str:
+        found = self._take(REST_OF_LINE)
+        return found[0] if found else ""
+
+    def _is_continued(self, line: str) -> bool:
+        """A Windows path or a password may end with a backslash too."""
+        following = self._position + 1
+        is_last = self._text[following : following + 1] in ("", "\n", "#")
+        if is_last or not line.endswith("\\") or COMMENT.search(line):
+            return False
+        return line.endswith(" \\") or not NAME.match(self._text, following)
+
+    def _decoded(self, value: str) -> str:
+        if not UNDECODED.search(value):
+            return value
+        western = as_ansi(value)
+        if not _is_western(western):
+            raise self._refusal("its encoding is unknown. Save the file as UTF-8")
+        self._doubt = "is not UTF-8, and is read as Windows-1252. Save the file as UTF-8 to be sure"
+        return western
+
+
+def _is_western(text: str) -> bool:
+    """Western text has single signs, and two accented letters in a row at most, as in Grüße."""
+    for run in re.finditer(r"[^\x00-\x7f]+", text):
+        before, after = text[run.start() - 1 : run.start()], text[run.end() : run.end() + 1]
+        word = before + run[0] + after
+        is_in_word = run[0].isalpha() and before.isalpha() and (run[0].islower() or word.isupper())
+        if len(run[0]) > (2 if is_in_word else 1):
+            return False
+    # Japanese katakana all begin with the byte of ƒ.
+    return not re.search("[\ufffdƒ]", text)
