@@ -12,9 +12,10 @@ import trustme
 
 from roles.lb.paths import LbPaths
 from tests.unit.doubles.loopback_nginx import unused_port
-from tests.unit.doubles.loopback_site import Edge, edge
+from tests.unit.doubles.loopback_site import Edge, edge, visitor
 
 NAME = "shop.example"
+PROXY = "127.0.0.2"
 TICKET_KEY_BYTES = 80
 
 
@@ -43,7 +44,7 @@ def secure(tmp_path: Path) -> Iterator[SecureSite]:
     (tmp_path / Path(LbPaths.ticket_key).name).write_bytes(os.urandom(TICKET_KEY_BYTES))
     settings: dict[str, Any] = {"server_names": [NAME], "tls": "files", "https_port": unused_port()}
     settings |= dict.fromkeys(("tls_certificate", "tls_key"), f"host:{certificate}")
-    with edge(tmp_path, **settings) as site:
+    with edge(tmp_path, trusted_proxies=[f"{PROXY}/32"], **settings) as site:
         yield SecureSite(site, ca)
 
 
@@ -56,3 +57,17 @@ def test_request_for_another_name_than_in_handshake_is_refused(secure: SecureSit
 def test_handshake_for_unknown_name_is_refused(secure: SecureSite) -> None:
     with pytest.raises(httpx.ConnectError, match="unrecognized name"):
         secure.status(NAME, handshake="evil.example")
+
+
+@pytest.mark.parametrize(
+    ("source", "scheme", "status"),
+    [(PROXY, "https", 200), (PROXY, "http", 308), (PROXY, "", 308), ("127.0.0.3", "https", 308)],
+)
+def test_plain_port_serves_only_https_visitors_of_a_trusted_proxy(secure, source, scheme, status):
+    headers = {"Host": NAME, "X-Forwarded-Proto": scheme}
+    with visitor(secure.site, source) as client:
+        response = client.get("/", headers=headers)
+        assert client.get("/actuator/env", headers=headers).status_code in (308, 404)
+    assert response.status_code == status and "set-cookie" not in response.headers
+    if status == 200:
+        assert "https" in response.json()["X-Forwarded-Proto"]
