@@ -42,7 +42,7 @@ if "lb" in roles:
 if "redis" in roles:
     redis.apply(run.redis, member)
 if "app" in roles:
-    app.apply(run, member, artifact, run.settings.uses_redis)
+    app.apply(run, member, artifact)
     follow_redis(run.redis, member)
 
 # Start the release in a slot of each server, check it, and have nginx send the visitors there.
@@ -52,6 +52,7 @@ rollout.apply(run, member)
 # Finish what needs the running site, and remove what only the previous release needed.
 adoption.end_old_app(run, member)
 if "app" in roles:
+    app.restore_tcp_timeout(run, member)
     app.archive_classes(run, member, artifact)
 if "redis" in roles:
     redis.leave(run.redis, member)

@@ -33,7 +33,7 @@ def placed_paths(cluster: Cluster, member: Member) -> list[str]:
             paths.site_link,
         ]
     if member in cluster.app:
-        result += [paths.home, paths.releases, paths.configuration, Paths.sysctl_of_apps]
+        result += [paths.home, paths.releases, paths.configuration]
         result += [paths.environment_file, paths.properties_file, paths.unit_file, paths.current]
         result += _slot_paths(paths)
     if member in cluster.redis:

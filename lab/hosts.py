@@ -23,7 +23,6 @@ from lab.errors import LabError
 from lab.memory import SHOW_LIMIT, memory_options
 from lab.network import host_addresses, machine_has_ipv6
 from lab.topology import LabHost, Topology
-from roles.app.steps import SENDS_AGAIN, SYSCTL_NAME
 
 BOOT_SECONDS = 60
 # The only host key: an RSA key too would take two seconds of CPU time.
@@ -35,8 +34,6 @@ INOTIFY_INSTANCES = 7
 INOTIFY_LIMIT = Path("/proc/sys/fs/inotify/max_user_instances")
 # The minimum that systemd needs to run as on a VM, including the hardening of its units.
 CAPABILITIES = ["SYS_ADMIN", "NET_ADMIN", "SYS_PTRACE"]
-# The deploy sets this on a VM, but it can't be set from inside a container.
-SYSCTLS = {"app": {SYSCTL_NAME: str(SENDS_AGAIN)}}
 IPV6_SYSCTLS = {f"net.ipv6.conf.{links}.disable_ipv6": "0" for links in ("all", "default")}
 # Keeps a host from making class archives: the JVM that would make one is not started, and the kit
 # continues without. The options apply to all units that systemd-run names.
@@ -119,7 +116,7 @@ def _create(topology: Topology, host: LabHost, network: Network, image: str) -> 
             binds=["/sys/fs/cgroup:/sys/fs/cgroup:rw"],
             tmpfs={"/run": "", "/run/lock": "", "/tmp": "exec"},
             restart_policy={"Name": "unless-stopped"},
-            sysctls=SYSCTLS.get(host.group, {}) | (IPV6_SYSCTLS if machine_has_ipv6() else {}),
+            sysctls=IPV6_SYSCTLS if machine_has_ipv6() else {},
             **memory_options(topology.memory_gb),
         ),
         networking_config=api.create_networking_config({network.name: endpoint}),

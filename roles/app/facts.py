@@ -101,8 +101,8 @@ class AppFacts(SystemFacts):
     app_user: str | None = text()
     has_app_group: bool = flag()
     folders: dict[str, str] = by_name("folder")
-    # The kernel's net.ipv4.tcp_retries2, if the kit has set it.
-    sends_again: int | None = number()
+    # An earlier kit has lowered net.ipv4.tcp_retries2.
+    has_short_tcp_timeout: bool = flag()
     java: str | None = text()
     java_version: int | None = number()
     # The distribution's installed Javas by version, and the one in the app's unit.

@@ -52,6 +52,7 @@ class AppPaths(SitePaths):
     )
     # The revision that last passed every health check.
     healthy = AppPath("/var/lib/session-cluster/{app}/healthy")
+    # Only earlier kits have written it.
     sysctl_of_apps = "/etc/sysctl.d/60-session-cluster-app.conf"
 
     @property

@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping, Set
 from functools import partial
-from shlex import quote
 
 from pyinfra.api import operation
 from pyinfra.operations import files, server
@@ -16,7 +15,6 @@ from roles.app.facts import AppFacts
 from roles.app.files import shared_files, unpacking_sandbox
 from roles.app.java import java_path
 from roles.app.ownership import SHELL
-from roles.app.paths import AppPaths
 from roles.app.settings import AppSettings
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical
 from roles.engine.installed_files import (
@@ -37,26 +35,15 @@ from roles.engine.steps.changes import (
 from roles.engine.steps.run import RoleRun
 from roles.engine.steps.transfers import upload
 
-# TCP retries before the kernel closes a connection: 6 s instead of Linux's 15 minutes. Until then,
-# Lettuce keeps using a connection to a lost host, and Spring Boot has no property for Lettuce's own
-# limit (TCP_USER_TIMEOUT).
-SENDS_AGAIN = 4
-SYSCTL_NAME = "net.ipv4.tcp_retries2"
 # A network mount may hang.
 FOLDER_SECONDS = 60
 AppRun = RoleRun[AppSettings, AppFacts]
 
 
-@step("Shorten the TCP timeout for lost Redis hosts")
-def shorten_tcp_timeout(run: AppRun, member: Member) -> Commands:
-    """Shorten the kernel's timeout for connections to hosts that no longer respond."""
-    if run.facts(member).sends_again != SENDS_AGAIN:
-        switch = f"/proc/sys/{SYSCTL_NAME.replace('.', '/')}"
-        # In a container, /proc/sys belongs to its host and may be read-only.
-        load = f"[ ! -w {switch} ] || sysctl -q -p {AppPaths.sysctl_of_apps}"
-        line = quote(f"{SYSCTL_NAME} = {SENDS_AGAIN}")
-        command = f"echo {line} >{AppPaths.sysctl_of_apps} && {{ {load}; }}"
-        yield script_step(run, "command", {"command": command})
+@step("Restore Linux's TCP timeout")
+def restore_tcp_timeout(run: AppRun, member: Member) -> Commands:
+    if run.facts(member).has_short_tcp_timeout:
+        yield script_step(run, "restore_tcp_timeout", {})
 
 
 @step("Set up the two slots")
@@ -195,14 +182,12 @@ def share_old_folders(run: AppRun, member: Member) -> Commands:
         yield script_step(run, "share_folders", {**folders, "shares": "yes"})
 
 
-def apply(run: AppRun, member: Member, artifact: Artifact, uses_redis: bool) -> None:
+def apply(run: AppRun, member: Member, artifact: Artifact) -> None:
     """Prepare an app server for a deploy, without changing what it runs."""
     prepare(run, member)
     if run.settings.app_folders:
         create_app_folders(run, member)
     if run.settings.adopt_folders:
         share_old_folders(run, member)
-    if uses_redis:
-        shorten_tcp_timeout(run, member)
     name = f"Install release {artifact.release(run.settings.release_label)}"
     install_release(name=name, run=run, member=member, artifact=artifact)

@@ -1,8 +1,10 @@
 """Finds likely problems of an app before its first deploy."""
 
 import json
+from collections.abc import Iterator
 
 from roles.app.artifact import Artifact, is_sample
+from roles.app.built_jars import newer_build_warning
 from roles.app.dependencies import (
     keeps_own_sessions,
     own_session_store,
@@ -50,6 +52,8 @@ def announced_doubts(run: Run) -> list[str]:
         *_smoke_settings(run),
         *_chain(settings),
         *_limits(run),
+        *_kernel(run),
+        *filter(None, [newer_build_warning(artifact.path)]),
         *_other_sites(run),
         *_unrouted_steps(settings),
     ]
@@ -133,6 +137,19 @@ def _limits(run: Run) -> list[str]:
             "list your proxies in trusted_proxies."
         )
     return warnings
+
+
+def _kernel(run: Run) -> Iterator[str]:
+    for server in run.cluster.app:
+        facts = run.facts(server)
+        if not facts.has_short_tcp_timeout:
+            continue
+        yield (
+            f"{server.name} gets Linux's TCP timeout back (net.ipv4.tcp_retries2). Only "
+            "connections to a Redis on another host still end after 6 s without an answer."
+        )
+        for app in sorted({each.app for each in facts.neighbours if each.setting == "app_port"}):
+            yield f"If {app} on {server.name} uses such a Redis, deploy it with this version too."
 
 
 def _other_sites(run: Run) -> list[str]:

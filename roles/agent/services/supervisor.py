@@ -1,5 +1,6 @@
 """Looks at both slots every second."""
 
+from threading import Thread
 from typing import NamedTuple
 
 from roles.agent.deploy_lock import between_steps
@@ -9,6 +10,7 @@ from roles.agent.slots.hanging import Watchdog
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS
 from roles.agent.slots.readiness import Checks
+from roles.agent.slots.redis_connections import RedisConnections
 from roles.agent.slots.slot import read_slot, read_slots
 from roles.agent.slots.supervising import Supervisor
 
@@ -16,12 +18,16 @@ LOOK_SECONDS = 1
 
 
 class Sessions(NamedTuple):
-    """How long a session lives without a request."""
+    """How long a session lives without a request, and the unit that follows a failover of Redis."""
 
     session_seconds: int
+    follower_unit_file: str
 
 
 def main(machine: Machine, layout: Layout, checks: Checks, sessions: Sessions) -> None:
+    connections = RedisConnections(machine, layout, sessions.follower_unit_file)
+    # A restart of a slot keeps the loop below busy.
+    Thread(target=_watch_connections, args=(machine, connections), daemon=True).start()
     # The kit's own requests come from loopback.
     traffic = Traffic(machine.clock, counts_loopback=False)
     supervisor = Supervisor(machine, checks, sessions.session_seconds, traffic.idle_seconds)
@@ -31,6 +37,12 @@ def main(machine: Machine, layout: Layout, checks: Checks, sessions: Sessions) -
         if not has_work:
             traffic.stop()
         watchdog.look()
+        machine.clock.sleep(LOOK_SECONDS)
+
+
+def _watch_connections(machine: Machine, connections: RedisConnections) -> None:
+    while True:
+        connections.look()
         machine.clock.sleep(LOOK_SECONDS)
 
 

@@ -7,7 +7,7 @@ from pyinfra.api.state import StateStage
 from pyinfra.context import ctx_host
 
 from roles.app import copying
-from roles.app.steps import install_slots, share_old_folders
+from roles.app.steps import install_slots, restore_tcp_timeout, share_old_folders
 from roles.certificates import acme
 from roles.certificates import self_signed as certificates
 from roles.engine.errors import RefusedError
@@ -63,9 +63,10 @@ def bring(hosts: AnsweringHosts) -> None:
 
 
 def start_a_slot(hosts: AnsweringHosts) -> None:
+    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "has_short_tcp_timeout yes"]
     run = hosts.run()
     server = run.cluster.app[0]
-    for step in (mark_format, install_slots):
+    for step in (mark_format, install_slots, restore_tcp_timeout):
         (command,) = step._inner(run, server)
         command.function(run.inventory.state, run.host(server), *command.args)
     slot_actions_of(run, "deploy").act("start", Slot(server.name, "blue"))

@@ -21,7 +21,7 @@ print_app_facts() {
     user=$(getent passwd "$app_name") && home=${user%:*} && echo "app_user ${home##*:}:${user##*:}"
     [ -n "$user" ] || ! getent group "$app_name" >/dev/null || echo "has_app_group yes"
     stat -c 'folder %n %U:%G %a' "${releases%/*}" "$releases" 2>/dev/null
-    sed -n 's/^net.ipv4.tcp_retries2 = /sends_again /p' "$sysctl_of_apps" 2>/dev/null
+    [ ! -e "$sysctl_of_apps" ] || echo "has_short_tcp_timeout yes"
     print_javas
     file=$(find "$app_state" -type f ! -name '*.log' ! -name '*.log[.-]*' ! -path "$app_state/logs/*" \
         -printf %p -quit 2>/dev/null | tr -c ' -~' '?')

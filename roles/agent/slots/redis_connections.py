@@ -1,0 +1,78 @@
+"""Closes the connections to a Redis host that has disappeared, so that the app connects again.
+
+Linux would retry for 15 minutes. Spring Boot has no property for that limit, and the kernel's own
+(net.ipv4.tcp_retries2) would also cut off visitors, SSH and the database.
+"""
+
+import re
+from collections.abc import Iterator
+
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.environment import redis_places, value_in
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.slot import read_slots
+
+# With a look each second, a connection ends about 6 s after its first lost packet.
+SILENT_SECONDS = 5
+# In the output of `ss`: the kernel has already repeated a packet.
+RETRYING = re.compile(r"timer:\((on|persist),[^,]*,[1-9]")
+ADDRESS = re.compile(r"[\d.]+|\[.*\]")
+
+
+class RedisConnections:
+    """Remembers since when each connection has waited for an acknowledgement."""
+
+    def __init__(self, machine: Machine, layout: Layout, follower_unit_file: str) -> None:
+        self._machine, self._layout, self._follower_unit_file = machine, layout, follower_unit_file
+        self._waiting_since: dict[tuple[str, ...], float] = {}
+        self._counters: list[str] = []
+
+    def look(self) -> None:
+        if not self._has_had_traffic() and not self._waiting_since:
+            return
+        before, self._waiting_since = self._waiting_since, {}
+        now = self._machine.clock.now()
+        for line in self._connections():
+            _, unacknowledged, source, target, *_ = line.split()
+            if unacknowledged == "0":
+                continue
+            # Any progress makes another key, which begins anew.
+            key = (source, target, *re.findall(r"bytes_acked:\d+", line))
+            since = before.get(key, now)
+            if now - since >= SILENT_SECONDS and RETRYING.search(line):
+                self._close(source, target)
+            else:
+                self._waiting_since[key] = since
+
+    def _has_had_traffic(self) -> bool:
+        """An idle host shouldn't start a process each second."""
+        before = self._counters
+        self._counters = re.findall("Tcp: .*", self._machine.files.text("/proc/net/snmp"))
+        return self._counters != before
+
+    def _connections(self) -> list[str]:
+        if not (to_redis := " or ".join(sorted(set(self._filters())))):
+            return []
+        listing = ("ss", "-HOtnoi", "state", "established", f"( {to_redis} )")
+        return self._machine.commands.output(*listing).splitlines()
+
+    def _filters(self) -> Iterator[str]:
+        """Yield a filter for each Redis and Sentinel that a slot uses on another host."""
+        files = self._machine.files
+        # With Sentinel, the app's environment doesn't have the port of Redis itself.
+        other_ports = re.findall(r"REDIS_PORT=(\d+)", files.text(self._follower_unit_file))
+        for slot in read_slots(files, self._layout):
+            environment = files.text(slot.environment)
+            local = (value_in(environment, "SERVER_ADDRESS"), "127.0.0.1", "::1", "localhost")
+            for place in redis_places(environment):
+                host, _, own_port = place.rpartition(":")
+                if host.strip("[]") in local:
+                    continue
+                for port in (own_port, *other_ports):
+                    # After a failover, a name no longer leads to the host that has disappeared.
+                    yield f"dst {host}:{port}" if ADDRESS.fullmatch(host) else f"dport = :{port}"
+
+    def _close(self, source: str, target: str) -> None:
+        closed = self._machine.commands.output("ss", "-HKtn", f"src {source} and dst {target}")
+        result = "is closed" if closed else "could not be closed with `ss --kill`"
+        self._machine.say(f"Redis at {target} doesn't answer; the connection {result}")
