@@ -16,6 +16,7 @@ from roles.system import needrestart
 from roles.virtual_ip import steps as virtual_ip
 from session_cluster.adoption import steps as adoption
 from session_cluster.cluster.peers import unit_patterns
+from session_cluster.comparison.steps import record_site
 from session_cluster.hooks import steps as hooks
 from session_cluster.provision import firewall, hosts, network
 from session_cluster.rollout import front
@@ -50,6 +51,8 @@ hooks.run_command_before_roll(run, member)
 rollout.apply(run, member)
 
 # Finish what needs the running site, and remove what only the previous release needed.
+if "lb" in roles or "app" in roles:
+    record_site(run, member)
 adoption.end_old_app(run, member)
 if "app" in roles:
     app.restore_tcp_timeout(run, member)

@@ -100,6 +100,12 @@ lock_wait = 0
 # up to date.
 without = ""
 
+# For the command line, after a run has stopped because it would destroy something. allow_empty
+# names the live secrets that may become empty. replace_site lets this inventory replace the site
+# that another one has deployed under the same app_name.
+allow_empty = ""
+replace_site = False
+
 # Shell commands that run on this machine; "" is none. before_roll runs right before the first
 # app server changes, and its failure stops the run (a database migration). after_deploy
 # runs at the end of a run that changed something or failed (a notification). Both get the release,

@@ -30,6 +30,8 @@ EXAMPLES: dict[str, object] = {
     "apt_lock_timeout": "10min",
     "lock_wait": "15min",
     "without": "app3,lb2",
+    "allow_empty": "MAIL_PASSWORD",
+    "replace_site": True,
     "before_roll": "./migrate.sh",
     "after_deploy": "./notify.sh",
     "hook_timeout": "20min",

@@ -27,6 +27,7 @@ from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, MOST_REQUEST_HEADERS
 
 COOKIE = "server.servlet.session.cookie"
 INTERNAL_PROXIES = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES"
+FORWARDING = "SERVER_FORWARDHEADERSSTRATEGY"
 EXCLUDE = "SPRING_AUTOCONFIGURE_EXCLUDE"
 # The kit's properties that must stay hidden.
 SECRET = {"spring.data.redis.password", "spring.data.redis.url", "java.opts"}
@@ -92,7 +93,7 @@ def app_environment(
         "SPRING_CONFIG_ADDITIONALLOCATION": "file:" + settings.paths.properties_file,
         "SERVER_ADDRESS": member.address,
         "SERVER_PORT": str(settings.app_port),
-        "SERVER_FORWARDHEADERSSTRATEGY": "native",
+        FORWARDING: "native",
         "SERVER_SHUTDOWN": "graceful",
         "SERVER_SSL_ENABLED": "false",
         "SPRING_SESSION_TIMEOUT": settings.session_timeout,
@@ -116,6 +117,9 @@ def app_environment(
         classes = [name for name in own if name not in needed] + others
         excluded[EXCLUDE] = ",".join(dict.fromkeys(classes))
     names = configured_names(settings.given_properties)
+    # It is a default too. Among the others it would be another line, which restarts every app.
+    if canonical(FORWARDING) in names:
+        del environment[FORWARDING]
     if artifact and boot_is_before(artifact, 3):
         defaults |= boot2_variables(
             environment | defaults, {*names, *map(canonical, settings.app_secrets)}
@@ -158,7 +162,15 @@ def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
 
 def plain_names(settings: AppSettings, uses_tls: bool, of_redis: Iterable[str]) -> frozenset[str]:
     """Return the canonical names of the kit's variables that hold no secret."""
-    own = {*OWNED, *SENTINEL, *_defaults(settings, uses_tls), *of_redis, EXCLUDE, INTERNAL_PROXIES}
+    own = {
+        *OWNED,
+        *SENTINEL,
+        *_defaults(settings, uses_tls),
+        *of_redis,
+        EXCLUDE,
+        FORWARDING,
+        INTERNAL_PROXIES,
+    }
     return frozenset(map(canonical, own - SECRET))
 
 

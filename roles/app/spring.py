@@ -26,7 +26,6 @@ _LOCATION = "the app reads spring_properties from a file that the kit creates"
 OWNED = {
     "server.address": "the load balancers connect to it",
     "server.port": "use app_port",
-    "server.forward-headers-strategy": "the app must trust the load balancers' headers",
     "server.ssl.enabled": "the load balancers connect to the app over HTTP",
     "server.shutdown": "a server must finish its requests before it stops",
     "server.servlet.session.timeout": "use session_timeout",
@@ -110,11 +109,15 @@ def application_json(environment: Mapping[str, Any]) -> dict[str, Any]:
     return found if isinstance(found, dict) else {}
 
 
+def reason_to_own(name: str) -> str | None:
+    """Return why only the kit may set a property; None if the operator may too."""
+    return _REASONS.get(canonical(name)) or (_REDIS if overrides_redis_host(name) else None)
+
+
 def owned_property(properties: Mapping[str, Any], setting: str) -> str | None:
     """Report the first property that only the kit may set, and what to do; None if none is."""
     for name, _ in flattened(properties):
-        reason = _REASONS.get(canonical(name)) or (_REDIS if overrides_redis_host(name) else None)
-        if reason:
+        if reason := reason_to_own(name):
             return f"{setting} has {shortened(name)}, which the kit sets itself: {reason}."
     return None
 

@@ -9,6 +9,7 @@ import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cache, partial
 from inspect import Traceback
+from pathlib import Path
 from types import FrameType
 from typing import Any, NoReturn
 
@@ -20,6 +21,7 @@ from pyinfra.api.state import BaseStateCallback, State, StateStage
 Stage = Callable[[StateStage], None]
 # The modules whose functions replace_readers has replaced.
 _replaced: list[Any] = []
+_inventory_files: dict[Inventory, Path] = {}
 
 
 def _module(name: str) -> Any:
@@ -211,12 +213,18 @@ def after_reading_inventory(complete: Callable[[Inventory], None]) -> None:
     command_line = _module("pyinfra_cli.cli")
     make_inventory = command_line.make_inventory
 
-    def make(*arguments: Any, **named: Any) -> Inventory:
-        inventory: Inventory = make_inventory(*arguments, **named)
+    def make(typed: str, **named: Any) -> Inventory:
+        inventory: Inventory = make_inventory(typed, **named)
+        _inventory_files[inventory] = Path(typed).absolute()
         complete(inventory)
         return inventory
 
     command_line.make_inventory = make
+
+
+def file_of(inventory: Inventory) -> Path | None:
+    """Return the file of an inventory from the command line; pyinfra doesn't keep it."""
+    return _inventory_files.get(inventory)
 
 
 def add_missing_data(host: Host, defaults: Mapping[str, Any]) -> None:

@@ -1,13 +1,15 @@
 """Facts about a load balancer's nginx."""
 
 from base64 import b64decode
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
 from roles.certificates.facts import CertificateFacts
-from roles.engine.facts import all_of, fact, flag, number, text
+from roles.engine.facts import all_of, fact, facts, flag, number, text
 from roles.lb.backends import Backend
 from roles.lb.existing_sites import NginxSite, NginxUpstream, read_nginx
+from roles.lb.syntax import files_in
 from roles.system.facts import SystemFacts
 
 
@@ -24,12 +26,15 @@ def _server(value: str) -> FoundServer:
     return FoundServer(address, mark == "down")
 
 
+def _printed(values: Sequence[str]) -> str:
+    return b64decode(values[0]).decode(errors="replace") if values else ""
+
+
 def _in_nginx(kind: type[NginxSite] | type[NginxUpstream]) -> Any:
     """Declare a fact with the sites or upstreams in nginx's configuration."""
 
     def read(values: Any) -> tuple[Any, ...]:
-        printed = b64decode(values[0]).decode(errors="replace") if values else ""
-        return tuple(found for found in read_nginx(printed) if isinstance(found, kind))
+        return tuple(found for found in read_nginx(_printed(values)) if isinstance(found, kind))
 
     return fact(read, "nginx_files")
 
@@ -44,6 +49,10 @@ class LbFacts(SystemFacts, CertificateFacts):
     worker_rlimit_nofile: int | None = number()
     nginx_sites: tuple[NginxSite, ...] = _in_nginx(NginxSite)
     nginx_upstreams: tuple[NginxUpstream, ...] = _in_nginx(NginxUpstream)
+    # The text of each file that nginx reads.
+    nginx_files: dict[str, str] = facts(
+        lambda found: files_in(_printed(found.get("nginx_files", ())))
+    )
     debians_site: bool = flag()
 
     # The checksums of the current files, and of those that nginx last loaded.

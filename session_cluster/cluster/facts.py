@@ -1,11 +1,22 @@
 """All facts that the roles need of a host, read in one round trip."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
+from urllib.parse import unquote
 
 from roles.app.facts import AppFacts
 from roles.baseline.facts import BaselineFacts
-from roles.engine.facts import all_of, by_name, facts, facts_in, flag, number, read_facts, text
+from roles.engine.facts import (
+    all_of,
+    by_name,
+    fact,
+    facts,
+    facts_in,
+    flag,
+    number,
+    read_facts,
+    text,
+)
 from roles.engine.member import Member
 from roles.firewall.facts import FirewallFacts
 from roles.lb.facts import LbFacts
@@ -14,6 +25,10 @@ from roles.redis.facts import RedisFacts
 from roles.virtual_ip.facts import VirtualIpFacts
 from session_cluster.cluster.old_apps import FoundApp, found_apps
 from session_cluster.cluster.symptoms import Symptom, parse_warning
+
+
+def _path(values: Sequence[str]) -> str:
+    return unquote("".join(values[:1]), errors="surrogateescape")
 
 
 @dataclass(frozen=True)
@@ -42,6 +57,11 @@ class HostFacts(
     backup_untested: bool = flag()
     # The file names of this site's backups.
     backups: tuple[str, ...] = all_of("backup")
+    # The inventory that has deployed the site: its name in its project, and where it was.
+    site_inventory: str = fact(_path)
+    site_inventory_path: str = fact(_path)
+    # The overrides of the app's properties that a plan has named.
+    named_overrides: tuple[str, ...] = all_of("named_override")
 
 
 # Returns a host's latest facts; raises RefusedError if they can't be read.

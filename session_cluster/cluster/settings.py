@@ -29,6 +29,10 @@ from session_cluster.cluster.workflow_settings import (
     RolloutSettings,
 )
 
+Names = Annotated[
+    str, StringConstraints(pattern=r"^([^\s,]+(,[^\s,]+)*)?$"), BeforeValidator(comma_separated)
+]
+
 
 class Settings(
     AppSettings,
@@ -49,9 +53,9 @@ class Settings(
 
     minimum_version: Annotated[str, StringConstraints(pattern=r"^([0-9]+(\.[0-9]+)*)?$")]
     lock_wait: SecondsOrZero
-    without: Annotated[
-        str, StringConstraints(pattern=r"^([^\s,]+(,[^\s,]+)*)?$"), BeforeValidator(comma_separated)
-    ]
+    without: Names
+    allow_empty: Names
+    replace_site: bool
     report_folder: LocalFolder
     staging: bool
     drill_confirm: str

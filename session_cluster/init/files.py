@@ -29,6 +29,11 @@ class Site:
     journey: Sequence[Mapping[str, object]] = ()
     database: Database = field(default_factory=Database)
     tls: str = "off"
+    # The name is from --name, so it stays even if another site has it.
+    has_chosen_name: bool = False
+    # Settings from the JAR's properties, and those that keep it apart from other sites.
+    own_values: Mapping[str, object] = field(default_factory=dict)
+    apart: Mapping[str, object] = field(default_factory=dict)
     # Further settings, which an adoption has found.
     more: Mapping[str, object] = field(default_factory=dict)
     # The addresses that an adopted site uses already, by host.

@@ -10,7 +10,7 @@ from roles.app.java import java_error
 from roles.engine.inventory_file import last_error, run_kit
 from roles.engine.member import Member
 from session_cluster.cluster.connections import blocked_from, opening_advice
-from session_cluster.cluster.facts import parse_facts
+from session_cluster.cluster.facts import HostFacts, parse_facts
 from session_cluster.provision.preflight import preflight_errors
 from session_cluster.run.gathering import fact_variables
 from session_cluster.verify.target import Target, open_target
@@ -24,9 +24,7 @@ def host_errors(inventory: Path, artifact: Artifact) -> Iterator[str]:
             yield from errors
             return
         members = target.cluster.members
-        if unprivileged := [
-            m.name for m in members if target.host(m).run("id -u").stdout.strip() != "0"
-        ]:
+        if unprivileged := [m.name for m in members if not _is_root(target, m)]:
             yield (
                 f"{', '.join(unprivileged)}: the SSH user can't run commands as root. If sudo asks "
                 "for a password, set sudo_password_from in group_data/."
@@ -37,11 +35,25 @@ def host_errors(inventory: Path, artifact: Artifact) -> Iterator[str]:
         yield from _network_errors(target)
 
 
+def facts_of_hosts(inventory: Path) -> list[HostFacts]:
+    """Return the facts of the hosts that can be read; host_errors reports the others."""
+    with open_target(str(inventory)) as target:
+        members = () if target.connect() else target.cluster.members
+        return [_facts(target, member) for member in members if _is_root(target, member)]
+
+
+def _is_root(target: Target, member: Member) -> bool:
+    return bool(target.host(member).run("id -u").stdout.strip() == "0")
+
+
+def _facts(target: Target, member: Member) -> HostFacts:
+    variables = {**target.paths.variables, **fact_variables(target.cluster, member)}
+    return parse_facts(target.ask(member, "facts", variables))
+
+
 def _obstacles(target: Target, member: Member, artifact: Artifact) -> Iterator[str]:
     """Yield what a deploy would refuse. Its plan can't tell as long as the app isn't ready."""
-    cluster = target.cluster
-    variables = {**target.paths.variables, **fact_variables(cluster, member)}
-    facts = parse_facts(target.ask(member, "facts", variables))
+    cluster, facts = target.cluster, _facts(target, member)
     yield from preflight_errors(cluster, member, facts, artifact)
     if member in cluster.app and (error := java_error(cluster.settings, facts, artifact)):
         yield error

@@ -39,6 +39,7 @@ from session_cluster.init.checking import check_hosts, conclude
 from session_cluster.init.database import ask_database
 from session_cluster.init.files import Site, write_draft, write_files
 from session_cluster.init.hosts import Hosts
+from session_cluster.init.own_values import with_own_values
 from session_cluster.old_site.finding import running_site
 
 
@@ -68,13 +69,13 @@ def write_site(
     click.echo(description(artifact))
     site = _ask_site(answers, artifact)
     with TemporaryDirectory(prefix="site-") as folder:
-        cluster = _read_like_a_deploy(site, Path(folder, inventory.name))
+        site, cluster = _completed(site, artifact, Path(folder, inventory.name))
     to_do = list(app_errors(artifact, cluster))
     _write(site, inventory)
     if not site.groups["redis"] and not answers.is_given("redis"):
         explain_sticky(artifact, cluster)
     to_do = _check_site(
-        site, artifact, inventory, adds_keys, [*site_warnings(artifact, cluster)], to_do
+        site, cluster, artifact, inventory, adds_keys, [*site_warnings(artifact, cluster)], to_do
     )
     if found := running_site(inventory) if to_do else None:
         click.echo(
@@ -101,19 +102,20 @@ def _adopt(answers: Answers, login: Site, inventory: Path, adds_keys: bool) -> b
     found = read_site(answers, draft, inventory, adds_keys)
     with TemporaryDirectory(prefix="site-") as folder:
         found.files.write(Path(folder))
-        cluster = _read_like_a_deploy(found.site, Path(folder, inventory.name))
+        site, cluster = _completed(found.site, None, Path(folder, inventory.name))
         artifact = read_artifact(cluster.settings.jar)
         to_do = [*found.to_do, *app_errors(artifact, cluster)]
         notes = [*found.notes, *site_warnings(artifact, cluster)]
         found.files.write(inventory.parent)
-        _write(found.site, inventory)
+        _write(site, inventory)
         click.echo(found.files.written)
-        to_do = _check_site(found.site, artifact, inventory, adds_keys, notes, to_do)
+        to_do = _check_site(site, cluster, artifact, inventory, adds_keys, notes, to_do)
     return conclude(inventory, to_do)
 
 
 def _check_site(
     site: Site,
+    cluster: Cluster,
     artifact: Artifact,
     inventory: Path,
     adds_keys: bool,
@@ -124,7 +126,9 @@ def _check_site(
     for line in [*notes, *to_do]:
         click.echo(f"\n{line}")
     # The hosts come last, because they may need an answer or take a while.
-    errors = check_hosts(site, artifact, inventory, adds_keys, is_app_ready=not to_do)
+    errors = check_hosts(
+        site, cluster.settings, artifact, inventory, adds_keys, is_app_ready=not to_do
+    )
     for error in errors:
         click.echo(f"\n{error}")
     return [*to_do, *errors]
@@ -162,12 +166,23 @@ def _ask_site(answers: Answers, artifact: Artifact) -> Site:
     journey = ask_journey(answers, places)
     return replace(
         site,
+        has_chosen_name=answers.is_given("name"),
         public_endpoints=public_endpoints(artifact),
         spring_profiles=profiles if is_fixed(profiles) else "",
         spring_properties=places,
         journey=journey,
         database=ask_database(answers, artifact, profiles),
     )
+
+
+def _completed(site: Site, artifact: Artifact | None, draft: Path) -> tuple[Site, Cluster]:
+    """Return the site with the app's own values, and its cluster.
+
+    An adoption has no `artifact` yet, because its JAR is among the draft's files.
+    """
+    cluster = _read_like_a_deploy(site, draft)
+    completed = with_own_values(site, artifact or read_artifact(cluster.settings.jar), cluster)
+    return completed, cluster if completed == site else _read_like_a_deploy(completed, draft)
 
 
 def _read_like_a_deploy(site: Site, inventory: Path) -> Cluster:

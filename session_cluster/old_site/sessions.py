@@ -1,20 +1,16 @@
 """Turns the old app's properties that the kit owns into settings: profiles, sessions and Redis."""
 
-import re
 from collections.abc import Iterator
-from contextlib import suppress
-from math import ceil
 from urllib.parse import unquote, urlsplit
 
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.dependencies import has_library, keeps_own_sessions
+from roles.app.own_values import own_settings
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
-from roles.engine.durations import seconds_of
 
 REDIS_PASSWORD = "ADOPTED_REDIS_PASSWORD"
 REDIS_PORT = "6379"
-MEGABYTES = {"": 2**-20, "B": 2**-20, "KB": 2**-10, "MB": 1, "GB": 2**10}
 
 
 def _redis(configuration: Configuration, name: str) -> str:
@@ -22,10 +18,6 @@ def _redis(configuration: Configuration, name: str) -> str:
     return configuration.value(f"spring.data.redis.{name}") or configuration.value(
         f"spring.redis.{name}"
     )
-
-
-def _first(configuration: Configuration, *names: str) -> str:
-    return next(filter(None, map(configuration.value, names)), "")
 
 
 def keeps_sessions_in_redis(artifact: Artifact, configuration: Configuration) -> bool:
@@ -64,20 +56,5 @@ def redis_obstacles(configuration: Configuration) -> Iterator[str]:
 
 def session_settings(configuration: Configuration) -> dict[str, object]:
     """Return the settings that would otherwise override the app's own properties."""
-    found: dict[str, object] = {
-        "spring_profiles": ",".join(configuration.values("spring.profiles.active"))
-    }
-    spellings = ("spring.session.data.redis.namespace", "spring.session.redis.namespace")
-    if namespace := _first(configuration, *spellings):
-        found["session_namespace"] = namespace
-    if time := _first(configuration, "spring.session.timeout", "server.servlet.session.timeout"):
-        with suppress(ValueError):
-            seconds = int(time) if time.isdecimal() else int(seconds_of(time))
-            # To Tomcat, 0 is forever.
-            written = f"{seconds}s" if seconds % 60 else f"{seconds // 60}m"
-            found["session_timeout"] = written if 0 < seconds < 365 * 86_400 else "365d"
-    limit = configuration.value("spring.servlet.multipart.max-file-size").upper()
-    if size := re.fullmatch(r"(-?\d+) *([KMG]?B)?", limit):
-        megabytes = ceil(int(size[1]) * MEGABYTES[size[2] or ""])
-        found["upload_limit_mb"] = 1024 if limit.startswith("-") else max(1, min(megabytes, 1024))
-    return found
+    profiles = ",".join(configuration.values("spring.profiles.active"))
+    return {"spring_profiles": profiles, **own_settings(configuration)}

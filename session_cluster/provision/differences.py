@@ -9,7 +9,6 @@ from pyinfra.api.output import format_text
 from pyinfra.operations.util.files import generate_color_diff
 
 from roles.app import steps as app
-from roles.app.environment import plain_names
 from roles.baseline import steps as baseline
 from roles.engine.errors import RefusedError
 from roles.engine.installed_files import InstalledFile, compared, plain, plain_files
@@ -19,9 +18,9 @@ from roles.firewall import steps as firewall
 from roles.lb import steps as lb
 from roles.lb.paths import LbPaths
 from roles.redis import variables as redis_step
-from roles.redis.app_environment import redis_defaults, redis_tls_variables
 from roles.virtual_ip import steps as virtual_ip
 from session_cluster.cluster.peers import services
+from session_cluster.comparison.reading import plain_variables
 from session_cluster.run.run import Run
 
 READING_TIMEOUT = 30
@@ -75,9 +74,9 @@ def _installed_files(run: Run, member: Member, routing: lb.Routing) -> list[Inst
         files += plain_files(virtual_ip.desired_files(run, member, run.cluster.every_lb))
     # A rollback restores the files that the host has kept.
     if run.work == "deploy" and member in run.cluster.app:
-        of_redis = [*redis_defaults(run.redis.group), *redis_tls_variables(True, "any")]
-        names = plain_names(run.settings, run.settings.uses_tls, of_redis)
-        files += app.installed_files(run, member, run.decision.app_files(member), names)
+        files += app.installed_files(
+            run, member, run.decision.app_files(member), plain_variables(run)
+        )
     if run.work == "deploy" and run.cluster.redis_group.deploys(member):
         files += redis_step.installed_files(run.redis, member)
     if run.work == "deploy":

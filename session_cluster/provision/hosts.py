@@ -26,6 +26,7 @@ from session_cluster.backups.stored import backed_up
 from session_cluster.cluster.cluster import GROUPS
 from session_cluster.cluster.packages import packages
 from session_cluster.cluster.peers import services
+from session_cluster.comparison.guards import destruction_error
 from session_cluster.provision.ownership import ownership_errors
 from session_cluster.provision.preflight import needs_own_address, preflight_errors
 from session_cluster.provision.redis_moves import moved_redis
@@ -46,6 +47,8 @@ def _forwarding_error(server: tuple[Run, Member]) -> str | None:
 def _obstacles(run: Run, member: Member) -> list[str]:
     """Return all reasons why the run can't work on a host."""
     cluster, facts = run.cluster, run.facts(member)
+    if member == run.members[0] and (error := destruction_error(run)):
+        return [error]
     if run.work in ("drain", "patch", "drill"):
         # They install nothing new, but write the files of the slots and of nginx again.
         return [*ownership_errors(cluster, member, facts), *adoption_errors(run, member)]
@@ -100,6 +103,8 @@ def _read_facts_again(state: State, host: Host, run: Run, member: Member) -> boo
 
 def check(run: Run, member: Member) -> None:
     """Refuse a host that can't take its role; every host calls this."""
+    if destruction := destruction_error(run):
+        raise RefusedError(destruction)
     if untested(facts := run.facts(member)):
         host.log(f"{facts.system} {facts.system_version} is accepted, but untested")
     if not needs_own_address(run.cluster, member, facts) and (

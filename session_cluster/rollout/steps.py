@@ -19,6 +19,7 @@ from roles.redis.password_rotation import announced_renewal
 from roles.redis.steps import announced_restart, announced_versions
 from roles.system.steps import mark_format
 from session_cluster.adoption.steps import announced_old_apps
+from session_cluster.comparison.steps import announced_changes
 from session_cluster.hooks.steps import announced_command
 from session_cluster.provision.accidents import announced_old_revision, announced_warnings
 from session_cluster.provision.differences import show_differences
@@ -75,8 +76,9 @@ def announce(run: Run) -> None:
     runner, _ = _planned(run, run.stage).get()
     if runner.plan.refusal:
         raise RefusedError(runner.plan.refusal)
-    others = _other_plans(run)
-    show_differences(run, runner.routing(next(s for s in runner.plan.steps if s.is_final)))
+    routing = runner.routing(next(step for step in runner.plan.steps if step.is_final))
+    others = [*announced_changes(run, routing), *_other_plans(run)]
+    show_differences(run, routing)
     _print_plan(run, runner, others)
 
 

@@ -98,6 +98,7 @@ print_shown
 print_metrics_facts
 [ ! -e "$needrestart_file" ] || print_sum needrestart "$needrestart_file"
 [ ! -e "$state/backups" ] || cat "$state/backups"
+[ ! -e "$state/site" ] || cat "$state/site"
 print_line backup_error "$state/backup-error"
 [ ! -e "$access_log" ] || stat -c 'log_end %i %s' "$access_log"
 [ ! -e "$state/lb" ] || stat -c 'last_cutover %Y' "$state/lb"

@@ -10,6 +10,7 @@ from roles.app import copying
 from roles.app.steps import install_slots, restore_tcp_timeout, share_old_folders
 from roles.certificates import acme
 from roles.certificates import self_signed as certificates
+from roles.engine import pyinfra_internals
 from roles.engine.errors import RefusedError
 from roles.engine.steps import changes as trial
 from roles.engine.steps import transfers
@@ -19,6 +20,8 @@ from roles.system.steps import mark_format
 from roles.virtual_ip import steps as virtual_ip
 from roles.virtual_ip.moving import move_address
 from session_cluster.adoption import actions as adoption
+from session_cluster.comparison import reading
+from session_cluster.comparison.steps import record_site
 from session_cluster.patch import host_patch
 from session_cluster.patch.facts import Updates
 from session_cluster.patch.host_patch import find_updates
@@ -30,7 +33,7 @@ from session_cluster.rollout.site import Slot
 from session_cluster.rollout.wiring import slot_actions_of
 from session_cluster.visits import virtual_ip as virtual_ip_visit
 from tests.unit.doubles.answering_hosts import AnsweringHosts
-from tests.unit.doubles.examples import KEPT_REVISIONS
+from tests.unit.doubles.examples import INVENTORY, KEPT_REVISIONS
 from tests.unit.doubles.role import FRESH_HOST
 
 
@@ -71,6 +74,10 @@ def start_a_slot(hosts: AnsweringHosts) -> None:
         command.function(run.inventory.state, run.host(server), *command.args)
     slot_actions_of(run, "deploy").act("start", Slot(server.name, "blue"))
     run.ask(server, "inspect_slots")
+    reading._stored(run, server)
+    pyinfra_internals._inventory_files[run.inventory] = INVENTORY
+    (record,) = record_site._inner(run, server)
+    record.function(run.inventory.state, run.host(server), *record.args)
     run.ask(server, "connections", {"endpoints": ""})
 
 

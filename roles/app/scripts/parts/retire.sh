@@ -52,7 +52,7 @@ remove_app() {
     # JARs may contain passwords, as properties may.
     rm -rf "$releases" "$current" "$current.new" "$home"/.upload* "$app_temporary"
     for kept in healthy healthy.new revisions history rolled-back previous before moved started-from \
-        old-instance starting; do
+        old-instance starting site; do
         rm -rf "${state:?}/$kept"
     done
     rmdir "$app_files_folder" "$configuration" "$home" "${loader_jar%/*}" 2>/dev/null || true

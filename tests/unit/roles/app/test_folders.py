@@ -37,7 +37,7 @@ def commands(
     patch.setattr(app, "install_release", lambda **_: None)
     run = OneRole(app_settings(app_name="site"), {APP1: role_facts(AppFacts)})
     with ctx_host.use(SimpleNamespace(get_fact=get_fact, noop=lambda _: None)):
-        app.apply(run, APP1, ARTIFACT, uses_redis=False)
+        app.apply(run, APP1, ARTIFACT)
     return found
 
 

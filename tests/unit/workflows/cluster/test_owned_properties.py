@@ -22,9 +22,9 @@ from tests.unit.doubles.examples import cluster, defaults
         ("spring_properties", {"spring.session.timeout": "1m"}, "spring.session.timeout", "use"),
         (
             "spring_properties",
-            {"server.forwardHeadersStrategy": "none"},
-            "server.forwardHeadersStrategy",
-            "the app must trust",
+            {"spring.session.storeType": "none"},
+            "spring.session.storeType",
+            "use session_profile",
         ),
         (
             "spring_properties",
@@ -41,9 +41,9 @@ from tests.unit.doubles.examples import cluster, defaults
         ("app_environment", {"SERVER_PORT": "1"}, "SERVER_PORT", "use app_port"),
         (
             "app_environment",
-            {"SERVER_FORWARDHEADERSSTRATEGY": "none"},
-            "SERVER_FORWARDHEADERSSTRATEGY",
-            "the app must trust",
+            {"SPRING_SESSION_STORETYPE": "none"},
+            "SPRING_SESSION_STORETYPE",
+            "use session_profile",
         ),
         ("app_environment", {"JAVA_OPTS": "-Xmx1g"}, "JAVA_OPTS", "use app_java_opts"),
         (

@@ -87,6 +87,11 @@ PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
         ["2-4", "22:00", "22:00-24:00"],
     ),
     "metrics_folder": ('an absolute path without spaces, or ""', ["", "/a/b/"], ["a", "/a b"]),
+    "allow_empty": (
+        "names of variables, properties or app_files, separated by commas",
+        ["", "A,keys/b.p12"],
+        ["A B", "A,"],
+    ),
     "without": (
         "host names separated by commas, such as app3,lb2",
         ["", "app3", "app3,lb2", "192.0.2.13,2001:db8::1", "app-3.example.com"],

@@ -94,7 +94,7 @@ def test_configuration_files_keep_their_order_and_key_files_come_along(carry):
     assert set(carried.files) == {"application.yml", "application-live.properties", "shop.p12"}
     assert (carried.settings["spring_profiles"], carried.settings["session_timeout"]) == (
         "live",
-        "120m",
+        "2h",
     )
     assert carried.properties == {
         "server.servlet.context-path": "/shop",

@@ -118,11 +118,11 @@ def test_settings_of_the_jar_are_copied(folder: Path) -> None:
 
 
 def test_open_questions_about_the_jar_are_left_to_the_user(folder: Path) -> None:
-    text = "management.server.port=${PORT:9090}\n{COOKIE}.same-site=strict\n"
+    text = "management.server.port=${PORT:9090}\n{COOKIE}.http-only=false\n"
     build(folder, *LIBRARIES, application=text.replace("{COOKIE}", COOKIE))
     result = init({**APP, **HOSTS})
     assert "set management.server.port in spring_properties in group_data/." in result.output
-    assert "cookie.same-site=strict in BOOT-INF/classes/application.properties" in result.output
+    assert "cookie.http-only=false in BOOT-INF/classes/application.properties" in result.output
     assert (folder / "production.py").exists()
 
 
@@ -256,3 +256,24 @@ def test_https_is_the_default_for_a_public_name_if_someone_is_asked(
     assert result.exit_code == 0, result.output
     assert ('tls = "acme"' in (folder / "group_data/production.py").read_text()) == is_on
     assert ("The site will use plain HTTP" in result.output) != is_on
+
+
+@pytest.mark.thorough
+def test_apps_own_values_become_settings(folder):
+    own = {
+        "spring.servlet.multipart.max-file-size": "20MB",
+        "spring.servlet.multipart.max-request-size": "100MB",
+        "server.forward-headers-strategy": "framework",
+    }
+    lines = [f"{name}={value}" for name, value in own.items()]
+    lines += ["server.servlet.session.timeout=8h", "server.port=${PORT:9000}"]
+    build(folder, *LIBRARIES, application="\n".join(lines))
+    assert init({**APP, **HOSTS}).exit_code == 0
+    with open_target(str(folder / "production.py")) as target:
+        settings = target.cluster.settings
+    assert (settings.session_timeout, settings.upload_limit_mb, settings.app_port) == (
+        "8h",
+        100,
+        9000,
+    )
+    assert settings.spring_properties == own

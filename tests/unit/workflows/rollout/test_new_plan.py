@@ -77,7 +77,9 @@ def test_new_plan_matches_the_current_state_of_the_hosts(
     assert f"Starts app1, app2 with release {run.decision.release}." in printed(caplog)
     caplog.clear()
     assert site.run_step(run) == []
-    assert printed(caplog) == [
+    *rollout, variables, service = printed(caplog)
+    assert variables.startswith("Variables: adds") and service.startswith("Service: changes")
+    assert rollout == [
         NEW_PLAN,
         f"Starts app2 with release {run.decision.release}.",
         f"Rolls app1 from 0ld to {run.decision.release}, in place.",

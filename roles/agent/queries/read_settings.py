@@ -1,0 +1,25 @@
+"""Prints the app's settings as lines of a name and a content in base64. They include secrets."""
+
+from typing import NamedTuple
+
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.candidate import file_lines
+from roles.agent.slots.layout import Layout
+
+
+class Asked(NamedTuple):
+    """A revision that the server has kept; "" is what is installed, with any edits by hand."""
+
+    revision: str
+
+
+def main(machine: Machine, layout: Layout, asked: Asked) -> None:
+    folder = f"{layout.revisions}/{asked.revision}" if asked.revision else layout.healthy
+    paths = {name: f"{folder}/{name}" for name in ("environment", "properties", "unit")}
+    if not asked.revision:
+        paths |= {"environment": layout.environment_file, "properties": layout.properties_file}
+    found = {name: machine.files.read(path) or b"" for name, path in paths.items()}
+    for name, content in machine.files.tree(f"{folder}/files").items():
+        found[f"files/{name}"] = content or b""
+    for line in file_lines(found).splitlines():
+        machine.say(f"file {line}")

@@ -1,0 +1,183 @@
+"""The app's own values of the properties that the kit sets, and the settings that keep them."""
+
+import json
+import re
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from math import ceil
+from typing import Any
+
+from roles.app.artifact import Artifact
+from roles.app.configuration import Configuration
+from roles.app.documents import INDEX
+from roles.app.environment import EXCLUDE
+from roles.app.jar_properties import active_properties, effective, list_elements
+from roles.app.settings import AppSettings
+from roles.app.spring import SPRING_TIME, canonical, configured_names, reason_to_own
+from roles.engine.durations import seconds_of
+from roles.engine.installed_files import checksum
+from roles.engine.short_messages import shortened
+
+FILE_SIZE = "spring.servlet.multipart.max-file-size"
+REQUEST_SIZE = "spring.servlet.multipart.max-request-size"
+FORM_SIZE = "server.tomcat.max-http-form-post-size"
+# In each list, Spring prefers the first one.
+TIMEOUTS = (
+    "spring.session.timeout",
+    "server.servlet.session.timeout",
+    "server.reactive.session.timeout",
+)
+NAMESPACES = ("spring.session.data.redis.namespace", "spring.session.redis.namespace")
+# `init` copies these. The kit's other defaults describe its own nginx, Redis and health checks.
+COPIED = (
+    FILE_SIZE,
+    REQUEST_SIZE,
+    FORM_SIZE,
+    "server.tomcat.max-swallow-size",
+    "server.max-http-header-size",
+    "server.max-http-request-header-size",
+    "server.tomcat.max-http-response-header-size",
+    "server.forward-headers-strategy",
+    "server.servlet.session.tracking-modes",
+    "server.servlet.session.cookie.same-site",
+    "spring.lifecycle.timeout-per-shutdown-phase",
+)
+# The kit adds to the first one. The second has its own warning.
+NOT_COMPARED = (EXCLUDE, "spring.profiles.active")
+SIZE = re.compile(r"(-?\d{1,18}) *([KMGT]?B)?")
+BYTES = {None: 1, "B": 1, "KB": 2**10, "MB": 2**20, "GB": 2**30, "TB": 2**40}
+# With the default of upload_limit_mb.
+DEFAULT_REQUEST_MB = 11
+MOST_UPLOAD_MB, YEAR = 1024, 365 * 86_400
+
+
+@dataclass(frozen=True)
+class Override:
+    """A property as the app has it in `file`, and the value that it gets instead."""
+
+    name: str
+    own: str
+    used: str
+    file: str
+
+    @property
+    def mark(self) -> str:
+        """Hosts keep it, so that the plan names an override only once."""
+        return checksum(canonical(self.name), self._change)[:12]
+
+    @property
+    def _change(self) -> str:
+        if re.search("password|certificate", canonical(self.name)):
+            return "another value"
+        return f"{shortened(self.used)} instead of {shortened(self.own)}"
+
+    @property
+    def sentence(self) -> str:
+        return f"The app gets {self._change} for {self.name} ({self.file}). {self._remedy}."
+
+    @property
+    def _remedy(self) -> str:
+        settings = settings_for({self.name: self.own})
+        reason = reason_to_own(self.name.replace("spring.redis.", "spring.data.redis."))
+        if reason and not settings:
+            return f"The kit must set it: {reason}"
+        lines = [f"{name} = {json.dumps(value)}" for name, value in settings.items()]
+        if not reason:
+            lines.append(f'"{self.name}": {json.dumps(shortened(self.own))} in spring_properties')
+        return f"To keep it, set {' and '.join(lines)}"
+
+
+def overrides(
+    artifact: Artifact, settings: AppSettings, environment: Mapping[str, str]
+) -> Iterator[Override]:
+    """Compare the app's configuration files with what it gets in this whole environment."""
+    operators = {*settings.app_environment, *settings.app_secrets, *settings.env_file_variables}
+    names = {canonical(name) for name in environment.keys() - operators}
+    # A copy that `init` has made hides a later change in the JAR.
+    names |= configured_names([settings.spring_properties]).intersection(map(canonical, COPIED))
+    names -= set(map(canonical, NOT_COMPARED))
+    documents = artifact.documents + settings.file_documents
+    packaged = active_properties(documents, settings.active_profiles, *settings.given_properties)
+    packaged = [each for each in packaged if canonical(INDEX.sub("", each.name)) in names]
+    if not packaged:
+        return
+    running = Configuration(artifact, settings, environment)
+    without_secrets = Configuration(artifact, settings.model_copy(update={"app_env_file": ""}), {})
+    for name in sorted(names):
+        if not (entries := effective(packaged, name)):
+            continue
+        written = ",".join(list_elements(entries))
+        own, used = running.resolved(written), ",".join(running.values(name))
+        if own and _meaning(name, own) != _meaning(name, used):
+            # A placeholder may stand for a secret.
+            is_public = own == without_secrets.resolved(written)
+            file = shortened(entries[-1].document.file.rpartition("/")[2])
+            yield Override(
+                INDEX.sub("", entries[-1].name), own if is_public else written, used, file
+            )
+
+
+def _meaning(name: str, value: str) -> object:
+    """Return the same for each spelling of a value, such as 30m and 1800."""
+    if name.endswith("size") and (size := _bytes(value)) is not None:
+        return size
+    if "timeout" in name:
+        with suppress(ValueError):
+            return seconds_of(value, "s" if name.endswith("sessiontimeout") else "ms")
+    return value if name.endswith("namespace") else value.lower()
+
+
+def _bytes(size: str) -> int | None:
+    found = SIZE.fullmatch(size.upper())
+    return int(found[1]) * BYTES[found[2]] if found else None
+
+
+def own_settings(configuration: Configuration) -> dict[str, Any]:
+    """Return the settings whose defaults would override the app's properties."""
+    names = (*TIMEOUTS, *NAMESPACES, FILE_SIZE, REQUEST_SIZE, FORM_SIZE, "server.port")
+    return settings_for({name: configuration.value(name) for name in names})
+
+
+def settings_for(properties: Mapping[str, str]) -> dict[str, Any]:
+    """Return the settings that come closest to some properties."""
+    values = {canonical(name): value for name, value in properties.items() if value}
+
+    def given(*names: str) -> list[str]:
+        return [values[name] for name in map(canonical, names) if name in values]
+
+    found: dict[str, Any] = {}
+    for namespace in given(*NAMESPACES)[:1]:
+        if re.fullmatch("[A-Za-z0-9:_-]+", namespace):
+            found["session_namespace"] = namespace
+    for time in given(*TIMEOUTS)[:1]:
+        with suppress(ValueError):
+            found["session_timeout"] = _session_timeout(time)
+    if sizes := list(filter(None, map(_bytes, given(FILE_SIZE, REQUEST_SIZE, FORM_SIZE)))):
+        # A negative size is no limit. nginx must pass the largest request that the app takes.
+        largest = MOST_UPLOAD_MB if min(sizes) < 0 else ceil(max(sizes) / BYTES["MB"])
+        # A smaller limit is only for one kind of request, so it stays a property.
+        if largest > DEFAULT_REQUEST_MB:
+            found["upload_limit_mb"] = min(largest, MOST_UPLOAD_MB)
+    for port in given("server.port"):
+        if re.fullmatch("[0-9]{4,5}", port) and 1024 <= int(port) <= 65_535:
+            found["app_port"] = int(port)
+    return found
+
+
+def _session_timeout(time: str) -> str:
+    seconds = 0 if time.startswith("-") else int(seconds_of(time, "s"))
+    # To Tomcat, 0 or less is forever.
+    if not 0 < seconds < YEAR:
+        return "365d"
+    if seconds % 60:
+        return f"{seconds}s"
+    return f"{seconds // 60}m" if seconds % 3600 else f"{seconds // 3600}h"
+
+
+def can_be_copied(override: Override) -> bool:
+    """Return whether `init` puts the app's value into spring_properties."""
+    name = canonical(override.name)
+    # The settings refuse a time for the shutdown that has no unit.
+    is_valid = "timeout" not in name or bool(SPRING_TIME.fullmatch(override.own))
+    return is_valid and name in map(canonical, COPIED)

@@ -1,0 +1,74 @@
+"""Where the kit overrides a property of the app, it names the setting that keeps it."""
+
+import pytest
+
+from roles.app.artifact import read_artifact
+from roles.app.environment import Peers, app_environment
+from roles.app.own_values import overrides, settings_for
+from tests.unit.doubles.environments import APP1, app_settings
+from tests.unit.doubles.jars import write_app
+
+REDIS = {"SPRING_DATA_REDIS_HOST": "192.0.2.21", "SPRING_DATA_REDIS_PASSWORD": "kits-secret"}
+FORWARDING, SIZE = "server.forward-headers-strategy", "spring.servlet.multipart.maxFileSize"
+
+
+def sentences(folder, properties, secrets=None, boot="4.1.0", **changes):
+    jar = read_artifact(
+        write_app(folder / "app.jar", f"spring-boot-{boot}", application=properties)
+    )
+    settings = app_settings(app_secrets=list(secrets or ()), **changes)
+    environment = app_environment(settings, APP1, Peers(["192.0.2.1"], redis=REDIS), jar, secrets)
+    return " ".join(each.sentence for each in overrides(jar, settings, environment))
+
+
+@pytest.mark.parametrize(
+    ("line", "remedy", "settings"),
+    [
+        (
+            "server.servlet.session.timeout=28800",
+            'session_timeout = "8h"',
+            {"session_timeout": "8h"},
+        ),
+        ("server.port=${PORT:9000}", "app_port = 9000", {"app_port": 9000}),
+        (f"{SIZE}=50MB", "upload_limit_mb = 50", {"upload_limit_mb": 50}),
+        (
+            f"{FORWARDING}=framework",
+            f'"{FORWARDING}": "framework" in spring_properties',
+            {"spring_properties": {FORWARDING: "framework"}},
+        ),
+    ],
+)
+def test_named_setting_ends_the_override(tmp_path, line, remedy, settings):
+    assert f"To keep it, set {remedy}" in sentences(tmp_path, line)
+    assert sentences(tmp_path, line, **settings) == ""
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "spring.session.timeout=PT30M",
+        f"{SIZE}=10485760",
+        "server.servlet.session.tracking-modes[0]=COOKIE",
+        "spring.data.redis.host=${SPRING_DATA_REDIS_HOST:localhost}",
+        "spring.config.activate.on-profile=dev\nserver.port=9000",
+    ],
+)
+def test_same_value_is_no_override(tmp_path, line):
+    assert sentences(tmp_path, line) == ""
+
+
+def test_copy_in_the_settings_does_not_hide_a_new_value_in_the_jar(tmp_path):
+    assert "20MB instead of 50MB" in sentences(
+        tmp_path, f"{SIZE}=50MB", spring_properties={SIZE: "20MB"}
+    )
+
+
+def test_no_secret_is_shown(tmp_path):
+    own = "spring.redis.password=jars-secret\nspring.redis.host=${CACHE}"
+    said = sentences(tmp_path, own, {"CACHE": "secret.internal"}, boot="2.7.18")
+    assert said.count("The kit must set it") == 2 and "secret" not in said
+
+
+def test_no_limit_becomes_the_largest_setting():
+    own = {SIZE: "-1", "spring.session.timeout": "-1"}
+    assert settings_for(own) == {"session_timeout": "365d", "upload_limit_mb": 1024}
