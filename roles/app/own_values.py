@@ -23,11 +23,8 @@ FILE_SIZE = "spring.servlet.multipart.max-file-size"
 REQUEST_SIZE = "spring.servlet.multipart.max-request-size"
 FORM_SIZE = "server.tomcat.max-http-form-post-size"
 # In each list, Spring prefers the first one.
-TIMEOUTS = (
-    "spring.session.timeout",
-    "server.servlet.session.timeout",
-    "server.reactive.session.timeout",
-)
+SERVER_TIMEOUTS = ("server.servlet.session.timeout", "server.reactive.session.timeout")
+TIMEOUTS = ("spring.session.timeout", *SERVER_TIMEOUTS)
 NAMESPACES = ("spring.session.data.redis.namespace", "spring.session.redis.namespace")
 # `init` copies these. The kit's other defaults describe its own nginx, Redis and health checks.
 COPIED = (
@@ -85,7 +82,10 @@ class Override:
         lines = [f"{name} = {json.dumps(value)}" for name, value in settings.items()]
         if not reason:
             lines.append(f'"{self.name}": {json.dumps(shortened(self.own))} in spring_properties')
-        return f"To keep it, set {' and '.join(lines)}"
+        # The settings can't say "no limit".
+        is_unlimited = self.own.startswith("-") or self.own == "0"
+        goal = "To come closest" if is_unlimited and settings else "To keep it"
+        return f"{goal}, set {' and '.join(lines)}"
 
 
 def overrides(
@@ -133,9 +133,10 @@ def _bytes(size: str) -> int | None:
     return int(found[1]) * BYTES[found[2]] if found else None
 
 
-def own_settings(configuration: Configuration) -> dict[str, Any]:
+def own_settings(configuration: Configuration, uses_spring_session: bool) -> dict[str, Any]:
     """Return the settings whose defaults would override the app's properties."""
-    names = (*TIMEOUTS, *NAMESPACES, FILE_SIZE, REQUEST_SIZE, FORM_SIZE, "server.port")
+    timeouts = TIMEOUTS if uses_spring_session else SERVER_TIMEOUTS
+    names = (*timeouts, *NAMESPACES, FILE_SIZE, REQUEST_SIZE, FORM_SIZE, "server.port")
     return settings_for({name: configuration.value(name) for name in names})
 
 

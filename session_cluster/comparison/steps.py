@@ -5,14 +5,12 @@ from functools import cache
 from os import fsencode
 from urllib.parse import quote
 
-from roles.app.environment import app_environment
 from roles.app.own_files import read_env_file
-from roles.app.own_values import Override, overrides
+from roles.app.own_values import Override
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import file_of
 from roles.engine.steps.changes import Commands, script_step, step
 from roles.lb import steps as lb
-from session_cluster.cluster.peers import app_peers
 from session_cluster.comparison.app_changes import AppChange
 from session_cluster.comparison.front import (
     desired_front,
@@ -21,6 +19,7 @@ from session_cluster.comparison.front import (
     site_file_changes,
 )
 from session_cluster.comparison.inventories import name_of
+from session_cluster.comparison.overrides import overrides_of
 from session_cluster.comparison.reading import app_changes
 from session_cluster.run.run import Run
 
@@ -74,13 +73,8 @@ def _doubtful_secrets(run: Run, changes: list[AppChange]) -> Iterator[str]:
 
 @cache
 def _overrides(run: Run) -> list[Override]:
-    if not (artifact := run.decision.artifact):
-        return []
-    # The real password may not exist yet.
-    peers = app_peers(run.cluster, redis_password="unknown")
-    server, secrets = run.cluster.every_app[0], run.decision.secrets
-    environment = app_environment(run.settings, server, peers, artifact, secrets)
-    return list(overrides(artifact, run.settings, environment))
+    artifact = run.decision.artifact
+    return overrides_of(run.cluster, artifact, run.decision.secrets) if artifact else []
 
 
 def _new_overrides(run: Run) -> Iterator[str]:

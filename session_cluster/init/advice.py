@@ -12,12 +12,15 @@ from roles.app.dependencies import (
     own_session_store,
     session_starters,
 )
+from roles.app.own_values import TIMEOUTS
+from roles.app.spring import canonical
 from roles.engine.errors import RefusedError
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.database import ddl_warnings
 from session_cluster.cluster.jar_checks import refuse_packaged_contradictions
 from session_cluster.cluster.journey import variables
 from session_cluster.cluster.redis_use import redis_warnings
+from session_cluster.comparison.overrides import overrides_of
 from session_cluster.init.app import (
     missing_libraries,
     open_properties,
@@ -44,6 +47,10 @@ def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     settings = cluster.settings
     if settings.server_names and not settings.uses_tls and not settings.nginx_site:
         yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": docs/https.md.'
+    # An app may have two session timeouts, for Spring Session and for Tomcat. The kit has one.
+    for each in overrides_of(cluster, artifact, {}):
+        if canonical(each.name) in map(canonical, TIMEOUTS):
+            yield each.sentence
     yield from missing_database(artifact, settings)
     yield from ddl_warnings(artifact, settings)
     configuration = Configuration(artifact, settings, {})

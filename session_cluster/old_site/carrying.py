@@ -76,7 +76,7 @@ def carry_over(
     """Return all that the new app needs to be configured like the old one."""
     started, carried = read_started(instance), Carried()
     configuration = started.configuration(artifact, defaults)
-    carried.settings = {**session_settings(configuration), "app_port": next(ports)}
+    carried.settings = {**session_settings(artifact, configuration), "app_port": next(ports)}
     _carry_redis(carried, instance, artifact, configuration)
     _carry_paths(carried, instance, configuration, ports)
     places = find_places(instance, defaults.paths, configuration, served)

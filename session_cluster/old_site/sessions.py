@@ -54,7 +54,10 @@ def redis_obstacles(configuration: Configuration) -> Iterator[str]:
         yield "The old app uses Redis Sentinel or Cluster, which the kit can't use from outside."
 
 
-def session_settings(configuration: Configuration) -> dict[str, object]:
+def session_settings(artifact: Artifact, configuration: Configuration) -> dict[str, object]:
     """Return the settings that would otherwise override the app's own properties."""
     profiles = ",".join(configuration.values("spring.profiles.active"))
-    return {"spring_profiles": profiles, **own_settings(configuration)}
+    uses_spring_session = keeps_sessions_in_redis(artifact, configuration) or keeps_own_sessions(
+        artifact
+    )
+    return {"spring_profiles": profiles, **own_settings(configuration, uses_spring_session)}

@@ -277,3 +277,17 @@ def test_apps_own_values_become_settings(folder):
         9000,
     )
     assert settings.spring_properties == own
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("redis", "used", "other"), [(HOSTS["redis"], "2h", "8h"), ("", "8h", "2h")]
+)
+def test_timeout_of_the_session_store_counts_and_the_other_is_named(folder, redis, used, other):
+    build(
+        folder,
+        *LIBRARIES,
+        application="spring.session.timeout=2h\nserver.servlet.session.timeout=8h",
+    )
+    assert f'set session_timeout = "{other}"' in init({**APP, **HOSTS, "redis": redis}).output
+    assert f'session_timeout = "{used}"' in (folder / "group_data/production.py").read_text()
