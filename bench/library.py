@@ -102,7 +102,8 @@ def _idle_percent(variables: Mapping[str, str]) -> float:
 
 def _idle_pair() -> Round:
     with TemporaryDirectory() as folder, ThreadPoolExecutor() as pool:
-        return Round(*pool.map(_idle_percent, (_slot(folder), {})))
+        with_library, without = pool.map(_idle_percent, (_slot(folder), {}))
+    return Round(with_library - without, without)
 
 
 def _pair(is_library_first: bool) -> Round:
@@ -122,5 +123,5 @@ def library_figures(phases: Phases) -> list[Figure]:
     idle = repeat(phases, "Compare two idle JVMs", IDLE_PAIRS, _idle_pair)
     return [
         Figure("Responses with the library", "answers/s", "without it", rounds, aim),
-        Figure("Idle JVM with the library", "% of a core", "without it", idle, Aim(0.5, "value")),
+        Figure("The library in an idle JVM", "% of a core", "the JVM", idle, Aim(0.5, "value")),
     ]

@@ -39,7 +39,7 @@ final class Handover {
                 Tasks.attempt("leave the handover", this::leave);
             }
         });
-        Tasks.every(LOOK, "follow the handover", this::follow);
+        Tasks.every(Tasks.IDLE_LOOK, "follow the handover", this::followToTheEnd);
     }
 
     /** Returns null between handovers; each request asks. */
@@ -56,6 +56,14 @@ final class Handover {
             return words.contains(slot.id().orElseThrow()) ? words : List.of();
         } catch (NoSuchFileException withdrawn) {
             return List.of();
+        }
+    }
+
+    private void followToTheEnd() throws IOException, InterruptedException {
+        follow();
+        while (sharing != null) {
+            Thread.sleep(LOOK.toMillis());
+            follow();
         }
     }
 

@@ -4,13 +4,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.apache.catalina.Manager;
 
 /** Answers each of the kit's questions with one inspection. Without a question, it doesn't look at any session. */
 final class Inspector {
-
-    private static final Duration LOOK = Duration.ofMillis(100);
 
     private final Manager manager;
     private final Slot slot;
@@ -27,7 +24,7 @@ final class Inspector {
         // It was meant for an earlier JVM.
         answered = question();
         slot.requests.trackSessionsOf(manager);
-        Tasks.every(LOOK, "inspect the sessions", this::answer);
+        Tasks.every(Tasks.IDLE_LOOK, "inspect the sessions", this::answer);
     }
 
     private void answer() throws IOException {

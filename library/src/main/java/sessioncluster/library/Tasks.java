@@ -13,6 +13,9 @@ final class Tasks {
         void run() throws Exception;
     }
 
+    // Between looks for an order of the kit. Most of what the library costs an idle app is waking up.
+    static final Duration IDLE_LOOK = Duration.ofMillis(250);
+
     private static final Set<String> SAID = ConcurrentHashMap.newKeySet();
 
     private Tasks() {
