@@ -16,9 +16,10 @@ import org.apache.catalina.session.StandardSession;
 final class Inspection {
 
     static final Duration LONGEST = Duration.ofSeconds(2);
+    // Between two looks at a session that has an open request.
+    static final Duration PAUSE = Duration.ofMillis(10);
 
     private static final int SAMPLE = 200;
-    private static final Duration PAUSE = Duration.ofMillis(10);
     // A stream remembers each object, in up to 64 bytes. It may use a quarter of the free heap.
     private static final int FREE_BYTES_PER_OBJECT = 256;
 

@@ -12,10 +12,14 @@ import org.apache.catalina.core.AsyncContextImpl;
 import org.apache.catalina.session.StandardSession;
 
 /**
- * Keeps an inspection and the requests of a session apart. Serializing takes the locks of the app's objects, and would
+ * Keeps the library's threads and a session's requests apart. Serializing takes the locks of the app's objects, and would
  * deadlock with a request that takes them in another order.
  */
 final class OpenRequests {
+
+    interface Work<E extends Exception> {
+        void run() throws E;
+    }
 
     private final Set<Open> open = ConcurrentHashMap.newKeySet();
     private volatile Manager manager;
@@ -43,7 +47,7 @@ final class OpenRequests {
     }
 
     /** Runs the work unless the session has an open request. New ones wait for it, until the deadline at most. */
-    boolean runIfIdle(StandardSession session, long deadline, Runnable work) {
+    <E extends Exception> boolean runIfIdle(StandardSession session, long deadline, Work<E> work) throws E {
         reservedUntil = deadline;
         reserved = session;
         try {

@@ -5,10 +5,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.catalina.Session;
 import org.apache.catalina.session.StandardManager;
+import org.apache.catalina.session.StandardSession;
 import org.apache.catalina.util.SessionConfig;
 
 /** This JVM's part in one handover: the work on all sessions, outside requests. */
@@ -20,12 +24,14 @@ final class Sharing {
     final SharedSessions sessions;
 
     private final StandardManager manager;
+    private final OpenRequests requests;
     private final SessionFolder folder;
     private final int expiryFrequency;
 
     Sharing(StandardManager manager, Slot slot, Path path) throws IOException {
         this.manager = manager;
         this.path = path;
+        requests = slot.requests;
         folder = new SessionFolder(path, slot.id().orElseThrow());
         sessions = new SharedSessions(manager, slot, folder, new Turns(path.resolve("turns.lock")));
         // Tomcat would end sessions that are only idle in this JVM.
@@ -36,16 +42,39 @@ final class Sharing {
     /** Writes all sessions; returns why one can't move. */
     Optional<String> copy() throws IOException {
         Files.writeString(path.resolve(COOKIES), cookie() + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        List<Session> busy = new ArrayList<>();
         for (Session session : manager.findSessions()) {
             if (session.getPrincipal() != null) {
                 return Optional.of("Tomcat itself keeps the logins, outside the sessions' attributes");
             } else if (!folder.hasRoom()) {
                 return Optional.of("the disk has too little room for a copy of the sessions");
             }
-            // No turn is needed: the other JVM doesn't use them yet.
-            sessions.push(session.getIdInternal());
+            if (!copyIfIdle(session)) {
+                busy.add(session);
+            }
+        }
+        long deadline = System.nanoTime() + Inspection.LONGEST.toNanos();
+        for (Session session : busy) {
+            copyAfterRequest(session, deadline);
         }
         return sessions.replicas.values().stream().flatMap(replica -> replica.problem().stream()).findAny();
+    }
+
+    /** No turn is needed: the other JVM doesn't use the sessions yet. */
+    private boolean copyIfIdle(Session session) throws IOException {
+        long longestWait = System.nanoTime() + Inspection.LONGEST.toNanos();
+        return requests.runIfIdle((StandardSession) session, longestWait, () -> sessions.push(session.getIdInternal()));
+    }
+
+    /** The release can't wait for the end of a download or a long poll. */
+    private void copyAfterRequest(Session session, long deadline) throws IOException {
+        while (!copyIfIdle(session)) {
+            if (System.nanoTime() - deadline > 0) {
+                sessions.push(session.getIdInternal());
+                return;
+            }
+            LockSupport.parkNanos(Inspection.PAUSE.toNanos());
+        }
     }
 
     /** Reads the other JVM's sessions without keeping them; returns why one can't be loaded. */

@@ -59,6 +59,8 @@ class InspectionTest {
             }
         });
         app.variables.put("SLOT_RUNTIME", Files.createDirectory(folder.resolve("run")).toString());
+        app.variables.put("SLOT_HANDOVER", folder.resolve("order").toString());
+        app.variables.put("SLOT_SHARED", folder.toString());
         app.startWithLibrary();
     }
 
@@ -73,13 +75,13 @@ class InspectionTest {
     void sessionsAreSerializedOnlyOnceForEachQuestion() throws Exception {
         for (int live = 1; live <= 3; live++) {
             app.sessionWith(counted);
-            app.awaitReport("loaded 0\nlive " + live + "\nexpired 0\nsaves 1\n");
+            awaitReportOf(live);
         }
         assertEquals(0, trials.get());
         assertEquals(ALL_FINE, inspect());
         for (int live = 4; live <= 5; live++) {
             app.sessionWith(counted);
-            app.awaitReport("loaded 0\nlive " + live + "\nexpired 0\nsaves 1\n");
+            awaitReportOf(live);
         }
         assertEquals(3, trials.get());
     }
@@ -120,6 +122,18 @@ class InspectionTest {
     }
 
     @Test
+    void handoverWaitsForAnOpenRequestBeforeItCopiesTheSession() throws Exception {
+        request("page", app.sessionWith("cart").getId());
+        hasArrived.join();
+        long ordered = System.nanoTime();
+        Report.replace(folder.resolve("order"), "copy 1 green1 blue1");
+        App.await(() -> trials.get() > 0);
+        assertTrue(System.nanoTime() - ordered >= Inspection.LONGEST.toNanos());
+        App.await(() -> Files.exists(folder.resolve("report.handover")));
+        Files.delete(folder.resolve("order"));
+    }
+
+    @Test
     void endlessSessionIsGivenUp() throws Exception {
         app.sessionWith(new Attribute(stream -> {
             while (true) {
@@ -141,6 +155,10 @@ class InspectionTest {
     private CompletableFuture<?> request(String page, String id) {
         HttpRequest request = HttpRequest.newBuilder(URI.create(app.url() + page)).header("Cookie", "JSESSIONID=" + id).build();
         return browser.sendAsync(request, HttpResponse.BodyHandlers.discarding());
+    }
+
+    private void awaitReportOf(int live) throws Exception {
+        App.await(() -> app.read("report").contains("live " + live + "\n"));
     }
 
     private String inspect() throws Exception {
