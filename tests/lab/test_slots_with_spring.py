@@ -73,7 +73,7 @@ def test_only_a_run_that_would_move_sessions_inspects_them(settled):
     answers = f"find /run/session-cluster-{APP}@* -name inspection"
     sticky.run("app1", f"{answers} -delete")
     with regulars(sticky, *app):
-        sticky.deploy_well(*app, script="status.py")
+        sticky.status()
         sticky.deploy_well(*app)
         assert not sticky.run("app1", answers)
         output = sticky.deploy_well(*app, "release_label=next").output

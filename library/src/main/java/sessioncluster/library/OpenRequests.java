@@ -23,7 +23,8 @@ final class OpenRequests {
 
     private final Set<Open> open = ConcurrentHashMap.newKeySet();
     private volatile Manager manager;
-    private volatile Session reserved;
+    // Not the interface: to check that assignment, the JVM would need Tomcat's classes in every app.
+    private volatile StandardSession reserved;
     private volatile long reservedUntil;
 
     /** Until this call, requests are not tracked. */
