@@ -3,7 +3,10 @@
 from collections.abc import Iterator
 from functools import cache
 from os import fsencode
+from pathlib import Path
 from urllib.parse import quote
+
+from pyinfra.api.state import StateStage
 
 from roles.app.own_files import read_env_file
 from roles.app.own_values import Override
@@ -11,6 +14,7 @@ from roles.engine.member import Member
 from roles.engine.pyinfra_internals import file_of
 from roles.engine.steps.changes import Commands, script_step, step
 from roles.lb import steps as lb
+from session_cluster.cluster.facts import HostFacts
 from session_cluster.comparison.app_changes import AppChange
 from session_cluster.comparison.front import (
     desired_front,
@@ -82,14 +86,25 @@ def _new_overrides(run: Run) -> Iterator[str]:
     return (each.sentence for each in _overrides(run) if each.mark not in known)
 
 
+def _must_record(run: Run, facts: HostFacts, inventory: Path) -> bool:
+    if facts.site_inventory == name_of(inventory):
+        return False
+    recorded = Path(facts.site_inventory_path)
+    is_renamed = recorded.parent == inventory.parent and not recorded.exists()
+    if is_renamed or not facts.site_inventory or run.settings.replace_site:
+        return True
+    # Two inventories may take turns, such as a pipeline's and a laptop's. That is no reason for
+    # a run, so it is recorded only by one that happens anyway.
+    return run.stage == StateStage.Execute
+
+
 @step("Record the site's inventory and overrides")
 def record_site(run: Run, member: Member) -> Commands:
-    """Another path alone is no change: each clone has one."""
     facts, inventory = run.facts(member), file_of(run.inventory)
     if run.failure or inventory is None:
         return
     marks = {each.mark for each in _overrides(run)} if member in run.cluster.app else set()
-    if (facts.site_inventory, set(facts.named_overrides)) != (name_of(inventory), marks):
+    if set(facts.named_overrides) != marks or _must_record(run, facts, inventory):
         lines = [
             f"site_inventory {quote(fsencode(name_of(inventory)))}",
             f"site_inventory_path {quote(fsencode(inventory))}",

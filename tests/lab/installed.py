@@ -82,7 +82,8 @@ def write_site(kit: InstalledKit, rig: Rig) -> None:
     answers = ["--jar=studio.jar", f"--name={APP}", "--ssh-user=admin", "--ssh-key=key"]
     output = kit.run("init", *answers, *hosts, "--add-host-keys")
     assert output.endswith("and the journey.\nDeploy: session-cluster deploy production.py\n")
-    add_lab_settings(kit)
+    # The lab's own inventory deploys the same site, and has no copies of the app's properties.
+    add_lab_settings(kit, "spring_properties = {}")
 
 
 def add_lab_settings(kit: InstalledKit, *more: str) -> None:
