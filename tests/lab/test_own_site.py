@@ -151,9 +151,7 @@ def test_edit_by_hand_is_announced_and_kept_and_nginx_survives_a_kill(cluster, t
     output = cluster.deploy_well(
         f"nginx_site={site}", "maintenance=true", flags=["-y", "--diff"]
     ).output
-    assert (
-        f"{file} was edited by hand" in output and "proxy_pass http://image-studio-inner;" in output
-    )
+    assert f"{file} was edited by hand" in output and "proxy_pass ********;" in output
     assert "# by hand" in cluster.run("lb1", f"cat /var/lib/session-cluster/{APP}/edited/{APP}")
     cluster.run("lb1", "systemctl kill -s KILL nginx; systemctl restart nginx")
     with cluster.client() as client:

@@ -48,7 +48,7 @@ def effective_properties(rig, url):
     """Return each property's value and source, as Spring itself reports them."""
     sources = json.loads(rig.run("app1", f"curl -sf {url}/actuator/env"))["propertySources"]
     return {
-        canonical(name): (str(found["value"]), source["name"])
+        canonical(name): (json.dumps(found["value"]).strip('"'), source["name"])
         for source in reversed(sources)
         for name, found in source["properties"].items()
         # Java sets it with the first picture, which only the kit's test visitor uploads.
