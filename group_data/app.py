@@ -85,6 +85,14 @@ migrations = "auto"
 # such as "0s", is raised: to 15 s, plus drain_timeout and twice watch_seconds where these apply.
 linger: str | None = None
 
+# Whether sessions in memory may move between two running JVMs. With False, no command hands them
+# over: the old slot drains, and then restarts with its saved sessions, as it does with `linger`.
+handover = True
+
+# Whether an app server restarts a JVM that hangs. With False, it doesn't examine the JVM or send it
+# any signal, and the status only shows that the app doesn't answer. See docs/accidents.md.
+restart_hung_jvm = True
+
 # In "clustered", a release is rehearsed with copies of this many live sessions before it gets
 # visitors; 0 is no rehearsal. It continues if at most rehearsal_tolerance of them can't be read: a
 # number, or a share such as "1%". With a rehearsal_path, the app runs that page for each copy, as

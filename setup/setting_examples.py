@@ -76,6 +76,8 @@ EXAMPLES: dict[str, object] = {
     "restarts": "in_place",
     "migrations": "compatible",
     "linger": "30m",
+    "handover": False,
+    "restart_hung_jvm": False,
     "rehearsal_sessions": 500,
     "rehearsal_tolerance": "1%",
     "rehearsal_path": "/account",

@@ -63,6 +63,7 @@ class AppSettings(SiteSettings):
     readiness_port: UnprivilegedPort | None
     release_label: Label
     start_timeout: Seconds
+    restart_hung_jvm: bool
 
     @field_validator("app_folders")
     @classmethod

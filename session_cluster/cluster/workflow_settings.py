@@ -42,6 +42,7 @@ class RolloutSettings(SiteSettings):
     allow_downtime: bool
     allow_session_loss: bool
     linger: Annotated[str, duration_for_spring("0s", "365d")] | None
+    handover: bool
     restarts: Literal["auto", "in_place", "side_by_side"]
     migrations: Literal["auto", "compatible", "breaking"]
     rolling_batch: Servers
