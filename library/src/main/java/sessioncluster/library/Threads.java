@@ -4,6 +4,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.lang.management.ThreadMXBean;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,10 +22,14 @@ final class Threads {
             "^java\\.net\\.(Socket[.$].*(read|write|connect)|Socket(In|Out)putStream|InetAddress\\.get)"
                     + "|^sun\\.nio\\.ch\\.SocketChannelImpl\\.|^java\\.lang\\.Process\\w*\\.waitFor"
                     + "|\\.(getConnection|borrowObject|awaitOrCancel)$");
-    // The threads of asynchronous clients don't show what a request waits for.
+    // The threads of asynchronous clients, such as the JDK's HttpClient, don't show what their callers wait for.
     private static final Pattern AWAITS_RESULT = Pattern.compile(
-            "(Future|Promise)\\w*\\.(get|join|await\\w*|sync\\w*)$|\\.blockingGet$|\\.(lettuce|redisson|mongodb|grpc|kafka)\\."
-                    + "|\\.NioEndpoint\\$NioSocketWrapper\\.|\\.retry\\.");
+            "(Future|Promise)\\w*\\.(get|join|await\\w*|sync\\w*)$|\\.blockingGet$");
+    // Spring keeps a reactive app alive with a thread that awaits the end of its web server.
+    private static final Pattern AWAITS_SHUTDOWN = Pattern.compile("\\.NettyWebServer\\$");
+    // Idle threads have these frames too, so they count only in requests, and in threads that hold one up.
+    private static final Pattern IN_CLIENT = Pattern.compile(
+            "\\.(lettuce|redisson|mongodb|grpc|kafka)\\.|\\.NioEndpoint\\$NioSocketWrapper\\.|\\.retry\\.");
     // A thread that has run for longer since the last look may be doing what the requests wait for.
     private static final long BUSY_NANOSECONDS = 50_000_000;
 
@@ -39,8 +44,8 @@ final class Threads {
         ThreadInfo[] all = threads.dumpAllThreads(false, false);
         boolean hasMoved = hasMoved(all);
         requests = Arrays.stream(all).filter(thread -> has(thread, IN_REQUEST)).collect(Collectors.toList());
-        boolean waitsOutside = Arrays.stream(all).anyMatch(thread -> has(thread, WAITS_OUTSIDE))
-                || requests.stream().anyMatch(this::awaitsResult);
+        boolean waitsOutside = Arrays.stream(all).anyMatch(this::waitsOutside)
+                || requestsAndLockOwners(all).stream().anyMatch(this::isAtWork);
         stuckLooks = hasMoved || waitsOutside || requests.isEmpty() ? 0 : stuckLooks + 1;
         long timed = requests.stream().filter(thread -> thread.getThreadState() == Thread.State.TIMED_WAITING).count();
         return "deadlocked " + (isDeadlocked() ? 1 : 0) + "\nstuck " + stuckLooks + "\ntimed " + timed + "\n";
@@ -69,9 +74,26 @@ final class Threads {
         return thread.getBlockedCount() + thread.getWaitedCount();
     }
 
+    /** Any thread counts, because a latch or a queue doesn't tell which job a request waits for. */
+    private boolean waitsOutside(ThreadInfo thread) {
+        return has(thread, WAITS_OUTSIDE) || has(thread, AWAITS_RESULT) && !has(thread, AWAITS_SHUTDOWN);
+    }
+
+    private Collection<ThreadInfo> requestsAndLockOwners(ThreadInfo[] all) {
+        Map<Long, ThreadInfo> byId = Arrays.stream(all).collect(Collectors.toMap(ThreadInfo::getThreadId, thread -> thread));
+        Map<Long, ThreadInfo> found = new HashMap<>();
+        for (ThreadInfo request : requests) {
+            ThreadInfo next = request;
+            while (next != null && found.putIfAbsent(next.getThreadId(), next) == null) {
+                next = byId.get(next.getLockOwnerId());
+            }
+        }
+        return found.values();
+    }
+
     /** A runnable thread computes, or is in a system call. */
-    private boolean awaitsResult(ThreadInfo thread) {
-        return thread.getThreadState() == Thread.State.RUNNABLE || has(thread, AWAITS_RESULT);
+    private boolean isAtWork(ThreadInfo thread) {
+        return thread.getThreadState() == Thread.State.RUNNABLE || has(thread, IN_CLIENT);
     }
 
     /** Hundreds of threads have the same frames, and the JVM may be overloaded. */
