@@ -42,6 +42,8 @@ class Servers:
     make_checks: Callable[[], "Checks"]
     rehearses: bool
     is_recovery: bool
+    # As in the goal.
+    migrates: str = ""
     # The slots that have stopped since the plan was made.
     restarted: set[str] = field(default_factory=set)
 
@@ -50,10 +52,18 @@ class Servers:
         return self.make_checks()
 
     def prepare_restart(self, step: Step, plan: Plan) -> None:
+        # Once a release has started, the database may have changed.
+        if self.migrates and not self.checks.progress.record.started:
+            self._try_previous(plan)
         self.restarted.update(map(str, step.slots))
         starting = step.slots if step.action == "start" else plan.slots("start")
         # A restored revision needn't read the sessions of the one that failed.
         Group().map(self.checks.visitors.prepare, () if self.is_recovery else starting)
+
+    def _try_previous(self, plan: Plan) -> None:
+        for slot in (*plan.replaced, *plan.slots("recheck")):
+            if slot.answers and str(slot) not in self.restarted:
+                self.checks.visitors.try_before_migration(slot, self.migrates == "breaking")
 
     def act(
         self, action: str, slots: Iterable[Slot], can_drain: Collection[str] = ()
@@ -70,5 +80,5 @@ class Servers:
         return self.checks.check(step.slots, set(map(str, plan.held)), rehearses, old)
 
     def recheck(self, step: Step) -> list[Problem]:
-        errors = ((slot, self.checks.visitors.failed_journey(slot)) for slot in step.slots)
+        errors = ((slot, self.checks.visitors.harm_by_migration(slot)) for slot in step.slots)
         return [Problem(slot.server, error) for slot, error in errors if error]

@@ -17,6 +17,7 @@ from roles.redis.app_environment import redis_place, redis_tls_variables
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.journey import variables as variables_of_journey
 from session_cluster.cluster.secrets import secrets_in_settings
+from session_cluster.cluster.stored_journey import stored_text
 from session_cluster.migrations.locations import DesiredMigrations
 from session_cluster.migrations.log import LINES
 from session_cluster.rollout.site import Slot
@@ -27,7 +28,8 @@ How = Literal["deploy", "rollback", "restore"]
 # Runs a script under the deploy lock: the host, the script, its variables and its time limit.
 Change = Callable[[Member, str, Mapping[str, str], int], ScriptResult]
 NO_FILES = dict.fromkeys(
-    ("environment", "properties", "unit_text", "migrations", "locations", "file_lines"), ""
+    ("environment", "properties", "unit_text", "migrations", "locations", "file_lines", "journey"),
+    "",
 )
 HANDOVER_PHASES = {"share": 3, "stop": 1}
 
@@ -85,6 +87,7 @@ class SlotScript:
             **self.decision.app_files(member),
             **self.migrations.files(member.name),
             "file_lines": file_lines(read_app_files(self.cluster.settings.app_files)),
+            "journey": stored_text(self.cluster.settings.journey),
         }
 
     def _redis_variables(self) -> dict[str, str]:

@@ -12,13 +12,15 @@ from session_cluster.cluster.facts import FactsOf
 from session_cluster.cluster.old_apps import OldApp
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.site import Slot
+from session_cluster.visits import moving
 from session_cluster.visits.health_checks import SESSIONS, Visits
+from session_cluster.visits.journeys import Journeys
 from session_cluster.visits.visitor import Visitor
 from session_cluster.watch.witness import Watched
 
 
 def watched_slot(cluster: Cluster, slot: Slot) -> Watched:
-    return Watched(cluster.member(slot.server), slot.name, slot.port)
+    return Watched(cluster.member(slot.server), slot.name, slot.port, slot.revision)
 
 
 def watched_old_app(app: OldApp) -> Watched:
@@ -35,8 +37,11 @@ class Visitors:
     visits_of: Callable[[Watched], Visits]
     clear_caches: Callable[[], object]
     progress: Progress
+    journeys: Journeys
     _prepared: dict[Slot, Visits] = field(default_factory=dict)
     _is_broken: bool = False
+    # The revisions that have failed today's journey before a migration.
+    _unfit: set[str] = field(default_factory=set)
 
     def _visits(self, slot: Slot) -> Visits:
         return self.visits_of(watched_slot(self.cluster, slot))
@@ -46,6 +51,8 @@ class Visitors:
         if slot in self._prepared:
             return
         visits = self._prepared[slot] = self._visits(slot)
+        # Later, requests may be held.
+        self.journeys.read(visits.member, slot.revision)
         if self.facts(visits.member).sessions == slot.store == "clustered":
             visits.write_probe()
 
@@ -85,6 +92,44 @@ class Visitors:
         # It may have met what the new release has cached.
         self.clear_caches()
         return self._visits(slot).failed_attempt()
+
+    def try_before_migration(self, slot: Slot, is_breaking: bool) -> None:
+        """Find out whether today's journey can judge a revision that has no good one of its own."""
+        member, revision, journeys = self.cluster.member(slot.server), slot.revision, self.journeys
+        if journeys.is_settled(revision) or not journeys.is_in_doubt(member, revision):
+            return
+        journeys.keep_todays(revision)
+        # Twice, because a single failure would leave the migration unchecked.
+        error = self._visits(slot).failed_attempt() and self._visits(slot).failed_attempt()
+        if not error:
+            return
+        self._unfit.add(revision)
+        # After a breaking migration, a start page is too little to go back on.
+        if not is_breaking:
+            journeys.give_up_todays(member, revision)
+        line = (
+            f"{revision} fails today's journey before the migration ({error}), so that journey "
+            "can't tell whether the migration harms it"
+        )
+        self.progress.warn(slot.server, [line])
+
+    def harm_by_migration(self, slot: Slot) -> str | None:
+        """Return why a previous release fails its journey, unless it has done so before."""
+        return None if slot.revision in self._unfit else self.failed_journey(slot)
+
+    def begin_move(self, old: Slot) -> Visitor | None:
+        """Return a visitor whose session the next handover moves, if the journey makes one."""
+        visits = self._visits(old)
+        visitor = moving.begin_move(visits)
+        self.progress.say(old.server, visits.said)
+        return visitor
+
+    def failed_move(self, visitor: Visitor, new: Slot) -> str | None:
+        """Return why a visitor of `begin_move` can't go on after the handover."""
+        visits = self._visits(new)
+        reason = moving.failed_move(visitor, visits)
+        self.progress.say(new.server, visits.said)
+        return reason
 
     def session_of_old_app(self, app: OldApp) -> Visitor | None:
         """Return a visitor with a session of an app that was started by hand, if it gives one."""

@@ -47,7 +47,7 @@ def runner_of(run: Run, goal: Goal, is_recovery: bool = False) -> Runner:
     progress, actions = _progress(run), slot_actions_of(run, purpose)
     lbs = LoadBalancers(run.cluster, run, progress)
     checks = partial(_checks, run, actions)
-    servers = Servers(actions, checks, rehearses(run.settings, purpose), is_recovery)
+    servers = Servers(actions, checks, rehearses(run.settings, purpose), is_recovery, goal.migrates)
     if purpose == "deploy" and adoption.is_pending(run):
         return AdoptingRunner(goal, observer, router, lbs, servers, progress, switch_of(run))
     return Runner(goal, observer, router, lbs, servers, progress)
@@ -115,6 +115,7 @@ def _checks(run: Run, actions: SlotActions) -> "Checks":
     from session_cluster.rehearsal.steps import rehearse
     from session_cluster.rollout.checks import Checks
     from session_cluster.rollout.visitors import Visitors
+    from session_cluster.visits.journeys import journeys_of
     from session_cluster.watch.watching import Watch
 
     cluster, progress = run.cluster, _progress(run)
@@ -125,6 +126,7 @@ def _checks(run: Run, actions: SlotActions) -> "Checks":
         lambda instance: instance.visits(run),
         partial(clear_caches, run),
         progress,
+        journeys_of(run),
     )
     rehearsal, watch = partial(rehearse, run), partial(Watch, run)
     return Checks(cluster, visitors, rehearsal, watch, actions.log, progress)

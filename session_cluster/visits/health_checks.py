@@ -5,8 +5,9 @@ which must be in Redis if the profile stores sessions there.
 """
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from time import monotonic
 
 import httpx
@@ -14,12 +15,13 @@ import httpx
 from roles.agent.machine.network import Answer
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import transport_of
-from session_cluster.cluster.journey import StartPage, may_have_session
+from session_cluster.cluster.journey import StartPage, Step, may_have_session
 from session_cluster.cluster.secrets import journey_secrets
 from session_cluster.reports.record import record_of
 from session_cluster.run.run import Run
 from session_cluster.visits.clients import server_client
 from session_cluster.visits.in_redis import Forgotten, clear_caches, forget, refused_sessions
+from session_cluster.visits.journeys import journeys_of
 from session_cluster.visits.retrying import Tried, keep_trying, within
 from session_cluster.visits.sessions import expects_session, session_cookies, session_keys
 from session_cluster.visits.visitor import Visitor
@@ -32,6 +34,9 @@ SESSIONS, SMOKE = "sessions", "smoke"
 LAST_LOOKS, MOST_LOOKS = 4, 30
 AS_FAST = 0.9
 OLD_SESSION = "a session of the previous release can't be read"
+OTHER_JOURNEY = (
+    "This is today's journey, which may not fit that release: `--data journey=…` sets one that does"
+)
 
 
 def is_warm(seconds: Sequence[float]) -> bool:
@@ -44,12 +49,15 @@ class Visits:
     """The test visitors of one slot; `said` has their lines for the user.
 
     With `is_plain`, they ask for the site over HTTP: an app that the kit has not started may ignore
-    the forwarded headers, and redirect there.
+    the forwarded headers, and redirect there. The slot's `revision` decides their journey; by
+    default, it is the one that the run wants there.
     """
 
-    def __init__(self, run: Run, member: Member, port: int, is_plain: bool = False) -> None:
+    def __init__(
+        self, run: Run, member: Member, port: int, is_plain: bool = False, revision: str = ""
+    ) -> None:
         self.run, self.member, self.settings = run, member, run.settings
-        self.port, self._cluster = port, run.cluster
+        self.port, self._cluster, self.revision = port, run.cluster, revision
         if is_plain:
             plain = run.settings.model_copy(update={"tls": "off", "http_port": 80})
             self._cluster = replace(run.cluster, settings=plain)
@@ -64,15 +72,23 @@ class Visits:
         self._probe_keys = set[str]()
         self._probe_cookies = dict[str, str]()
 
+    @property
+    def journeys(self) -> list[list[Step]]:
+        return journeys_of(self.run).of(self.member, self.revision)
+
+    def expects_session(self, visitor: Visitor) -> bool:
+        settings = self.settings.model_copy(update={"journey": visitor.journey})
+        return expects_session(settings, visitor.cookies)
+
     def write_probe(self) -> None:
         """Create a session with the running release, for the next one to read."""
         facts, seconds = self.run.facts(self.member), self.settings.session_gate_timeout
-        if not facts.active or not may_have_session(self.settings.journey):
+        if not facts.active or not may_have_session(self.journeys[0]):
             return
-        probe = self._visitor(facts.port or self.settings.app_port, seconds)
+        probe = self.visitor(facts.port or self.settings.app_port, seconds, self.journeys[0])
         try:
             within(seconds, probe.arrive)
-            if expects_session(self.settings, probe.cookies):
+            if self.expects_session(probe):
                 self._probe, self._probe_keys = probe, set(self._keys(probe))
                 self._probe_cookies = session_cookies(self.settings, probe.cookies)
         except StepFailedError as error:
@@ -93,24 +109,20 @@ class Visits:
         if smoke and warms_up and not unread:
             self._warm_up(smoke)
         forgotten = self.forget()
-        if smoke and keeps_in_redis and expects_session(self.settings, smoke.cookies):
+        if smoke and keeps_in_redis and self.expects_session(smoke):
             failed = self._redis_check(smoke, forgotten)
         record_of(self.run).note_check(self.member.name, SMOKE, began, not failed)
         return failed or unread
 
-    @property
-    def _sees_start_page(self) -> bool:
-        return isinstance(self.settings.journey[-1], StartPage)
-
     def unreadable(self, visitor: Visitor) -> str | None:
         """Return the error of a visitor who comes from another release; None if there is none."""
-        if not expects_session(self.settings, visitor.cookies):
+        if not self.expects_session(visitor):
             return None
         seconds = self.settings.session_gate_timeout
         self._probe, self._probe_cookies = visitor, session_cookies(self.settings, visitor.cookies)
         self._probe_keys = set(self._keys(visitor))
         visitor.client.close()
-        visitor.move_to(self._visitor(self.port, seconds))
+        visitor.move_to(self.visitor(self.port, seconds))
         try:
             within(seconds, self._look_again)
         except StepFailedError as error:
@@ -130,11 +142,40 @@ class Visits:
     def _keys(self, visitor: Visitor) -> dict[str, str]:
         return session_keys(self.settings, visitor.cookies)
 
-    def _visitor(self, port: int, seconds: int) -> Visitor:
+    def visitor(self, port: int, seconds: int, journey: Sequence[Step] = ()) -> Visitor:
+        """Return a new visitor; one who only lends its client needs no journey."""
         transport = transport_of(self.run.host(self.member))
         client = server_client(self._cluster, self.member, port, transport, seconds)
-        visitor = Visitor(client, self.settings.journey, self._secrets)
+        visitor = Visitor(client, journey, self._secrets)
         self._visitors.append(visitor)
+        return visitor
+
+    def attempt(self, arrive: Callable[[Visitor], None], seconds: int, port: int) -> Visitor:
+        """Return a visitor who has completed a journey; raises the first one's StepFailedError."""
+        first, *others = self.journeys
+        try:
+            return self._arrived(first, arrive, seconds, port)
+        except StepFailedError as error:
+            # A server error is the release's fault; a refusal may be that of an outdated journey.
+            if error.is_passing or not others:
+                raise
+            try:
+                visitor = self._arrived(others[0], arrive, seconds, port)
+            except StepFailedError as again:
+                error.is_passing = again.is_passing
+                raise error from None
+            passed, failed = "today's journey", "its own"
+            if first == self.settings.journey:
+                passed, failed = "its own journey", "today's"
+            line = f"{self.revision or 'the release'} passes {passed}, but not {failed}: {error}"
+            journeys_of(self.run).say_once(self.member, line)
+            return visitor
+
+    def _arrived(
+        self, journey: Sequence[Step], arrive: Callable[[Visitor], None], seconds: int, port: int
+    ) -> Visitor:
+        visitor = self.visitor(port, seconds, journey)
+        within(seconds, partial(arrive, visitor))
         return visitor
 
     def _session_check(self) -> str | None:
@@ -142,7 +183,7 @@ class Visits:
             return None
         seconds, probe = self.settings.session_gate_timeout, self._probe
         # The new release may use another port.
-        probe.move_to(self._visitor(self.port, seconds))
+        probe.move_to(self.visitor(self.port, seconds))
         began = monotonic()
         check = f"{SESSIONS}: {OLD_SESSION}"
         tried = keep_trying(check, seconds, self._look_again, before_retry=self._clear_caches)
@@ -160,8 +201,8 @@ class Visits:
         assert self._probe is not None
         self._probe.look()
         cookies = session_cookies(self.settings, self._probe.cookies)
-        if self._sees_start_page and cookies != self._probe_cookies:
-            step = self.settings.journey[-1]
+        step = self._probe.journey[-1]
+        if isinstance(step, StartPage) and cookies != self._probe_cookies:
             raise StepFailedError(1, step, "the same session", "a new one", is_passing=False)
 
     def _smoke_check(self) -> tuple[Visitor | None, str | None]:
@@ -172,16 +213,20 @@ class Visits:
             self.said += filter(None, [visitor.walk.doubt])
             return visitor, None
         refused = refused_sessions(self.run, monotonic() - self._since)
-        return None, f"{tried.failed}; {refused}" if refused else tried.failed
+        failed = f"{tried.failed}; {refused}" if refused else tried.failed
+        is_in_doubt = journeys_of(self.run).is_in_doubt(self.member, self.revision)
+        if self.run.work == "rollback" and is_in_doubt:
+            return None, f"{failed}. {OTHER_JOURNEY}"
+        return None, failed
 
     def new_session(self, port: int) -> tuple[Visitor | None, Tried]:
         """Get a session, with a new visitor for each attempt."""
         seconds, passed = self.settings.smoke_timeout, list[Visitor]()
+        # Before the attempts, whose time limit is for the app.
+        journeys_of(self.run).read(self.member, self.revision)
 
         def arrive() -> None:
-            visitor = self._visitor(port, seconds)
-            visitor.arrive_for_sure()
-            passed.append(visitor)
+            passed.append(self.attempt(Visitor.arrive_for_sure, seconds, port))
 
         # Unlike Actuator, a page answers before the app's start-up tasks have ended.
         page = self.settings.readiness_path
@@ -198,9 +243,8 @@ class Visits:
 
     def failed_attempt(self) -> str | None:
         """Return why the journey fails right now; None if it doesn't."""
-        seconds = self.settings.smoke_timeout
         try:
-            within(seconds, self._visitor(self.port, seconds).arrive_for_sure)
+            self.attempt(Visitor.arrive_for_sure, self.settings.smoke_timeout, self.port)
         except StepFailedError as error:
             return str(error)
         finally:
@@ -209,7 +253,7 @@ class Visits:
 
     def answer(self, path: str) -> Answer:
         """Return what a visitor without a session gets."""
-        client = self._visitor(self.port, self.settings.smoke_timeout).client
+        client = self.visitor(self.port, self.settings.smoke_timeout).client
         try:
             # The path is from the log: it must not be taken for another host's URL.
             with client.stream(

@@ -60,6 +60,14 @@ class Visitor:
         """Repeat the last request; raises StepFailedError."""
         self._go(self.walk.look())
 
+    def repeat(self, number: int) -> None:
+        """Repeat a step; raises StepFailedError."""
+        self._go(self.walk.repeat(number))
+
+    def change_journey(self, journey: Sequence[Step]) -> None:
+        """Continue with other steps, but keep the cookies and the placeholders' values."""
+        self.journey = self.walk.journey = journey
+
     def move_to(self, other: "Visitor") -> None:
         """Continue with another visitor's client, but keep the cookies."""
         other.client.cookies = self.client.cookies.jar

@@ -13,7 +13,7 @@ import httpx
 from PIL import Image
 
 from roles.app.log import MISSING_PAGE
-from session_cluster.cluster.journey import UNIQUE, StartPage, Step, substitute
+from session_cluster.cluster.journey import TOKEN, UNIQUE, StartPage, Step, substitute
 from session_cluster.visits.pages import (
     LoginForm,
     contains_text,
@@ -55,13 +55,14 @@ class StepFailedError(Exception):
     """An unexpected response to a step.
 
     `is_passing` is true if a retry may succeed: there was no response, or a server error (5xx).
+    `status` is that of the unexpected response, if there is one.
     """
 
     def __init__(
-        self, number: int, step: Step, expected: str, found: str, is_passing: bool
+        self, number: int, step: Step, expected: str, found: str, is_passing: bool, status: int = 0
     ) -> None:
         super().__init__(f"step {number} ({step.request}): expected {expected}, found {found}")
-        self.number, self.step = number, step
+        self.number, self.step, self.status = number, step, status
         self.expected, self.found, self.is_passing = expected, found, is_passing
 
 
@@ -103,6 +104,14 @@ class Walk:
     def look(self) -> Steps:
         """Repeat the last request, which proves that the session still exists."""
         yield from self._take(len(self.journey))
+
+    def repeat(self, number: int) -> Steps:
+        yield from self._take(number)
+
+    def can_take(self, step: Step) -> bool:
+        """Return whether all placeholders of a step, perhaps of another journey, have a value."""
+        tokens = (token[0] for text in step.texts() for token in TOKEN.finditer(text))
+        return all(token in self._values for token in tokens)
 
     def rule_out_error_page(self) -> Steps:
         """After the journey, request a missing page, and fail if a step has got the same one.
@@ -232,5 +241,6 @@ class Walk:
         # Only after a redirect, because the step's own path may contain a secret.
         via = f" from {answer.request.url.path}" if self._redirected else ""
         step = self.journey[number - 1]
-        is_passing = answer.status_code >= SERVER_FAULT
-        raise StepFailedError(number, step, expected, f"{found}{via}{where}", is_passing)
+        status = answer.status_code
+        is_passing = status >= SERVER_FAULT
+        raise StepFailedError(number, step, expected, f"{found}{via}{where}", is_passing, status)

@@ -23,13 +23,14 @@ class Watched:
     member: Member
     name: str
     port: int
+    revision: str = ""
 
     @property
     def address(self) -> str:
         return f"{self.member.url_address}:{self.port}"
 
     def visits(self, run: Run) -> Visits:
-        return Visits(run, self.member, self.port, is_plain=self.name == ADOPTED)
+        return Visits(run, self.member, self.port, self.name == ADOPTED, self.revision)
 
     def __str__(self) -> str:
         return f"{self.member.name} ({self.name})"

@@ -20,6 +20,7 @@ class NewRevision(NamedTuple):
     migrations: str
     locations: str
     file_lines: str
+    journey: str
 
 
 class RedisToday(NamedTuple):
@@ -44,6 +45,7 @@ def write_new_revision(files: Files, folder: str, new: NewRevision) -> None:
     files.write(f"{folder}/properties", new.properties)
     files.write(f"{folder}/unit", new.unit_text)
     files.write(f"{folder}/release", f"{new.release}\n")
+    files.write(f"{folder}/journey", new.journey)
     write_migrations(files, folder, new)
     for name, content in decoded_files(new.file_lines).items():
         files.write(f"{folder}/files/{name}", content)

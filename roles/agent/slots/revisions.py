@@ -2,8 +2,8 @@
 
 In the state folder:
 
-revisions/NAME/  its environment, properties, unit, release and fingerprint; perhaps its migrations
-                 and their locations
+revisions/NAME/  its environment, properties, unit, release and fingerprint; perhaps its journey,
+                 its migrations and their locations
 healthy          a link to the last one that passed the health checks
 history          their names in the order of their deploys
 rolled-back      the revisions that were rolled back

@@ -26,7 +26,7 @@ CHANGES = ("write", "link", "hard_link", "move", "copy_folder", "remove")
 UNUSED = (
     "properties migrations locations file_lines redis_password redis_place migration_lines "
     "follower_unit follower_unit_file actuator sessions_metric shared_paths can_drain "
-    "desired_release"
+    "desired_release journey"
 )
 
 

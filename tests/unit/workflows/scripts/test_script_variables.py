@@ -33,6 +33,7 @@ from session_cluster.provision import differences
 from session_cluster.retire import steps as retiring
 from session_cluster.retire.settings import Retirement
 from session_cluster.visits import in_redis
+from session_cluster.visits.journeys import journeys_of
 from session_cluster.watch.witness import Watched, look_at
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.jars import write_jar
@@ -116,6 +117,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         archive.execute(host.state, host, {})
     hosts.script_text("addresses", {})
     look_at(run, Watched(server, "blue", 8080))
+    journeys_of(run).read(server, "0ld.1")
     AccessLog(run, lb1, "0 0").read()
     opening_advice(lambda *asked: run.ask(*asked).lines, lb1, [80], None)
     read_list(run, server, "0ld.1", [Migration("1", "V1__a.sql", "db/V1__a.sql", "sum")])

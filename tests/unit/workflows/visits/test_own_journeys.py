@@ -1,0 +1,179 @@
+"""Each revision is judged by its own journey, and a moved session continues on the new one."""
+
+from dataclasses import replace
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from threading import Thread
+
+import pytest
+from pyinfra.api.host import Host
+
+from roles.agent.machine.network import TEST_HEADER
+from session_cluster.cluster.journey import read_journey
+from session_cluster.cluster.stored_journey import stored_text
+from session_cluster.reports.record import record_of
+from session_cluster.rollout.servers import Servers
+from session_cluster.rollout.site import Plan, Slot, Step
+from session_cluster.rollout.wiring import _checks, slot_actions_of
+from session_cluster.visits import health_checks
+from session_cluster.visits.in_redis import Forgotten
+from session_cluster.watch.witness import Watched
+from tests.unit.doubles.answering_hosts import AnsweringHosts
+from tests.unit.doubles.loopback_transport import LoopbackTransport
+
+CART = [{"get": "/"}, {"get": "/offers"}, {"get": "/cart", "shows": "mine"}]
+BASKET = [{"get": "/"}, {"get": "/basket", "shows": "mine"}]
+REASON = "a test visitor's session fails on the new release at "
+
+
+class Pages(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.server.marks.add(self.headers[TEST_HEADER])
+        has_session = self.headers["Cookie"] == f"JSESSIONID={self.server.session}"
+        statuses = self.server.pages.get(self.path, [404])
+        self.send_response(statuses.pop(0) if len(statuses) > 1 else statuses[0])
+        if not has_session:
+            self.send_header("Set-Cookie", f"JSESSIONID={self.server.session}")
+        self.end_headers()
+        self.wfile.write(b"mine" if has_session else b"empty")
+
+    def log_message(self, *_):
+        pass
+
+
+class Release(ThreadingHTTPServer):
+    """`pages` has the statuses of each path; the last one stays."""
+
+    def __init__(self, page):
+        super().__init__(("127.0.0.1", 0), Pages)
+        self.pages = {"/": [200], "/offers": [200], page: [200]}
+        self.session, self.marks = "first", set()
+        Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
+
+
+class Site:
+    """The old release has a cart, and the new one a basket."""
+
+    def __init__(self, patch):
+        self.hosts, self.said = AnsweringHosts(patch), []
+        self.old_app, self.new_app = Release("/cart"), Release("/basket")
+        self.old = Slot("app1", "blue", "active", "0ld.1", "sticky", answers=True)
+        self.old = replace(self.old, port=self.old_app.server_port)
+        self.new = Slot("app1", "green", "active", "", "sticky", port=self.new_app.server_port)
+        patch.setattr(health_checks, "transport_of", lambda host: LoopbackTransport())
+        patch.setattr(health_checks, "forget", lambda run, keys: Forgotten(frozenset()))
+        patch.setattr(health_checks, "clear_caches", lambda run: [])
+        for name in ("log", "log_styled"):
+            patch.setattr(Host, name, lambda host, line, **_: self.said.append(line))
+
+    def visitors(self, own, today=BASKET, work="deploy"):
+        stored = [f"journey {stored_text(read_journey(own)).strip()}"] if own else []
+        self.hosts.answers["read_journey"] = stored
+        self.run = self.hosts.run(journey=today, smoke_timeout=1, session_gate_timeout=1)
+        self.checks = _checks(self.run, slot_actions_of(self.run, "deploy"))
+        self.run.work = work
+        return self.checks.visitors
+
+    def recheck(self, own, migrated, migrates="compatible"):
+        """Return the problems after a migration that changes the old release's pages."""
+        self.visitors(own)
+        servers = Servers(None, lambda: self.checks, False, False, migrates)
+        start, recheck = Step("start", (self.new,)), Step("recheck", (self.old,))
+        servers.prepare_restart(start, Plan([start, recheck]))
+        self.old_app.pages |= migrated
+        return servers.recheck(recheck)
+
+
+@pytest.fixture
+def site(monkeypatch):
+    site = Site(monkeypatch)
+    yield site
+    for app in (site.old_app, site.new_app):
+        app.shutdown()
+        app.server_close()
+
+
+def test_only_another_revision_is_read_from_the_host(site):
+    visitors = site.visitors(CART)
+    desired = replace(site.new, revision=site.run.decision.revision)
+    assert visitors.failed_journey(desired) is None and "read_journey" not in site.hosts.given
+    assert visitors.failed_journey(site.old) is None and site.said == []
+    assert site.hosts.given["read_journey"]["revision"] == "0ld.1"
+
+
+def test_witness_takes_its_own_journey(site):
+    site.visitors(CART)
+    witness = Watched(site.run.cluster.app[0], "blue", site.old.port, site.old.revision)
+    assert witness.visits(site.run).failed_attempt() is None
+
+
+@pytest.mark.parametrize(("status", "passes"), [(403, True), (500, False)])
+def test_todays_journey_decides_unless_the_own_gets_a_server_error(site, status, passes):
+    site.old_app.pages |= {"/cart": [status], "/basket": [200]}
+    assert (site.visitors(CART).failed_journey(site.old) is None) == passes
+    assert any("passes today's journey, but not its own" in line for line in site.said) == passes
+
+
+def test_host_gets_no_variable_that_todays_journey_does_not_use(site, monkeypatch):
+    monkeypatch.setenv("OTHER", "private")
+    error = site.visitors([{"get": "/cart?a={env:OTHER}"}]).failed_journey(site.old)
+    assert "GET /basket" in error and "it needs OTHER" in site.said[0]
+
+
+@pytest.mark.parametrize("own", [None, [{"get": "/"}]])
+def test_journey_that_has_failed_before_a_migration_is_no_sign_of_harm(site, own):
+    assert site.recheck(own, {}) == []
+    assert "0ld.1 fails today's journey before the migration" in site.said[0]
+    assert site.checks.visitors.failed_journey(site.old) is None
+
+
+def test_start_page_is_not_enough_after_a_breaking_migration(site):
+    site.recheck(None, {}, "breaking")
+    assert site.checks.visitors.failed_journey(site.old)
+
+
+@pytest.mark.parametrize("own", [None, [{"get": "/"}], CART])
+def test_journey_that_fails_only_after_a_migration_is_a_sign_of_harm(site, own):
+    site.old_app.pages["/basket"] = [200]
+    assert site.recheck(own, {"/basket": [404], "/cart": [404]})
+
+
+@pytest.mark.parametrize("own", [None, CART])
+def test_rollback_passes_by_its_own_journey_or_names_the_way_through(site, own):
+    failures = site.visitors(own, work="rollback").visit([site.old], ())
+    assert failures == {} if own else "`--data journey=…`" in failures[site.old]
+
+
+@pytest.mark.parametrize(
+    ("pages", "reason"),
+    [
+        ({"/cart": [200]}, None),
+        ({"/cart": [503, 200]}, None),
+        ({"/cart": [200], "/offers": [403]}, None),
+        ({}, None),
+        ({"/cart": [500]}, "step 3 (GET /cart): expected status 200, found status 500"),
+        ({"/basket": [403]}, "step 2 (GET /basket): expected status 200, found status 403"),
+        ({"/cart": [200], "/offers": [500]}, "step 2 (GET /offers): expected status 200, found"),
+    ],
+)
+def test_moved_visitor_continues_on_the_new_release(site, pages, reason):
+    visitors = site.visitors(CART)
+    site.new_app.pages |= pages
+    visitor = visitors.begin_move(site.old)
+    assert visitor.client.is_closed
+    found = visitors.failed_move(visitor, site.new)
+    assert found.startswith(REASON + reason) if reason else found is None
+    assert site.old_app.marks == site.new_app.marks == {"moving"} and visitor.client.is_closed
+    (check,) = record_of(site.run).checks
+    assert (check.check, check.passed) == ("moved session", not reason)
+
+
+@pytest.mark.parametrize(("own", "today"), [(CART, BASKET), (None, [])])
+def test_session_that_has_not_moved_is_noticed(site, own, today):
+    visitors, site.new_app.session = site.visitors(own, today), "second"
+    assert "found a new one" in visitors.failed_move(visitors.begin_move(site.old), site.new)
+
+
+def test_no_visitor_moves_without_a_session(site):
+    assert site.visitors(None, [{"get": "/"}]).begin_move(site.old) is None and site.said == []
+    assert site.visitors(None).begin_move(site.old) is None
+    assert site.said[0].startswith("no test session could be moved: step 2 (GET /basket)")
