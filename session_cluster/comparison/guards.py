@@ -4,6 +4,7 @@ from functools import cache
 
 from pyinfra.api.state import StateStage
 
+from roles.app.revisions import ORIGINAL
 from roles.engine.pyinfra_internals import file_of
 from roles.engine.steps.once import Once
 from session_cluster.comparison.app_changes import AppChange
@@ -21,18 +22,30 @@ def destruction_error(run: Run) -> str:
 @cache
 def _decided(run: Run, stage: StateStage) -> Once[str]:
     def decide() -> str:
+        if _is_way_back(run):
+            # The old app has none of the running one's settings, and no revision to compare.
+            return _another_site(run, has_other_configuration=True)
         changes = app_changes(run)
-        return _another_site(run, changes) or _emptied_secrets(run, changes)
+        differs = any(each.has_other_configuration for each in changes)
+        return _another_site(run, differs) or _emptied_secrets(run, changes)
 
     return Once(decide)
 
 
-def _another_site(run: Run, changes: list[AppChange]) -> str:
+def _is_way_back(run: Run) -> bool:
+    return run.work == "rollback" and run.settings.release == ORIGINAL
+
+
+def _another_site(run: Run, has_other_configuration: bool) -> str:
     settings, inventory = run.settings, file_of(run.inventory)
     if settings.replace_site or inventory is None:
         return ""
     desired = desired_front(settings)
-    has_other_configuration = any(each.has_other_configuration for each in changes)
+    effect = (
+        "stop it, and bring back the site from before its adoption"
+        if _is_way_back(run)
+        else f"replace it with its own settings, for {desired}"
+    )
     for member in run.members:
         facts = run.facts(member)
         site = Deployed(
@@ -43,8 +56,8 @@ def _another_site(run: Run, changes: list[AppChange]) -> str:
             source = site.path if site.name == name_of(inventory) else site.name
             return (
                 f"{member.name} runs the site {settings.app_name}{names}, deployed from "
-                f"{source or 'an unknown inventory'}. {inventory.name} would replace it with its "
-                f"own settings, for {desired}. Nothing was changed.\n"
+                f"{source or 'an unknown inventory'}. {inventory.name} would {effect}. "
+                "Nothing was changed.\n"
                 "For a second site, give it its own app_name, app_port and session_namespace. "
                 "If it is the same site, or should replace it, add --data replace_site=true."
             )

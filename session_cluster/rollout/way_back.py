@@ -14,6 +14,7 @@ from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.run import PLAN
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.facts import FactsOf, HostFacts
+from session_cluster.comparison.guards import destruction_error
 from session_cluster.reports.record import record_of
 from session_cluster.rollout.second_jvm import RESERVE_MB
 from session_cluster.rollout.wiring import switch_of
@@ -71,17 +72,27 @@ def _go_back(state: State, host: Host, run: Run) -> bool:
 
 @step("Bring the old site back")
 def go_back(run: Run, member: Member) -> Commands:
-    if member == run.members[0]:
+    if member != run.members[0]:
+        return
+    # Another inventory may have deployed between the plan and the lock.
+    if destruction := destruction_error(run):
+        yield FunctionCommand(refuse, (destruction,), {})
+    else:
         yield FunctionCommand(_go_back, (run,), {})
 
 
 def apply(run: Run, member: Member) -> None:
-    """Plan the way back; raises RefusedError if there is none. Every host calls this."""
+    """Plan the way back; every host calls this.
+
+    Raises RefusedError if there is none, or if the site is another inventory's.
+    """
     if not _adopted_hosts(run.cluster, run.facts) or not run.settings.adopt_nginx:
         raise RefusedError(
             f'release is "{ORIGINAL}", which is the site from before `init --adopt`, but the hosts '
             "have none that the kit has replaced, or adopt_nginx is no longer set."
         )
+    if destruction := destruction_error(run):
+        raise RefusedError(destruction)
     go_back(run, member)
     for sentence in _sentences(run.cluster, run.facts) if member == run.members[0] else ():
         logger.info(f"    {sentence}", extra={PLAN: True})
