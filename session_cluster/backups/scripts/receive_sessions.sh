@@ -1,12 +1,13 @@
 # shellcheck shell=sh
-# Receives a Redis snapshot on file descriptor 3 and stores it in a folder that only Redis and root can read.
+# Receives a Redis snapshot on file descriptor 3 and stores it in a folder that only root can enter.
 # Prints `ready` if this host can load it, and `whole` once it has arrived; otherwise the reason.
 set -eu
 . backups/scripts/parts/free_disk.sh
 
 # Leftovers of interrupted restores.
 rm -rf "${folder%-*}"-*
-install -d -m 0700 -o "$redis_account" -g "$redis_account" "$folder"
+# Redis's user could place links there, so it gets the folder only after root's last write (parts/second_redis.sh).
+install -d -m 0700 "$folder"
 trap '[ -e "$folder/whole" ] || rm -rf "$folder"' EXIT
 printf '%s' "$format" >"$folder/head"
 ! "$redis_check" "$folder/head" 2>&1 | grep -q "Can't handle RDB format" || {
@@ -27,6 +28,5 @@ echo ready
     echo "the snapshot was damaged on the way: run the restore again"
     exit 1
 }
-chown "$redis_account:$redis_account" "$folder/sessions.rdb"
 touch "$folder/whole"
 echo whole

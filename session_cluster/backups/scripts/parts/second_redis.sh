@@ -23,7 +23,10 @@ tls_options() {
         "--tls-key-file $certificate --tls-ca-cert-file $certificate"
 }
 
-ask_second() { "$redis_cli" -s "$folder/socket" "$@" 2>&1; }
+# Once the folder is Redis's, root opens nothing in it: any name there could be a link.
+as_redis() { setpriv --reuid "$redis_account" --regid "$redis_account" --clear-groups "$@"; }
+
+ask_second() { as_redis "$redis_cli" -s "$folder/socket" "$@" 2>&1; }
 
 # Redis deletes expired keys as soon as it has loaded a snapshot, but not before it has run the commands of an
 # append-only file. So the first of these commands extends the sessions' expiry times.
@@ -44,7 +47,7 @@ load() {
     second=$!
     until [ "$(ask_second ping)" = PONG ]; do
         kill -0 "$second" 2>/dev/null ||
-            give_up "Redis can't load the backup: $(tail -n 5 "$folder/log")"
+            give_up "Redis can't load the backup: $(as_redis tail -n 5 "$folder/log")"
         rest
     done
 }
