@@ -104,6 +104,25 @@ def test_visitors_keep_their_sessions_through_migrations(rig, site, kind):
     assert_sessions_survive_migrations(site(rig, *kind.split()))
 
 
+def test_each_release_is_judged_by_its_own_journey(rig, site):
+    library = site(rig, "postgresql", "flyway", "session_profile=clustered")
+    # Only the second release has a start page, and its journey begins there.
+    newer = f"journey={json.dumps([{'get': '/'}, *JOURNEY])}"
+    library.deploy(broken="/")
+    stored = rig.run("app1", "cat /var/lib/session-cluster/*/healthy/journey")
+    assert '"login": ["reader", "<withheld>"]' in stored
+    output = library.deploy("add", data=[newer])
+    assert "on the previous release" in output and "after the migration" not in output
+    library.run(newer, script="rollback.py")
+
+    # As if an earlier kit had deployed it.
+    rig.run("app1", "find /var/lib/session-cluster -name journey -delete")
+    output = library.deploy("add", data=[newer])
+    assert "fails today's journey before the migration" in output
+    assert "fails after the migration" not in output
+    assert_says(library.run(newer, script="rollback.py", exit_code=1), "`--data journey=…`")
+
+
 STAYS = "The release stays, because the previous one fails with the migrated database"
 
 
