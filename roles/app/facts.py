@@ -61,11 +61,14 @@ class SlotFacts:
     unchecked: int = number(0)
     # It drains, and only test visitors have a session there.
     is_vacant: bool = flag()
-    # Its JVM can take part in a handover, or else may know why not.
+    # Its JVM can take part in a handover; and why its own sessions would not work elsewhere.
     can_share: bool = flag()
     reason_to_stay: str = text("")
     # A handover is under way: both slots serve all sessions.
     is_shared: bool = flag()
+    # It should stop, but still has these sessions. Unless they are `unmovable`, they are just busy.
+    staying: int = number(0)
+    unmovable: int = number(0)
     # Sessions that have ended since the last release, in a restart or stop by the host itself.
     lost: str | None = text()
 
@@ -89,8 +92,7 @@ def _inspected(slot: SlotFacts, result: SlotFacts) -> SlotFacts:
         needs_inspection=False,
         unsaveable=result.unsaveable,
         unchecked=result.unchecked,
-        can_share=slot.can_share and not result.reason_to_stay,
-        reason_to_stay=result.reason_to_stay,
+        reason_to_stay=slot.reason_to_stay or result.reason_to_stay,
     )
 
 

@@ -122,12 +122,28 @@ def _sum(counts: Sequence[int | None]) -> str:
     return f"at least {known}" if known else "an unknown number"
 
 
-def _sessions(run: Run, hosts: Mapping[Member, HostFacts]) -> str:
-    servers = [hosts[each] for each in run.cluster.app]
-    uses_redis = any(slot.store == "clustered" for each in servers for slot in each.slots)
+def _on_old_release(facts: HostFacts) -> int | None:
     # The kit can't count those of an app that was started by hand.
-    old = [None for each in servers if each.old_apps]
-    return _sum([*old, *map(in_memory, servers), in_redis(hosts.values()) if uses_redis else 0])
+    if facts == HostFacts() or facts.old_apps:
+        return None
+    slot = facts.slot("draining")
+    if slot.store != "sticky" or slot.revision == facts.slot("active").revision:
+        return 0
+    return slot.staying if slot.is_shared else slot.sessions
+
+
+def _sessions(run: Run, measured: Measured, ended: Sequence[int | None]) -> str:
+    before, after = (
+        [at[each] for each in run.cluster.app] for at in (measured.before, measured.after)
+    )
+    stores = {slot.store for each in (*before, *after) for slot in each.slots} - {""}
+    counts = []
+    if any(slot.store == "clustered" for each in after for slot in each.slots):
+        counts.append(f"{_sum([in_redis(measured.after.values())])} in Redis")
+    if stores != {"clustered"} or any(each.old_apps for each in after):
+        counts.append(f"{sum(record_of(run).moved_sessions.values())} moved")
+        counts.append(f"{_sum(list(map(_on_old_release, after)))} still on the old release")
+    return ", ".join([*counts, f"{_sum(ended)} ended"])
 
 
 def _requests(visited: Visited, gaps: Iterable[str]) -> str:
@@ -156,6 +172,5 @@ def sentence(run: Run, measured: Measured) -> str:
     left_out = " That leaves out the drill's own visitors." if record.exercises else ""
     return (
         f"Requests: {_requests(measured.visited, gaps)}. "
-        f"Sessions: {_sessions(run, measured.after)} kept ({_sessions(run, measured.before)} "
-        f"before), {_sum([*record.lost_sessions, *uncounted])} lost.{left_out}"
+        f"Sessions: {_sessions(run, measured, [*record.lost_sessions, *uncounted])}.{left_out}"
     )

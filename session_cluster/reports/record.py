@@ -38,6 +38,9 @@ class Record:
     # The sessions that each restart, stop or crash has ended; None is an unknown number.
     lost_sessions: list[int | None] = field(default_factory=list)
     lost_by_candidate: dict[str, int | None] = field(default_factory=dict)
+    # The sessions that a handover or a restart has moved, by server or draining slot.
+    moved_sessions: dict[str, int] = field(default_factory=dict)
+    moved_by_candidate: dict[str, int] = field(default_factory=dict)
     # The JVMs that the run has stopped for good, by server and process. Its facts still list them.
     stopped: set[tuple[str, int]] = field(default_factory=set)
     # The slots that it has started or stopped, by server and name.

@@ -42,7 +42,7 @@ def _watch(settings: Settings, changes: Changes) -> str:
     return f"{watches}, and goes back if it is worse."
 
 
-def _visitors(settings: Settings, plan: Plan) -> Iterator[str]:
+def _restarts(plan: Plan) -> Iterator[str]:
     if unfinished := plan.slots("revert"):
         yield f"First reverts the unfinished restart of {listed(unfinished)}."
     moving = [slot for slot in plan.slots("start") if slot.state == "draining"]
@@ -53,10 +53,27 @@ def _visitors(settings: Settings, plan: Plan) -> Iterator[str]:
         yield f"Requests for {listed(plan.held)} wait once, for up to {starts} starts in a row."
     elif plan.held:
         yield f"Requests for {listed(plan.held)} wait for one restart, or two if it fails."
+    for slot in {str(slot): slot for slot in plan.held}.values():
+        if slot.reason_to_stay:
+            yield f"Sessions on {slot} may not survive that, because {slot.reason_to_stay}."
+        if slot.unchecked:
+            yield (
+                f"{slot.unchecked} of the sessions on {slot} could not be inspected. They may lose "
+                "attributes in the restart."
+            )
+    for slot in plan.cut_off:
+        because = f", because {slot.reason_to_stay}" if slot.unmovable else ""
+        yield (
+            f"Stops {slot}, and {slot.staying} visitors wait for that. Their sessions are still "
+            f"there{because}."
+        )
+
+
+def _handovers(plan: Plan) -> Iterator[str]:
     if sharing := plan.slots("share"):
         yield (
-            f"Hands the sessions on {listed(sharing)} over to the other slot, without a restart, "
-            "if its release can load them."
+            f"Hands the sessions on {listed(sharing)} over to the other slot, without a restart. "
+            "If they would not work there, they stay on their release."
         )
     if plan.standby:
         yield (
@@ -64,27 +81,37 @@ def _visitors(settings: Settings, plan: Plan) -> Iterator[str]:
             "their sessions. The previous release keeps running until the watch ends, for a "
             "rollback."
         )
-    draining = [slot for slot in plan.lingering if str(slot) not in map(str, moving)]
+
+
+def _draining(settings: Settings, plan: Plan) -> Iterator[str]:
+    restarted = set(map(str, plan.slots("start")))
+    slots = {str(slot): slot for slot in (*plan.lingering, *plan.unmoved)}
+    draining = [slot for name, slot in slots.items() if name not in restarted]
     for slot in draining:
         if slot.reason_to_stay:
             yield f"{slot} drains, because {slot.reason_to_stay}."
-    if saved := [slot for slot in draining if slot.unsaveable == 0]:
+    unsaved = [
+        slot
+        for slot in draining
+        if slot.unsaveable != 0 or slot.reason_to_stay or str(slot) in map(str, plan.unmoved)
+    ]
+    if saved := [slot for slot in draining if slot not in unsaved]:
         linger = longest_linger(settings, plan)
         yield (
             f"Visitors with a session on {listed(saved)} keep their release for up to {linger}, "
             "then wait for one restart with the active one."
         )
-    if unsaved := [slot for slot in draining if slot.unsaveable != 0]:
+    if unsaved:
         yield f"Sessions on {listed(unsaved)} can't be saved and keep their release to the end."
-    unchecked = {str(slot): slot.unchecked for slot in plan.held if slot.unchecked}
-    for where, count in unchecked.items():
-        yield (
-            f"{count} of the sessions on {where} were too busy or too large to inspect. The "
-            "restart drops their attributes that can't be serialized."
-        )
+
+
+def _visitors(settings: Settings, plan: Plan) -> Iterator[str]:
+    yield from _restarts(plan)
+    yield from _handovers(plan)
+    yield from _draining(settings, plan)
     if plan.losses:
         yield f"Sessions that end: {_lost_sessions(plan)}."
-    elif not unchecked:
+    elif not any(slot.unchecked for slot in plan.held):
         yield "0 sessions lost."
 
 

@@ -10,7 +10,9 @@ class DrainingSlots(SlotStates):
     def can_hand_over(self, slot: Slot) -> bool:
         """Return whether the active slot can take its sessions, as far as is known."""
         other = self.other(slot)
-        is_open = not slot.is_shared and str(slot) not in self.goal.staying
+        if not self.goal.hands_over or slot.is_shared or slot.reason_to_stay:
+            return False
+        is_open = str(slot) not in self.goal.staying
         are_able = (s.can_share and s.answers and str(s) not in self.paused for s in (slot, other))
         return is_open and other.state == "active" and all(are_able)
 

@@ -31,6 +31,7 @@ def goal_for(work: Work, cluster: Cluster, decision: Decision, lock_id: str) -> 
     ports = (settings.app_port, settings.second_port)[: 1 if settings.restarts == "in_place" else 2]
     batch, keep = batch_and_kept(settings, len(cluster.app))
     goal = Goal(lock_id, ports, batch=batch, keep=keep, lingers=settings.linger is not None)
+    goal = replace(goal, hands_over=settings.handover)
     if work == "patch":
         return goal
     if work == "drain":

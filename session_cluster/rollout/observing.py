@@ -44,6 +44,8 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         can_share=found.can_share,
         reason_to_stay=found.reason_to_stay,
         is_shared=found.is_shared,
+        staying=found.staying,
+        unmovable=found.unmovable,
         unwatched_since=facts.unwatched_since if found.state == "active" else 0,
     )
 

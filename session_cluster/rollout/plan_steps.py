@@ -20,18 +20,18 @@ class PlanSteps(DrainingSlots):
         absent = {each.store for lb in site.loaded for each in lb if each.host not in present}
         self.had_redis = "clustered" in absent | {slot.store for slot in self.slots.values()}
 
-    def add(self, action: Action, slots: Iterable[Slot]) -> None:
+    def add(self, action: Action, slots: Iterable[Slot], is_optional: bool = False) -> None:
         if supplied := tuple(slots):
-            self.plan.steps.append(Step(action, supplied))
+            self.plan.steps.append(Step(action, supplied, is_optional=is_optional))
             if action not in ("start", "check"):
                 self.slots |= {str(slot): slot for slot in supplied}
             if action in ("accept", "stop"):
                 self.paused -= set(map(str, supplied))
 
-    def _start(self, slots: Sequence[Slot]) -> None:
+    def _start(self, slots: Sequence[Slot], is_optional: bool = False) -> None:
         if slots:
             self.hold([self.slots[str(slot)] for slot in slots], slots)
-            self.add("start", slots)
+            self.add("start", slots, is_optional)
 
     def hold(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
         """Keep all requests away from slots that are about to restart."""
@@ -54,7 +54,7 @@ class PlanSteps(DrainingSlots):
         ]
         self.plan.held += [slot for slot in waiting if str(slot) not in self.paused]
         for old, new in zip(slots, next_states, strict=True):
-            self._count(f"on {old}", old.loss(new.store))
+            self._count(f"on {old}", self.loss(old, new.store))
         if self.goal.migrates == "compatible" and self.plan.slots("accept") and not is_routed:
             # The server that has migrated gets no visitors before the others do, and the watch.
             return
@@ -73,12 +73,16 @@ class PlanSteps(DrainingSlots):
                     self.slots[str(old)] = out if old.state == "active" else gone
 
     def _stop(self, slots: Sequence[Slot], is_final: bool = False) -> None:
+        # Unless the slot is needed, it keeps running for the sessions that it can't hand over.
+        is_optional = is_final and self.goal.draining in ("keep", "move")
         for slot in slots:
-            self._count(f"on {slot}", slot.loss())
+            if not (is_optional and slot.is_shared):
+                self._count(f"on {slot}", slot.loss())
+                self.plan.cut_off += [slot] if slot.staying else []
             self.vacate(slot)
         if slots or is_final:
             self._route(drains=bool(slots), is_final=is_final)
-        self.add("stop", [self.slots[str(slot)] for slot in slots])
+        self.add("stop", [self.slots[str(slot)] for slot in slots], is_optional)
 
     def _count(self, where: str, sessions: int | None) -> None:
         if sessions != 0:

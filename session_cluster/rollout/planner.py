@@ -113,24 +113,27 @@ class Planner(PlanSteps):
             # With a time, a slot has had its chance in an earlier run.
             self._share(slot for slot in self.having("draining") if not slot.until)
         moving, stopping = [], []
+        is_forced = self.goal.draining == "force" or bool(self.paused)
         for slot in self.having("draining"):
             if self.stands_in(slot):
                 continue
             # A server has no active slot if its first deploy has ended just before that step.
             revision = (self.having("active", slot.server) or [slot])[0].revision
-            must_move = self.goal.draining == "move" or str(slot) in self.paused
+            must_move = self.goal.draining in ("move", "force") or str(slot) in self.paused
             moves = must_move and slot.revision != revision
             is_lost = moves and slot.store == "sticky" and slot.unsaveable is None
             if is_lost or self.goal.draining == "stop" or slot not in self.in_use(slot.server):
                 stopping.append(slot)
-            elif moves:
+            elif moves and (is_forced or self.survives_restart(slot)):
                 moving.append(running(replace(slot, revision=revision, until=0)))
+            elif moves:
+                self.plan.unmoved.append(slot)
         watched = self._watched()
         replaced = {str(slot) for slot in self.plan.replaced if slot.runs}
         standby = [slot for slot in stopping if watched and slot.runs and str(slot) in replaced]
         stopping = [slot for slot in stopping if slot not in standby]
         if moving:
-            self._start(moving)
+            self._start(moving, is_optional=not is_forced)
             self.add("check", moving)
             self.add("accept", moving)
         untimed = [s for s in self.having("draining") if not s.until and s not in stopping]
@@ -144,7 +147,7 @@ class Planner(PlanSteps):
             # Load balancers know only those that share sessions in memory.
             if any(slot.is_shared for slot in standby):
                 self._route(is_final=True)
-            self.add("stop", emptied)
+            self.add("stop", emptied, is_optional=True)
         if self.had_redis and all(slot.store != "clustered" for slot in self.slots.values()):
             self._count("in Redis", self.site.sessions_in_redis)
 

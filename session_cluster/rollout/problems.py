@@ -22,8 +22,10 @@ class Problem:
     obstacle: str | None = None
     # Why a release stays although its watch has failed.
     stays: str | None = None
-    # The host has declined a handover, and is as it was before.
+    # The host has declined a handover or a stop, and serves as before.
     is_refusal: bool = False
+    # The sessions for which a slot that should stop keeps running.
+    staying: int = 0
 
 
 class StepError(Exception):

@@ -38,6 +38,19 @@ def count_lost_sessions(
         record.lost_sessions.append(record.lost_by_candidate.pop(str(slot), 0))
 
 
+def count_moved_sessions(record: Record, action: str, slot: Slot, output: Found) -> None:
+    """Note the sessions that a successful action has brought to another JVM."""
+    kept = next((int(counts.split()[0]) for counts in output["sessions"]), 0)
+    # Those that move twice in a run count once.
+    place = str(slot) if slot.state == "draining" else slot.server
+    if action == "start":
+        record.moved_by_candidate[str(slot)] = kept
+    elif action == "accept":
+        kept = record.moved_by_candidate.pop(str(slot), 0)
+    if kept and action in ("accept", "stop"):
+        record.moved_sessions[place] = kept
+
+
 @dataclass(frozen=True)
 class Progress:
     """Prints a rollout's events, and notes them in the record."""
@@ -88,6 +101,11 @@ class Progress:
             else:
                 self.warn(slot.server, [text])
         count_lost_sessions(self.record, action, slot, before, output)
+        count_moved_sessions(self.record, action, slot, output)
+
+    def stop_declined(self, slot: Slot, before: SlotFacts, staying: int) -> None:
+        earlier = before.staying if before.is_shared else before.sessions or 0
+        self.record.moved_sessions[slot.server] = max(earlier - staying, 0)
 
     def serves(self, address: str, revision: str) -> None:
         self.record.releases.append((time(), address, revision.rpartition(".")[0]))

@@ -86,7 +86,7 @@ class Recovery:
         goal = recovery_goal(failed, revisions)
         has_migrated = self._has_migrated or self._has_migrated_earlier
         if stays and self.changes.method == "breaking":
-            goal = replace(goal, draining="move")
+            goal = replace(goal, draining="force")
         try:
             self.runner_for(goal).carry_out()
         except StepError as error:

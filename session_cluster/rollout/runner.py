@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from gevent import spawn
 from pyinfra import logger
 
+from roles.agent.steps.slot import HAVE_OPEN_REQUESTS
 from roles.engine.member import Member
 from roles.lb.steps import Routing
 from session_cluster.rollout.load_balancers import LoadBalancers
@@ -13,8 +14,9 @@ from session_cluster.rollout.planner import plan_rollout
 from session_cluster.rollout.problems import Problem, StepError
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.routing import Router
-from session_cluster.rollout.servers import Servers, could_drain_instead
+from session_cluster.rollout.servers import Servers, may_decline
 from session_cluster.rollout.site import Goal, Plan, Step
+from session_cluster.rollout.titles import listed
 
 OLD_APP_HAS_VISITORS = (
     "The app from before the adoption still has visitors, and may fail after this release's "
@@ -22,8 +24,9 @@ OLD_APP_HAS_VISITORS = (
     "`session-cluster drain --data allow_session_loss=true`."
 )
 WOULD_END_SESSIONS = (
-    "the draining slot can't hand its sessions over ({}), and going on would end them. Wait until "
-    "it has stopped, or stop it: `session-cluster drain --data allow_session_loss=true`."
+    "the draining slot can't hand its sessions over, because {}. The run stops, since going on "
+    "would end them. Wait until that slot has stopped, or stop it: "
+    "`session-cluster drain --data allow_session_loss=true`."
 )
 
 
@@ -63,17 +66,27 @@ class Runner:
         """Plan from the same facts, so that the steps so far stay, and with them the watch."""
         if not all(each.is_refusal for each in problems):
             raise StepError(step, [each for each in problems if not each.is_refusal])
-        reasons = {each.host: each.reason for each in problems}
-        staying = [slot for slot in step.slots if slot.server in reasons]
-        self.goal = replace(self.goal, staying=self.goal.staying.union(map(str, staying)))
+        self._note_staying(step, problems)
         plan = plan_rollout(self.site, self.goal)
-        if self.goal.draining == "keep" and plan.losses.keys() - self.plan.losses.keys():
-            reason = WOULD_END_SESSIONS.format(problems[0].reason)
-            raise StepError(step, [Problem(problems[0].host, reason)])
-        for slot in staying:
-            instead = "It drains instead." * (str(slot) in map(str, plan.lingering))
-            logger.warning(f"    {slot} keeps its sessions: {reasons[slot.server]}. {instead}")
+        may_end_sessions = self.servers.is_recovery or self.goal.draining == "stop"
+        if plan.losses.keys() - self.plan.losses.keys() and not may_end_sessions:
+            raise self._would_end_sessions(step, problems[0])
+        reasons = {each.host: each.reason for each in problems}
+        for slot in (slot for slot in step.slots if slot.server in reasons):
+            drains = str(slot) in map(str, (*plan.lingering, *plan.unmoved))
+            verb = "drains instead" if drains else "keeps its sessions"
+            logger.warning(f"    {slot} {verb}, because {reasons[slot.server]}.")
+        if held := [slot for slot in plan.held if str(slot) not in map(str, self.plan.held)]:
+            logger.warning(f"    So requests for {listed(held)} wait for a restart.")
         self._continue_with(plan)
+
+    def _note_staying(self, step: Step, problems: list[Problem]) -> None:
+        hosts = {each.host for each in problems}
+        staying = {str(slot) for slot in step.slots if slot.server in hosts}
+        self.goal = replace(self.goal, staying=self.goal.staying | staying)
+
+    def _would_end_sessions(self, step: Step, problem: Problem) -> StepError:
+        return StepError(step, [Problem(problem.host, WOULD_END_SESSIONS.format(problem.reason))])
 
     def _continue_with(self, plan: Plan) -> None:
         known, self.plan = self.plan.losses, plan
@@ -127,6 +140,8 @@ class Runner:
             self.servers.checks.visitors.forget()
             if step.action == "recheck":
                 self._leave_previous(problems[0])
+            elif step.is_optional and all(each.obstacle == "" for each in problems):
+                self._leave_draining(step, problems)
             elif not self._change_method(problems):
                 raise StepError(step, problems)
             self._plan_again()
@@ -149,11 +164,41 @@ class Runner:
             return servers.check(step, site, plan) or reaching.get()
         if step.action == "recheck":
             return servers.recheck(step)
+        if step.action == "share":
+            return servers.share(step, site, plan)
         if step.action in ("suspend", "start"):
             servers.prepare_restart(step, plan)
-        may_drain = () if self._is_breaking else step.slots
-        can_drain = {str(slot) for slot in may_drain if could_drain_instead(slot, site, plan)}
-        return servers.act(step.action, [self.router.timed(s) for s in step.slots], can_drain)
+        can_drain = {str(s) for s in step.slots if may_decline(step, s, site, plan, self.goal)}
+        problems = servers.act(step.action, [self.router.timed(s) for s in step.slots], can_drain)
+        return self._after_stop(step, problems) if step.action == "stop" else problems
+
+    def _after_stop(self, step: Step, problems: list[Problem]) -> list[Problem]:
+        """Deal with the slots that still have sessions; return the other problems."""
+        declined = {each.host: each for each in problems if each.is_refusal}
+        needed = []
+        for slot in (slot for slot in step.slots if slot.server in declined):
+            problem = declined[slot.server]
+            count, reason = problem.staying, problem.reason
+            if step.is_optional:
+                logger.warning(
+                    f"    {slot} keeps running for {count} of the sessions, because {reason}. "
+                    "The host stops it when it has none left."
+                )
+            elif reason == HAVE_OPEN_REQUESTS or self.servers.is_recovery:
+                logger.warning(f"    {slot} is needed, so {count} visitors wait for its stop.")
+                needed.append(slot)
+            else:
+                raise self._would_end_sessions(step, problem)
+        others = [each for each in problems if not each.is_refusal]
+        return others or self.servers.act("stop", needed)
+
+    def _leave_draining(self, step: Step, problems: list[Problem]) -> None:
+        self._note_staying(step, problems)
+        for each in problems:
+            logger.warning(
+                f"    The draining slot of {each.host} returns to its release, because the active "
+                "one can't load its sessions. Its log names the class."
+            )
 
     def _leave_previous(self, problem: Problem) -> None:
         logger.warning(

@@ -32,7 +32,8 @@ def objections(settings: Settings, facts: HostFacts, store: str) -> tuple[str, s
         shared = f"two instances would share the log file {facts.log_file}"
         return "", f"{shared} (log to the console instead, or {INSIST})"
     # The new JVM grows as large as the old one. While that drains, either may grow further.
-    hands_over = active.can_share and store == "sticky" and settings.linger is None
+    may_hand_over = settings.handover and settings.linger is None and store == "sticky"
+    hands_over = may_hand_over and active.can_share and not active.reason_to_stay
     needed += max(0, active.mb - start) + (0 if hands_over else heap_mb(settings, facts.memory_mb))
     drains = {active.store, store} != {"clustered"}
     return "", shortage.format(needed) if drains and available < needed else ""

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from gevent.pool import Group
 
 from session_cluster.rollout.problems import Problem, problems_of
-from session_cluster.rollout.site import Plan, Site, Slot, Step
+from session_cluster.rollout.site import Goal, Plan, Site, Slot, Step
 from session_cluster.rollout.slot_actions import SlotActions
 
 if TYPE_CHECKING:
@@ -27,11 +27,19 @@ def rehearsed_slots(site: Site, plan: Plan) -> list[Slot]:
     ]
 
 
-def could_drain_instead(slot: Slot, site: Site, plan: Plan) -> bool:
+def _could_drain(slot: Slot, site: Site, plan: Plan) -> bool:
     """Return whether a slot restarts in place although a second JVM is possible."""
     server = next(each for each in site.servers if each.name == slot.server)
     has_choice = bool(server.drawback) and any(each.state == "empty" for each in server.slots)
     return has_choice and slot in plan.methods.get("in place", [])
+
+
+def may_decline(step: Step, slot: Slot, site: Site, plan: Plan, goal: Goal) -> bool:
+    """Return whether a slot's start or stop should fail rather than end sessions."""
+    if step.action == "stop":
+        is_counted = f"on {slot}" in plan.losses or goal.draining == "stop"
+        return step.is_optional or not is_counted
+    return step.is_optional or (goal.migrates != "breaking" and _could_drain(slot, site, plan))
 
 
 @dataclass
@@ -78,6 +86,16 @@ class Servers:
         rehearses = bool(older) and step.slots[0].state == "active"
         old = next((s for s in older if s.answers and str(s) not in self.restarted), None)
         return self.checks.check(step.slots, set(map(str, plan.held)), rehearses, old)
+
+    def share(self, step: Step, site: Site, plan: Plan) -> list[Problem]:
+        # Not at the top: most runs need no HTTP client, which takes long to load.
+        from session_cluster.rollout.handing_over import hand_over
+
+        earlier = plan.steps[: plan.steps.index(step)]
+        accepted = [slot for each in earlier if each.action == "accept" for slot in each.slots]
+        slots = [*(slot for server in site.servers for slot in server.slots), *accepted]
+        receivers = {slot.server: slot for slot in slots if slot.state == "active"}
+        return hand_over(step.slots, receivers, self.actions, self.checks.visitors)
 
     def recheck(self, step: Step) -> list[Problem]:
         errors = ((slot, self.checks.visitors.harm_by_migration(slot)) for slot in step.slots)

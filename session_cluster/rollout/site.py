@@ -39,6 +39,8 @@ class Slot:
     can_share: bool = False
     reason_to_stay: str = ""
     is_shared: bool = False
+    staying: int = 0
+    unmovable: int = 0
     unwatched_since: int = 0
 
     def __str__(self) -> str:
@@ -46,8 +48,10 @@ class Slot:
 
     def loss(self, store: str = "") -> int | None:
         """Return how many sessions in memory end if it restarts with a store, or else stops."""
-        if not self.runs or self.store == "clustered" or self.is_shared:
+        if not self.runs or self.store == "clustered":
             return 0
+        if self.is_shared:
+            return self.unmovable
         is_saved = store == self.store == "sticky" and self.unsaveable is not None
         return self.unsaveable if is_saved else self.sessions
 
@@ -83,11 +87,14 @@ class Goal:
     ports: tuple[int, ...]
     # Each server's revision and session store. Other servers keep theirs.
     revisions: Mapping[str, tuple[str, str]] = field(default_factory=dict)
-    # Draining slots keep their revision, move to the active one now, or stop.
-    draining: Literal["keep", "move", "stop"] = "keep"
+    # Draining slots keep their revision, move to the active one now if that harms no session, move
+    # even if it does, or stop.
+    draining: Literal["keep", "move", "force", "stop"] = "keep"
+    # The setting `handover`.
+    hands_over: bool = True
     # The user has set `linger`, so a release leaves visitors where they are.
     lingers: bool = False
-    # The slots whose handover has failed in this run.
+    # The slots whose sessions the active revision has refused in this run.
     staying: frozenset[str] = frozenset()
     # For restarts in place: how many servers at once, and how many must stay in rotation.
     batch: int = 1
@@ -115,6 +122,8 @@ class Step:
     is_final: bool = False
     # For a reload: the revision of each active slot.
     revisions: tuple[str, ...] = ()
+    # For a start or a stop: the plan does without it if a slot has sessions that it would harm.
+    is_optional: bool = False
 
 
 @dataclass
@@ -130,6 +139,10 @@ class Plan:
     methods: dict[str, list[Slot]] = field(default_factory=dict)
     # The active slots that another revision replaces.
     replaced: list[Slot] = field(default_factory=list)
+    # The draining slots that should move to the active revision, but have sessions that can't.
+    unmoved: list[Slot] = field(default_factory=list)
+    # The slots that must stop although they are still serving requests of the other's visitors.
+    cut_off: list[Slot] = field(default_factory=list)
     refusal: str = ""
 
     @property

@@ -35,7 +35,7 @@ class SlotActions:
     def act(
         self, action: str, slot: Slot, seconds: int = 0, can_drain: bool = False
     ) -> Problem | None:
-        """Run an action. With `can_drain`, a start fails if it can't load the slot's sessions."""
+        """Run an action. With `can_drain`, a start or a stop fails rather than end sessions."""
         member = self.cluster.member(slot.server)
         before = next(each for each in self.facts(member).slots if each.name == slot.name)
         result = self.script.run(action, slot, before.process, seconds, can_drain)
@@ -48,7 +48,10 @@ class SlotActions:
             if action == "accept":
                 self.progress.serves(f"{member.url_address}:{slot.port}", slot.revision)
             return None
-        if action == "share" and output["failure"]:
+        for count in map(int, output["staying"]):
+            self.progress.stop_declined(slot, before, count)
+            return Problem(slot.server, output["failure"][0], is_refusal=True, staying=count)
+        if action in ("offer", "share") and output["failure"]:
             return Problem(slot.server, output["failure"][0], is_refusal=True)
         if action == "start" and output["failure"]:
             self.progress.start_failed(slot, output)

@@ -31,7 +31,7 @@ NO_FILES = dict.fromkeys(
     ("environment", "properties", "unit_text", "migrations", "locations", "file_lines", "journey"),
     "",
 )
-HANDOVER_PHASES = {"share": 3, "stop": 1}
+HANDOVER_PHASES = {"offer": 3, "share": 1, "accept": 1, "stop": 2}
 
 
 @dataclass(frozen=True)

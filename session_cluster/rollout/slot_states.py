@@ -113,12 +113,25 @@ class SlotStates:
             new.port,
         )
 
+    def loss(self, slot: Slot, store: str) -> int | None:
+        """Return how many sessions in memory end if a slot restarts with a store."""
+        # What one release has refused, the next is unlikely to take.
+        return slot.loss("" if str(slot) in self.goal.staying else store)
+
+    def survives_restart(self, slot: Slot) -> bool:
+        """Return whether its sessions work as before after a restart, as far as is known."""
+        has_doubt = slot.sessions != 0 and bool(slot.unchecked or slot.reason_to_stay)
+        return slot.unsaveable is not None and not has_doubt and not self.loss(slot, slot.store)
+
     def _cost(self, old: Slot, new: Slot) -> float:
         """Return the sessions that a restart ends; more may begin until then."""
-        is_saved = old.store == new.store and old.unsaveable is not None and not old.unchecked
-        if old not in self.in_use(old.server) or (is_saved and not old.loss(new.store)):
+        if old not in self.in_use(old.server) or (
+            old.store == new.store and self.survives_restart(old)
+        ):
             return 0
-        loss = self.site.sessions_in_redis if old.store == "clustered" else old.loss(new.store)
+        loss = (
+            self.site.sessions_in_redis if old.store == "clustered" else self.loss(old, new.store)
+        )
         return float("inf") if loss is None else loss + 1
 
     def method(self, new: Slot) -> str:

@@ -10,7 +10,7 @@ from lab.topology import PROJECT
 
 SUMMARY = re.compile(
     r"Requests: \d+ served, (?P<failed>\d+) failed.*?, longest wait (?P<wait>[\d.]+) s"
-    r"(?P<gaps>, unknown .*?)?\. Sessions: .* before\), (?P<lost>.*?) lost\."
+    r"(?P<gaps>, unknown .*?)?\. Sessions: .*, (?P<lost>.*?) ended\."
 )
 # A run reads the hosts before it counts, and its report has whole seconds.
 START_SECONDS, END_SECONDS = 10, 3

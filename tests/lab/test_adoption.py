@@ -75,7 +75,7 @@ def test_visitors_keep_their_sessions_on_the_way_in_and_back(move, reader):
     with move.visitors() as visitors:
         reader.add("group_data/production.py", "watch_seconds = 5")
         output = reader.follow("moving-in#The first deploy")
-        assert "Watch the release" in output and " 0 failed" in output and ", 0 lost." in output
+        assert "Watch the release" in output and " 0 failed" in output and ", 0 ended." in output
         assert move.answers() == answers and not move.runs_old_app()
         assert move.rig.run("app1", "systemctl is-enabled shop || true") == "disabled\n"
         process = move.rig.slots("app1", APP)["active"]["process"]

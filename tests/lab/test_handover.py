@@ -54,7 +54,7 @@ def test_releases_a_crash_rollbacks_and_swaps_lose_nothing(boot, servers, reques
             large.ask("GET", f"/ballast?bytes={FIVE_MB}")
             for name, watch in zip("abcde", (0, 3, 0, 0, 0), strict=True):
                 output = rig.deploy_well(*app, *edition(name), f"watch_seconds={watch}").output
-                assert "wait for one restart" not in output and ", 0 lost." in output
+                assert "wait for one restart" not in output and ", 0 ended." in output
                 assert_all_have_moved(rig, visitors, name)
                 visitors.join(users=1, parallel=2)
             assert not visitors.failures

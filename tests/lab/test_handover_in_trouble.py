@@ -35,7 +35,7 @@ def test_draining_slot_with_only_test_visitors_is_free_for_the_next_release(rig)
     rig.verify_well(*APP)
     rig.deploy_well(*APP, *edition("first"), "linger=1h")
     output = rig.deploy_well(*APP, *edition("a"), "linger=1h").output
-    assert "Requests for " not in output and ", 0 lost." in output, output
+    assert "Requests for " not in output and ", 0 ended." in output, output
 
 
 def test_killed_run_a_crash_and_a_reboot_of_the_load_balancer_lose_nothing(rig):
@@ -68,7 +68,9 @@ def test_release_that_cannot_load_the_sessions_names_the_class_and_is_watched(ri
     )
     with counting(rig.address("lb1"), users=4) as visitors:
         output = rig.deploy_well(*APP, new, *edition("c"), "watch_seconds=2").output
-        assert "cannot load the class kit.counter.Tally. It drains instead." in output
+        assert (
+            "drains instead, because the release cannot load the class kit.counter.Tally" in output
+        )
         assert "Watch the release" in output and "draining" in rig.slots()
         assert {user.edition for user in visitors.users} == {"b"}
         rig.deploy_well(*APP, script="rollback.py")
@@ -81,7 +83,7 @@ def test_swaps_after_a_release_with_linger_and_a_restart_in_place_end_no_session
     with counting(idle.address, users=4) as visitors:
         for more in (edition("d"), ["session_profile=clustered"], edition("d")):
             output = rig.deploy_well(*app, *more).output
-            assert "0 sessions lost." in output and ", 0 lost." in output, output
+            assert "0 sessions lost." in output and ", 0 ended." in output, output
             assert "draining" in rig.slots()
             visitors.join(users=2, parallel=1)
         in_place = (*app, *edition("e"), "restarts=in_place")

@@ -23,7 +23,7 @@ from roles.agent.slots.environment import (
     value_in,
 )
 from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
-from roles.agent.slots.handover import is_shared
+from roles.agent.slots.handover import is_shared, staying
 from roles.agent.slots.installing import has_its_app_files
 from roles.agent.slots.kept_facts import Facts, release_facts, revision_facts
 from roles.agent.slots.layout import Layout
@@ -94,6 +94,7 @@ def _running(machine: Machine, slot: Slot, asked: Asked, process: int, is_fresh:
     if "\nExecReload=" in unit:
         unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
     environment, properties = files.text(slot.environment), files.text(slot.properties)
+    left = staying(files, slot)
     own = {
         **slot.record._asdict(),
         "state": slot.state,
@@ -107,7 +108,10 @@ def _running(machine: Machine, slot: Slot, asked: Asked, process: int, is_fresh:
         "needs_inspection": counts.needs_inspection,
         "is_vacant": is_vacant(machine, slot, counts),
         "can_share": counts.can_share,
-        "reason_to_stay": counts.reason_to_stay,
+        "unchecked": counts.unchecked,
+        "reason_to_stay": left.reason or counts.reason_to_stay,
+        "staying": left.sessions,
+        "unmovable": left.sessions if left.reason else 0,
         "is_shared": is_shared(files, slot),
         "listens": machine.network.listens(slot.record.port),
     }

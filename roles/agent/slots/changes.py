@@ -87,11 +87,13 @@ def accept(machine: Machine, slot: Slot) -> Slot:
 
 def activate(machine: Machine, slot: Slot) -> Slot:
     files, other = machine.files, read_other(machine.files, slot)
+    handover.call_back(machine, slot)
     if other.state != "empty":
         other = with_record(files, other, other.record._replace(until=0, is_past=False))
         install_slot(files, other._replace(state="draining"))
         set_oom_score(machine, other, FIRST_TO_END)
-    files.remove(slot.path("lost"), other.path("lost"))
+    for each in (slot, other):
+        files.remove(each.path("lost"), each.path(handover.REFUSED))
     files.link(slot.layout.active_link, slot.name)
     slot = with_record(files, slot._replace(state="active"), slot.record._replace(until=0))
     install_slot(files, slot)
@@ -121,7 +123,7 @@ def empty(machine: Machine, slot: Slot) -> Outcome | None:
         # It shares its changes until its last request has ended.
         machine.systemd.stop(slot.unit)
         handover.leave(machine.files, slot)
-    machine.files.remove(slot.path("checked"), slot.path("saved"))
+    machine.files.remove(slot.path("checked"), slot.path("saved"), slot.path(handover.REFUSED))
     machine.systemd.stop(slot.unit)
     machine.systemd.forget_failure(slot.unit)
     _end_suspension(machine.files, slot)

@@ -17,7 +17,9 @@ NUMBER = "(0|[1-9][0-9]{0,9})"
 OLD_REPORT = f"{NUMBER} {NUMBER} {NUMBER} {NUMBER} (true|false)$"
 OLD_SAMPLE = 200
 # Of the orders and the files in a handover; both JVMs must know it.
-HANDOVER_VERSION = 1
+HANDOVER_VERSION = 2
+# Such a JVM doesn't notice transient fields and shared objects, and saves no names of singletons.
+OF_EARLIER_KIT = "an earlier version of the kit has started its JVM"
 
 
 class Counts(NamedTuple):
@@ -36,7 +38,7 @@ class Counts(NamedTuple):
     tests: int = 0
     # It saves its sessions, but only an inspection tells how many would fail (inspection.py).
     needs_inspection: bool = False
-    # The sessions that were too busy or too large for the inspection.
+    # The sessions that were too busy or too large for the inspection, or have had none.
     unchecked: int = 0
 
     @property
@@ -51,9 +53,9 @@ def count_sessions(machine: Machine, slot: Slot) -> Counts:
         loaded, live, expired, sampled = map(int, old.groups()[:4])
         unsaveable = sampled * max(live, OLD_SAMPLE) // OLD_SAMPLE
         saves = old[5] == "true" and _saves_in_slot(machine, slot)
-        return Counts(loaded, live, expired, unsaveable if saves else None)
+        return _unchecked(Counts(loaded, live, expired, unsaveable if saves else None))
     found = numbers_in(report).get
-    return Counts(
+    counts = Counts(
         found("loaded"),
         found("live"),
         found("expired"),
@@ -65,6 +67,15 @@ def count_sessions(machine: Machine, slot: Slot) -> Counts:
         tests=found("tests", 0),
         needs_inspection=found("saves") == 1,
     )
+    return counts if counts.unsaveable is None else _unchecked(counts)
+
+
+def _unchecked(counts: Counts) -> Counts:
+    """Return the counts of a JVM that an earlier kit has started."""
+    if counts.unsaveable is None or not counts.real:
+        return counts
+    unchecked = max(counts.real - counts.unsaveable, 0)
+    return counts._replace(unchecked=unchecked, reason_to_stay=OF_EARLIER_KIT)
 
 
 def is_vacant(machine: Machine, slot: Slot, counts: Counts) -> bool:

@@ -1,7 +1,10 @@
 """Moves sessions between the two running JVMs (library/README.md).
 
+offer      the receiver loads copies of all sessions, so that a test visitor can try one
+withdraw   the sessions stay where they are; or else
 share      both JVMs serve all sessions, through a folder. Either may then crash or stop
-leave      one slot has stopped
+let_go     one slot gives up its sessions, except those that only it can serve right now
+leave      that slot has stopped
 conclude   the other one loads what is left, and the folder goes
 
 The order to the JVMs is the only state. A reboot deletes it, and so ends the sessions as usual.
@@ -19,6 +22,10 @@ from roles.agent.slots.names import families_of
 from roles.agent.slots.saved_sessions import Outcome
 from roles.agent.slots.slot import Slot, is_suspended, read_other, read_slots, with_record
 
+SHARED_PHASES = ("share", "leave")
+# In a slot's folder: the active revision can't take its sessions, so a restart would not help.
+REFUSED = "refused"
+
 
 class Order(NamedTuple):
     """A phase, the name of the handover's folder, and the slots' IDs, the receiver's first."""
@@ -26,6 +33,13 @@ class Order(NamedTuple):
     phase: str = ""
     folder: str = ""
     ids: tuple[str, ...] = ()
+
+
+class Staying(NamedTuple):
+    """The sessions that keep a slot from stopping. Without a reason, they have open requests."""
+
+    sessions: int = 0
+    reason: str = ""
 
 
 def read_order(files: Files, layout: Layout) -> Order:
@@ -36,10 +50,15 @@ def read_order(files: Files, layout: Layout) -> Order:
 def is_shared(files: Files, slot: Slot) -> bool:
     """Return whether the other slot serves this one's sessions too."""
     order = read_order(files, slot.layout)
-    return order.phase == "share" and len(order.ids) > 1 and slot.record.id in order.ids
+    return order.phase in SHARED_PHASES and len(order.ids) > 1 and slot.record.id in order.ids
 
 
-def share(machine: Machine, giver: Slot) -> str:
+def is_leaving(files: Files, slot: Slot) -> bool:
+    order = read_order(files, slot.layout)
+    return order.phase == "leave" and order.ids[1:] == (slot.record.id,)
+
+
+def offer(machine: Machine, giver: Slot) -> str:
     """Begin a handover; return why the sessions must stay where they are, or ""."""
     files, layout, receiver = machine.files, giver.layout, read_other(machine.files, giver)
     conclude(machine, layout)
@@ -54,11 +73,56 @@ def share(machine: Machine, giver: Slot) -> str:
     for phase in ("copy", "rehearse"):
         answers = _give(machine, order._replace(phase=phase), slots)
         if reason := next(filter(None, map(reason_in, answers)), ""):
-            _clear(files, layout)
+            withdraw(files, giver)
             return reason
-    # There is no way back from here. A JVM that has crashed joins at its start.
-    _give(machine, order._replace(phase="share"), slots)
+    files.remove(giver.path(REFUSED))
     return ""
+
+
+def withdraw(files: Files, giver: Slot) -> None:
+    files.write(giver.path(REFUSED), "")
+    _clear(files, giver.layout)
+
+
+def share(machine: Machine, giver: Slot) -> str:
+    """Go on after `offer`; return why the sessions must stay where they are, or ""."""
+    order = read_order(machine.files, giver.layout)
+    if order.phase != "rehearse":
+        return "the server has rebooted during the handover"
+    # There is no way back from here. A JVM that has crashed joins at its start.
+    _give(machine, order._replace(phase="share"), (read_other(machine.files, giver), giver))
+    return ""
+
+
+def let_go(machine: Machine, slot: Slot, seconds: int = 0) -> Staying:
+    """Ask a slot that shares its sessions to do without them; return those that it still has."""
+    files, other = machine.files, read_other(machine.files, slot)
+    # JVMs of an earlier kit don't know this phase.
+    is_known = all(count_sessions(machine, each).can_share for each in (slot, other))
+    if is_known and not is_leaving(files, slot):
+        ids = (other.record.id, slot.record.id)
+        order = read_order(files, slot.layout)._replace(phase="leave", ids=ids)
+        _give(machine, order, (other, slot))
+    machine.clock.wait_for(lambda: not staying(files, slot).sessions, seconds)
+    return staying(files, slot)
+
+
+def staying(files: Files, slot: Slot) -> Staying:
+    """Return the last answers to `let_go`. Only the other JVM knows what it can't load."""
+    if not is_leaving(files, slot):
+        return Staying()
+    order = read_order(files, slot.layout)
+    own, other = (_last_answer(files, order, each) for each in (slot, read_other(files, slot)))
+    # A JVM that has crashed has no answer, and no sessions.
+    counts = [numbers_in(answer).get("staying", 0) for answer in (own, other) if own]
+    return Staying(max(counts, default=0), reason_in(own) or reason_in(other))
+
+
+def call_back(machine: Machine, slot: Slot) -> None:
+    """Undo `let_go` for a slot that becomes active again."""
+    if is_leaving(machine.files, slot):
+        order = read_order(machine.files, slot.layout)._replace(phase="share")
+        _give(machine, order, (slot, read_other(machine.files, slot)))
 
 
 def leave(files: Files, slot: Slot) -> None:
@@ -66,14 +130,15 @@ def leave(files: Files, slot: Slot) -> None:
     other = read_other(files, slot)
     families = families_of(slot.record.ids + other.record.ids)
     with_record(files, other, other.record._replace(families=",".join(families)))
-    _write(files, slot.layout, read_order(files, slot.layout)._replace(ids=(other.record.id,)))
+    order = read_order(files, slot.layout)._replace(phase="share", ids=(other.record.id,))
+    _write(files, slot.layout, order)
 
 
 def conclude(machine: Machine, layout: Layout) -> Outcome | None:
     """End a handover that has one slot left, as soon as its checked revision runs."""
     files, order = machine.files, read_order(machine.files, layout)
     slots = tuple(slot for slot in read_slots(files, layout) if slot.record.id in order.ids)
-    if not slots or order.phase not in ("share", "take"):
+    if not slots or order.phase not in (*SHARED_PHASES, "take"):
         _clear(files, layout)
         return None
     port = slots[0].record.port
@@ -96,10 +161,14 @@ def _give(machine: Machine, order: Order, slots: tuple[Slot, ...]) -> list[str]:
     return [_answer(machine, order, slot) for slot in slots]
 
 
+def _last_answer(files: Files, order: Order, slot: Slot) -> str:
+    text = read_report(files, slot.runtime("/sessions.handover"))
+    return text if text.startswith(f"{order.phase} {order.folder}\n") else ""
+
+
 def _answer(machine: Machine, order: Order, slot: Slot) -> str:
     def answer() -> str:
-        text = read_report(machine.files, slot.runtime("/sessions.handover"))
-        return text if text.startswith(f"{order.phase} {order.folder}\n") else ""
+        return _last_answer(machine.files, order, slot)
 
     # systemd deletes the report of a JVM that ends.
     def is_over() -> bool:

@@ -6,6 +6,7 @@ NAME/suspended    exists while that revision is stopped for a restart; has the I
 NAME/saved        the numbers of sessions that it has saved, and of damaged ones among them
 NAME/candidate/   the revision that runs instead, and has yet to pass
 NAME/former/      the checked revision, for the moment in which the candidate takes its place
+NAME/refused      exists if the active revision has refused its sessions
 NAME/lost         the number of sessions that ended while no run was there to report it
 """
 

@@ -45,7 +45,8 @@ class Supervisor(NamedTuple):
             if moved := handover.conclude(self.machine, slot.layout):
                 self.note_lost(slot, moved.lost)
             return True
-        if slot.state == "draining" and slot.record.until:
+        is_timed = slot.record.until or handover.is_leaving(self.machine.files, slot)
+        if slot.state == "draining" and is_timed:
             self._look_at_draining(slot)
             return True
         return False
@@ -68,8 +69,7 @@ class Supervisor(NamedTuple):
             if not is_unused:
                 self.note_lost(slot, counts.real)
         elif is_unused:
-            # While the active slot is down, its visitors come here.
-            if not has_run and (not is_shared or self._serves(other)):
+            if not has_run and (not is_shared or self._has_let_go(slot, other)):
                 self._stop(slot, "stops, because the run that kept it for a rollback has ended")
         elif EARLIEST_RESTART <= late <= LATEST_RESTART and not slot.record.is_past:
             # A later run has planned with the slot as it is, and may be leaving the active release.
@@ -78,6 +78,10 @@ class Supervisor(NamedTuple):
         # A run may want the slot back.
         elif abs(late) > NO_STOP_SECONDS and not has_run and has_no_session(counts, is_idle):
             self._stop(slot, "has no sessions left, and stops")
+
+    def _has_let_go(self, slot: Slot, active: Slot) -> bool:
+        # While the active slot is down, its visitors come here.
+        return self._serves(active) and not handover.let_go(self.machine, slot).sessions
 
     def _move_to_active_revision(self, slot: Slot) -> None:
         """Restart a slot at the end of `linger`, while the load balancers hold its requests."""
@@ -106,7 +110,11 @@ class Supervisor(NamedTuple):
         self._note_outcome(slot)
 
     def _reason_against_restart(self, slot: Slot) -> str:
+        if self.machine.files.exists(slot.path(handover.REFUSED)):
+            return "the active release has refused its sessions"
         counts = inspect_sessions(self.machine, slot)
+        if counts.reason_to_stay and counts.real != 0:
+            return counts.reason_to_stay
         if counts.unsaveable != 0:
             return "its sessions can't be saved"
         is_too_late = int(self.machine.clock.now()) - slot.record.until > LATEST_RESTART

@@ -6,6 +6,7 @@ Prints `key value` lines.
 import re
 from typing import NamedTuple, NoReturn
 
+from roles.agent.limits import LET_GO_SECONDS
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import changes, handover
@@ -36,6 +37,7 @@ CONFLICTS = (
     "|cannot allocate memory|OOM killer|lock acquisition failure.*checkHeartbeat"
 )
 UNLOADABLE = "Exception: This release cannot load the saved sessions"
+HAVE_OPEN_REQUESTS = "they have open requests there"
 MOST_LOG_LINES = 2000
 
 
@@ -53,6 +55,7 @@ class Order(NamedTuple):
     port: int
     until: int
     process: int
+    # Rather than end sessions, a start or a stop fails.
     can_drain: bool
     keep_releases: int
     # How far the log goes back.
@@ -146,6 +149,13 @@ class Actions:
             with_record(self._machine.files, self._slot, record)
             self._supervise()
 
+    def offer(self) -> None:
+        if reason := handover.offer(self._machine, self._slot):
+            raise FailedError(f"failure {reason}")
+
+    def withdraw(self) -> None:
+        handover.withdraw(self._machine.files, self._slot)
+
     def share(self) -> None:
         if reason := handover.share(self._machine, self._slot):
             raise FailedError(f"failure {reason}")
@@ -153,6 +163,8 @@ class Actions:
     def stop(self) -> None:
         machine, slot = self._machine, self._slot
         counts, is_shared = count_sessions(machine, slot), handover.is_shared(machine.files, slot)
+        if is_shared and self._order.can_drain:
+            self._let_go()
         moved = changes.empty(machine, slot)
         if not is_shared and counts.live is not None:
             machine.say(f"sessions 0 {counts.real}")
@@ -166,6 +178,14 @@ class Actions:
         since = int(self._began) - self._order.seconds
         for line in self._machine.systemd.log(self._slot.unit, since)[-MOST_LOG_LINES:]:
             self._machine.say(f"log {line}")
+
+    def _let_go(self) -> None:
+        """Fail if the slot still has sessions. The supervisor stops it when it has none."""
+        left = handover.let_go(self._machine, self._slot, LET_GO_SECONDS)
+        if left.sessions:
+            self._supervise()
+            self._machine.say(f"staying {left.sessions}")
+            raise FailedError(f"failure {left.reason or HAVE_OPEN_REQUESTS}")
 
     def _write_revision(self, new: NewRevision, redis: RedisToday) -> str:
         """Return a folder with the next revision. The slot still runs, so nobody waits for this."""

@@ -50,6 +50,7 @@ class Jvm:
         self._folder = self._variables.get("SERVER_SERVLET_SESSION_STOREDIR")
         self.sessions, self._loaded, self._expired = set(), 0, 0
         self.listens, self.oom_score, self.inspections = False, 0, 0
+        self.busy_sessions = 0
         self.test_sessions, self._answered, self._shared = 0, [], None
 
     def finish_start(self, is_port_free):
@@ -99,17 +100,19 @@ class Jvm:
         stored = sessions_in(self._files, path)
         if phase == "copy":
             self._files.write(path, json.dumps(list(stored | self.sessions)))
-            answer = UNSERIALIZABLE if self._unsaveable() else ""
+            answer = UNSERIALIZABLE if self._unsaveable() and receiver != self.id else ""
         elif phase == "rehearse":
             if receiver == self.id and stored - self.sessions and not self.app.loads_sessions:
                 answer = "stays the release cannot load the class shop.Cart\n"
         elif self._files.exists(folder):
             self._set(stored)
-            self._shared = path if phase == "share" else None
+            self._shared = path if phase in ("share", "leave") else None
+            if phase == "leave":
+                answer = f"staying {self.busy_sessions}\n"
             if phase == "take":
                 self._files.remove(folder)
                 answer = f"kept {len(stored)}\nlost 0\n"
-        if order != self._answered:
+        if order != self._answered or phase == "leave":
             self._answered = order
             answers = f"{self._variables['SLOT_REPORT']}.handover"
             self._files.write(answers, f"{phase} {name}\n{answer}")
@@ -159,7 +162,7 @@ class Jvm:
             report = f"{self._loaded} {live} {self._expired} {unsaveable} {saves}\n"
         elif app.saves_sessions:
             report += f"saves 1\nvisitors {len(self.sessions)}\n"
-            report += "stays of its state\n" if app.keeps_tokens else "handover 1\n"
+            report += "stays of its state\n" if app.keeps_tokens else "handover 2\n"
         if path := self._variables.get("SLOT_REPORT"):
             self._files.remove(path)
             self._files.write(path, report)

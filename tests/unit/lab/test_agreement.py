@@ -6,7 +6,7 @@ from tests.lab import agreement
 
 OUTPUT = (
     "0 sessions lost.\nRequests: 9 served, {failed} failed, longest wait {wait} s{gap}. "
-    "Sessions: 1 kept (1 before), {lost} lost."
+    "Sessions: 1 in Redis, {lost} ended."
 )
 
 

@@ -23,9 +23,8 @@ def draining(old=None, new=None, stores=("sticky", "sticky"), visitors=2, linger
     return server
 
 
-@pytest.mark.parametrize("old", [App(), EARLIER], ids=["library", "earlier kit"])
-def test_slot_continues_with_the_active_release_at_the_end_of_linger(old):
-    server = draining(old)
+def test_slot_continues_with_the_active_release_at_the_end_of_linger():
+    server = draining()
     before, active = server.jvm("blue"), server.jvm("green")
     server.wait(LINGER + EARLIEST_RESTART - 1)
     assert server.jvm("blue") is before
@@ -45,22 +44,23 @@ def test_slot_keeps_its_session_store_with_the_active_release(stores):
 
 
 @pytest.mark.parametrize(
-    ("old", "is_saveable"),
+    ("old", "is_saveable", "reason"),
     [
-        (App(), False),
-        (EARLIER, False),
-        (App(saves_sessions=False), True),
-        (EARLIER._replace(saves_sessions=False), True),
-        (HIDING, True),
+        (App(), False, "the class shop.Cart cannot be serialized"),
+        (App(keeps_tokens=True), True, "of its state"),
+        (EARLIER, True, "an earlier version of the kit has started its JVM"),
+        (App(saves_sessions=False), True, "its sessions can't be saved"),
+        (EARLIER._replace(saves_sessions=False), True, "its sessions can't be saved"),
+        (HIDING, True, "the app has its own session repository"),
     ],
 )
-def test_slot_is_not_restarted_unless_all_its_sessions_can_be_saved(old, is_saveable):
+def test_slot_is_not_restarted_unless_all_its_sessions_can_be_saved(old, is_saveable, reason):
     server = draining(old)
     before = server.jvm("blue")
     server.visit("blue", is_saveable=is_saveable)
     server.wait(2 * LINGER)
     assert server.jvm("blue") is before and server.slot("blue").is_past
-    assert server.journal == ["blue keeps its release, because its sessions can't be saved"]
+    assert server.journal == [f"blue keeps its release, because {reason}"]
 
 
 @pytest.mark.parametrize("new", [App(loads_sessions=False), HIDING])

@@ -52,8 +52,7 @@ def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tm
     assert "r1: 9 served, 1 failed" in page.read_text() and 'class="failed"' in page.read_text()
     assert [(each["phase"], each["passed"]) for each in report["phases"]] == [("Start", False)]
     assert (
-        "Requests: 9 served, 1 failed, longest wait 1.2 s. Sessions: 8 kept (7 before), "
-        "at least 2 lost."
+        "Requests: 9 served, 1 failed, longest wait 1.2 s. Sessions: 8 in Redis, at least 2 ended."
     ) in caplog.messages
 
 
@@ -63,7 +62,7 @@ def test_last_line_of_a_drill_says_that_it_leaves_out_the_drills_visitors(hosts,
     caplog.set_level(logging.INFO, "pyinfra")
     record_of(run).exercises.append({"exercise": "Kill an app server", "failed": 605})
     write_report(run, Outcome(HELD, None, has_worked=True))
-    assert "lost. That leaves out the drill's own visitors." in caplog.text
+    assert "ended. That leaves out the drill's own visitors." in caplog.text
 
 
 def test_timeline_follows_an_address_from_one_release_to_the_next():

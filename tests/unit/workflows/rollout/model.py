@@ -7,7 +7,7 @@ from roles.agent.limits import LATEST_RESTART
 from session_cluster.rollout.goals import recovery_goal
 from session_cluster.rollout.observing import slot_of
 from session_cluster.rollout.planner import plan_rollout
-from session_cluster.rollout.servers import could_drain_instead
+from session_cluster.rollout.servers import may_decline
 from session_cluster.rollout.site import AFTER_LINGER, Goal, Server, Site
 from tests.unit.doubles.running_site import RunningSite
 from tests.unit.doubles.tomcat import App
@@ -112,7 +112,9 @@ class Model(RunningSite):
         """Return the slots that keep their sessions."""
         staying = set()
         for slot in slots:
-            if not self._act("share", slot):
+            is_offered = self._act("offer", slot)
+            self._changed()
+            if not (is_offered and self._act("share", slot)):
                 staying.add(str(slot))
             self._changed()
         return staying
@@ -155,7 +157,7 @@ class Model(RunningSite):
                 running = {j.release for n in self.inventory for j in self.hosts[n].systemd.jvms()}
                 assert running <= {s.revision for s in step.slots}, "the previous release runs"
             for slot in step.slots:
-                can_drain = goal.migrates != "breaking" and could_drain_instead(slot, site, plan)
+                can_drain = may_decline(step, slot, site, plan, goal)
                 works = self._act(step.action, timed(slot), can_drain)
                 self._changed()
                 if not works or (step.action == failing and slot.server in fails_on):
@@ -213,7 +215,8 @@ class Model(RunningSite):
     def rollback(self):
         if len(self.history) > 1 and self.run(self.history[-2], draining="move"):
             self.history.pop()
-            assert {slot.revision for slot in self.slots()} <= {"", self.history[-1][0]}
+            left = [s for s in self.slots() if s.revision not in ("", self.history[-1][0])]
+            assert all(slot.state == "draining" and slot.reason_to_stay for slot in left)
 
     def patch(self, name):
         def reboot_and_resume(goal):

@@ -16,7 +16,8 @@ REASON = "the release cannot load the class shop.Cart"
 def steps_of(model, store, refusing, is_refusal=True):
     """Return the actions that a run carries out, with their servers."""
     goal = Goal("run", PORTS, dict.fromkeys(model.inventory, ("new", store)), watches=True)
-    runner, done = Runner(goal, Mock(site=model.site), Mock(), Mock(), Mock(), Mock()), []
+    servers = Mock(is_recovery=False)
+    runner, done = Runner(goal, Mock(site=model.site), Mock(), Mock(), servers, Mock()), []
 
     def carry_out(step):
         done.append(" ".join([step.action, *(slot.server[-1] for slot in step.slots)]))
@@ -35,7 +36,7 @@ def steps_of(model, store, refusing, is_refusal=True):
 def test_release_is_neither_started_twice_nor_left_unwatched(refusing, end, caplog):
     steps = steps_of(site_after("sticky", servers=2), "sticky", refusing)
     assert steps == f"start 1 2, check 1 2, accept 1 2, share 1 2, route, drain 1 2, watch 1 2{end}"
-    assert f"app1 (blue) keeps its sessions: {REASON}. It drains instead." in caplog.text
+    assert f"app1 (blue) drains instead, because {REASON}." in caplog.text
 
 
 def test_swap_stops_before_it_ends_sessions_that_the_plan_has_not_counted():

@@ -1,55 +1,91 @@
 package sessioncluster.library;
 
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import org.apache.catalina.Container;
+import org.apache.catalina.Pipeline;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.connector.Response;
 import org.apache.catalina.valves.ValveBase;
+import org.springframework.util.ReflectionUtils;
 
 /** Shows each request to the library. The observer sees it when the app has returned from it. */
 final class AroundRequest extends ValveBase {
 
-    private final Visitors visitors;
-    private final OpenRequests requests;
+    private static final String NOTE = "session-cluster.request";
+
+    private final Slot slot;
     private final Supplier<SharedSessions> shared;
     private final BiConsumer<Request, Response> observer;
 
     AroundRequest(Slot slot, Supplier<SharedSessions> shared, BiConsumer<Request, Response> observer) {
         super(true);
-        visitors = slot.visitors;
-        requests = slot.requests;
+        this.slot = slot;
         this.shared = shared;
         this.observer = observer;
     }
 
+    /** A request for the other JVM must be as nginx has sent it, but RemoteIpValve rewrites it. Tomcat can only append. */
+    void putFirstIn(Container engine) {
+        Pipeline pipeline = engine.getPipeline();
+        Field first = ReflectionUtils.findField(pipeline.getClass(), "first");
+        ReflectionUtils.makeAccessible(first);
+        setContainer(engine);
+        setNext(pipeline.getFirst());
+        ReflectionUtils.setField(first, pipeline, this);
+    }
+
     @Override
     public void invoke(Request request, Response response) throws IOException {
-        Runnable leave = requests.begin(request);
-        String id = request.getRequestedSessionId();
-        SharedRequest begun = inHandover(request, id);
-        visitors.openRequests.increment();
-        try {
-            if (begun != null) {
-                Tasks.attempt("share a request's session", begun::begin);
+        // An asynchronous request comes here again.
+        OpenRequests.Open open = (OpenRequests.Open) request.getNote(NOTE);
+        if (open != null) {
+            open.resume();
+        } else if (slot.requests.areTracked()) {
+            open = admit(request);
+            if (open == null) {
+                return;
             }
+            request.setNote(NOTE, open);
+        }
+        slot.visitors.openRequests.increment();
+        try {
             getNext().invoke(request, response);
         } catch (Exception failure) {
             AroundRequest.<RuntimeException>rethrow(failure);
         } finally {
-            SharedRequest ending = begun == null ? inHandover(request, id) : begun;
-            if (ending != null) {
-                Tasks.attempt("share a request's session", ending::end);
+            Tasks.attempt("look at a request", () -> observer.accept(request, response));
+            if (open != null) {
+                leave(open);
             }
-            visitors.openRequests.decrement();
-            leave.run();
+            slot.visitors.openRequests.decrement();
         }
-        Tasks.attempt("look at a request", () -> observer.accept(request, response));
     }
 
-    private SharedRequest inHandover(Request request, String id) {
+    /** Returns null if the other JVM has answered the request. */
+    private OpenRequests.Open admit(Request request) throws IOException {
+        int hops = OtherJvm.receive(request);
         SharedSessions sessions = shared.get();
-        return sessions == null ? null : new SharedRequest(sessions, visitors, request, id);
+        if (sessions == null) {
+            OpenRequests.Open open = slot.requests.begin(request);
+            // A handover that begins after this line finds the request.
+            sessions = shared.get();
+            if (sessions == null) {
+                return open;
+            }
+            open.end();
+        }
+        return sessions.admit(request, hops);
+    }
+
+    private void leave(OpenRequests.Open open) {
+        SharedSessions sessions = shared.get();
+        if (sessions != null) {
+            Tasks.attempt("find a request's session", () -> open.in(sessions).holdCurrentSession());
+        }
+        open.leave();
     }
 
     /** ServletException can't be declared: its package differs between Boot 2 and 3. */

@@ -17,13 +17,16 @@ final class BeforeResponse implements ActionHook {
 
     private final Response response;
     private final ActionHook tomcat;
-    private final Runnable task;
+    private volatile Runnable task;
 
     BeforeResponse(Response response, Runnable task) {
         this.response = response;
         this.task = task;
-        tomcat = (ActionHook) ReflectionUtils.getField(HOOK, response);
-        ReflectionUtils.setField(HOOK, response, this);
+        synchronized (response) {
+            ActionHook present = (ActionHook) ReflectionUtils.getField(HOOK, response);
+            tomcat = present instanceof BeforeResponse ? ((BeforeResponse) present).tomcat : present;
+            ReflectionUtils.setField(HOOK, response, this);
+        }
     }
 
     static void requireSupport() {
@@ -36,11 +39,20 @@ final class BeforeResponse implements ActionHook {
         if (isFirst || code == ActionCode.CLOSE) {
             task.run();
         }
+        // An asynchronous request ends here, and the library hears of it only later.
+        if (code == ActionCode.CLOSE || code == ActionCode.CLOSE_NOW) {
+            remove();
+        }
         tomcat.action(code, parameter);
     }
 
     /** Tomcat reuses its responses. */
     void remove() {
-        ReflectionUtils.setField(HOOK, response, tomcat);
+        task = () -> { };
+        synchronized (response) {
+            if (ReflectionUtils.getField(HOOK, response) == this) {
+                ReflectionUtils.setField(HOOK, response, tomcat);
+            }
+        }
     }
 }

@@ -9,8 +9,8 @@ import org.apache.catalina.connector.Response;
 import org.apache.catalina.core.AsyncContextImpl;
 
 /**
- * Ends idle streams of server-sent events at shutdown. Spring would wait for them until its time is up, while
- * everybody's requests are held. Browsers reconnect. Other requests, however slow, may finish.
+ * Ends idle streams of server-sent events when the JVM should stop. Spring would wait for them until its time is up,
+ * while everybody's requests are held. Browsers reconnect. Other requests, however slow, may finish.
  */
 final class EventStreams {
 
@@ -41,10 +41,14 @@ final class EventStreams {
     }
 
     synchronized void inspect() {
+        inspect(isShuttingDown);
+    }
+
+    synchronized void inspect(boolean endsIdleOnes) {
         open.forEach((async, each) -> {
             if (each.request.getAsyncContextInternal() != async) {
                 open.remove(async);
-            } else if (each.isIdle() && isShuttingDown && each.isEventStream()) {
+            } else if (each.isIdle() && endsIdleOnes && each.isEventStream()) {
                 open.remove(async);
                 each.end(async);
             }

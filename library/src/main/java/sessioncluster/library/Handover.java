@@ -8,9 +8,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import org.apache.catalina.Container;
 import org.apache.catalina.Lifecycle;
+import org.apache.catalina.connector.Connector;
 import org.apache.catalina.session.StandardManager;
 
 /** Follows the kit's orders for a handover, and answers each. README.md describes the phases. */
@@ -21,14 +21,17 @@ final class Handover {
 
     private final StandardManager manager;
     private final Slot slot;
+    private final EventStreams streams;
     private volatile Sharing sharing;
     private List<String> answered = List.of();
+    private String lastAnswer = "";
     private long lastSweep;
     private boolean hasLeft;
 
-    Handover(StandardManager manager, Slot slot) {
+    Handover(StandardManager manager, Slot slot, EventStreams streams) {
         this.manager = manager;
         this.slot = slot;
+        this.streams = streams;
     }
 
     /** A JVM that restarts during a handover joins it before its port opens. */
@@ -75,37 +78,81 @@ final class Handover {
         if (order.isEmpty()) {
             close();
         } else if (!order.equals(answered)) {
-            String result = carryOut(order);
-            Report.replace(slot.answerFile(), order.get(0) + " " + order.get(1) + "\n" + result);
+            lastAnswer = "";
+            answer(order, carryOut(order));
             answered = order;
-        } else if (sharing != null && System.nanoTime() - lastSweep > SWEEP.toNanos()) {
+        } else if (sharing != null) {
+            goOn(order);
+        }
+    }
+
+    private void goOn(List<String> order) throws IOException {
+        slot.requests.endFinished();
+        if (System.nanoTime() - lastSweep > SWEEP.toNanos()) {
             sharing.sweep();
             lastSweep = System.nanoTime();
+        }
+        if (order.get(0).equals("leave")) {
+            answer(order, staying(order));
+        }
+    }
+
+    private void answer(List<String> order, String lines) throws IOException {
+        String text = order.get(0) + " " + order.get(1) + "\n" + lines;
+        if (!text.equals(lastAnswer)) {
+            Report.replace(slot.answerFile(), text);
+            lastAnswer = text;
         }
     }
 
     private String carryOut(List<String> order) {
-        Optional<String> problem = Optional.empty();
         try {
             join(order);
-            String phase = order.get(0);
             if (sharing == null) {
-                problem = Optional.of("the folder of the handover is gone");
-            } else if (phase.equals("copy")) {
-                problem = sharing.copy();
-            } else if (phase.equals("rehearse") && order.get(2).equals(slot.id().orElseThrow())) {
-                problem = sharing.rehearse();
-            } else if (phase.equals("share")) {
-                sharing.sweep();
-            } else if (phase.equals("take")) {
-                String counts = sharing.takeAll();
-                close();
-                return counts;
+                return stays("the folder of the handover is gone");
             }
+            sharing.sessions.other.introduce(connectors()[0]);
+            switch (order.get(0)) {
+                case "copy":
+                    return sharing.copy(isReceiver(order)).map(Handover::stays).orElse("");
+                case "rehearse":
+                    return isReceiver(order) ? sharing.rehearse().map(Handover::stays).orElse("") : "";
+                case "leave":
+                    if (isReceiver(order)) {
+                        sharing.awaitAll();
+                    } else {
+                        sharing.beginToLeave();
+                    }
+                    return staying(order);
+                case "take":
+                    String counts = sharing.takeAll();
+                    close();
+                    return counts;
+                default:
+                    sharing.share();
+                    return "";
+            }
+        } catch (Obstacle obstacle) {
+            return stays(obstacle.getMessage());
         } catch (IOException | RuntimeException | LinkageError failure) {
-            problem = Optional.of("the kit's library has failed with " + SessionFolder.withoutIds(failure.toString()));
+            return stays("the kit's library has failed with " + SessionFolder.withoutIds(failure.toString()));
         }
-        return problem.map(reason -> "stays " + reason + "\n").orElse("");
+    }
+
+    private String staying(List<String> order) throws IOException {
+        if (isReceiver(order)) {
+            return sharing.stillThere();
+        }
+        streams.inspect(true);
+        return sharing.stillHere();
+    }
+
+    private boolean isReceiver(List<String> order) {
+        return order.get(2).equals(slot.id().orElseThrow());
+    }
+
+    private static String stays(String reason) {
+        return "stays " + reason + "\n";
     }
 
     private void join(List<String> order) throws IOException {
@@ -124,14 +171,18 @@ final class Handover {
             sharing = new Sharing(manager, slot, folder);
         }
         if (sharing != null) {
-            sharing.sessions.takesOthers = List.of("share", "take").contains(order.get(0));
+            sharing.sessions.takesOthers = !List.of("copy", "rehearse").contains(order.get(0));
+            sharing.sessions.other.id = order.stream().skip(2).filter(id -> !id.equals(slot.id().orElseThrow())).findAny().orElse("");
         }
     }
 
-    /** Until then, Spring is still making the beans that attributes may refer to. */
+    /** Until then, it can't tell the other JVM its port. */
     private boolean isServing() {
-        return Arrays.stream(Container.getService(manager.getContext()).findConnectors())
-                .anyMatch(connector -> connector.getState().isAvailable());
+        return Arrays.stream(connectors()).anyMatch(connector -> connector.getLocalPort() > 0 && connector.getState().isAvailable());
+    }
+
+    private Connector[] connectors() {
+        return Container.getService(manager.getContext()).findConnectors();
     }
 
     private synchronized void leave() throws IOException {

@@ -23,7 +23,6 @@ final class Inspector {
     void start() throws IOException {
         // It was meant for an earlier JVM.
         answered = question();
-        slot.requests.trackSessionsOf(manager);
         Tasks.every(Tasks.IDLE_LOOK, "inspect the sessions", this::answer);
     }
 
@@ -31,7 +30,7 @@ final class Inspector {
         String question = question();
         if (!question.isEmpty() && !question.equals(answered)) {
             answered = question;
-            String result = new Inspection(slot, Inspection::freeHeap).of(manager);
+            String result = new Inspection(slot).of(manager);
             Report.replace(folder.resolve("inspection"), question + "\n" + result);
         }
     }

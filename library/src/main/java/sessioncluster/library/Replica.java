@@ -2,13 +2,11 @@ package sessioncluster.library;
 
 import java.io.IOException;
 import java.lang.reflect.Field;
-import java.util.ConcurrentModificationException;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.catalina.session.StandardSession;
 import org.springframework.util.ReflectionUtils;
@@ -23,19 +21,26 @@ final class Replica {
         void write(Snapshot content) throws IOException;
     }
 
-    // Travels like an attribute.
-    private static final String TIMEOUT = "session-cluster.timeout";
-    private static final long UNSAVEABLE = -1;
-
     final StandardSession session;
+    // It has begun in the other JVM.
+    final boolean isCopy;
+    // It has begun or changed there.
+    volatile boolean hasArrived;
+    // Set by a look at all sessions: one session's own requests can't show it.
+    volatile Optional<Obstacle> sharedObject = Optional.empty();
 
-    private long version;
-    private Map<String, Long> stamps = Map.of();
-    private Map<String, Long> checksums = Map.of();
-    private Optional<String> problem = Optional.empty();
+    private final Slot slot;
+    private volatile long version;
+    // Each by a part's names. The checksums are this JVM's own: a copy may serialize to other bytes than its original.
+    private Map<List<String>, Long> stamps = Map.of();
+    private Map<List<String>, Long> checksums = Map.of();
+    private int timeout;
+    private String writtenObstacle = "";
 
-    Replica(StandardSession session) {
+    Replica(Slot slot, StandardSession session, boolean isCopy) {
+        this.slot = slot;
         this.session = session;
+        this.isCopy = isCopy;
     }
 
     boolean hasVersion(long other) {
@@ -43,61 +48,63 @@ final class Replica {
     }
 
     boolean hasFile() {
-        return !stamps.isEmpty();
+        return version != 0;
     }
 
-    boolean hasChanged() {
-        return !checksumsOf(values()).equals(checksums);
+    /** The next write makes a new one. */
+    void forgetFile() {
+        version = 0;
     }
 
-    /** Returns whether an attribute of the other JVM couldn't be brought here. */
-    boolean isDamaged() {
-        return !checksums.keySet().containsAll(stamps.keySet());
-    }
-
-    /** Returns why an attribute can't leave this JVM. */
-    Optional<String> problem() {
-        return problem;
-    }
-
-    /** Returns whether there was a change. Throws ConcurrentModificationException while a request makes another. */
-    boolean saveChanges(Writer file) throws IOException {
-        Map<String, Object> values = values();
-        Map<String, Long> current = checksumsOf(values);
-        if (current.equals(checksums)) {
+    /** Returns whether there was a change. */
+    boolean saveChanges(Packing packing, String obstacle, Writer file) throws IOException {
+        Map<List<String>, Long> current = checksumsOf(packing);
+        if (hasFile() && current.equals(checksums) && timeout == session.getMaxInactiveInterval() && obstacle.equals(writtenObstacle)) {
             return false;
         }
-        Snapshot next = new Snapshot(ThreadLocalRandom.current().nextLong(), session.getCreationTimeInternal());
-        // Attributes that only the other JVM has stay listed, so that it keeps them.
-        next.stamps.putAll(stamps);
-        next.stamps.keySet().removeAll(checksums.keySet());
-        current.forEach((name, checksum) -> {
-            boolean isSame = checksum.equals(checksums.get(name));
-            next.stamps.put(name, isSame ? stamps.getOrDefault(name, next.version) : next.version);
-            if (checksum != UNSAVEABLE) {
-                next.values.put(name, values.get(name));
-            }
-        });
+        Snapshot next = new Snapshot(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE), session.getCreationTimeInternal(),
+                session.getMaxInactiveInterval(), slot.visitors.isTest(session), obstacle);
+        for (Part part : packing.parts) {
+            boolean isSame = current.get(part.names).equals(checksums.get(part.names));
+            next.parts.add(new Part(part.names, part.bytes, isSame ? stamps.get(part.names) : next.version));
+        }
         file.write(next);
         agreeWith(next, current);
         return true;
     }
 
-    /** Takes the other JVM's changes, without telling the app's listeners. */
-    void load(Snapshot stored) {
-        Map<String, Long> current = hasFile() ? checksumsOf(values()) : Map.of();
-        Set<String> names = new HashSet<>(stored.stamps.keySet());
-        names.addAll(current.keySet());
-        names.removeIf(name -> keepsOwn(name, current.get(name), stored));
-        names.forEach(name -> set(name, stored.values.get(name)));
-        session.activate();
-        // Measured again, because a copy may serialize to other bytes than its original.
-        Map<String, Object> loaded = values();
-        loaded.keySet().retainAll(names);
-        Map<String, Long> agreed = new HashMap<>(checksums);
-        agreed.keySet().removeAll(names);
-        agreed.putAll(checksumsOf(loaded));
+    /**
+     * Replaces the attributes that the other JVM has changed, and no others. If that fails, the session is as it was.
+     * With `salvages`, it goes on without the attributes that fail, and returns whether there were none.
+     */
+    boolean load(Snapshot stored, boolean salvages) throws IOException {
+        ClassLoader classes = session.getManager().getContext().getLoader().getClassLoader();
+        // Null removes an attribute.
+        Map<String, Object> changes = new HashMap<>();
+        stamps.keySet().forEach(names -> names.forEach(name -> changes.put(name, null)));
+        Map<List<String>, Long> agreed = new HashMap<>();
+        List<SessionOutput.Skipped> skipped = new ArrayList<>();
+        boolean isComplete = stored.obstacle.isEmpty();
+        slot.singletons.update();
+        for (Part part : stored.parts) {
+            if (Long.valueOf(part.stamp).equals(stamps.get(part.names))) {
+                changes.keySet().removeAll(part.names);
+                agreed.put(part.names, checksums.get(part.names));
+            } else {
+                isComplete &= attempt(salvages, () -> skipped.addAll(part.unpack(slot, classes, changes)));
+            }
+        }
+        Map<String, Object> before = replace(changes, agreed);
+        try {
+            isComplete &= attempt(salvages, () -> SessionInput.requireRestored(skipped));
+        } catch (Obstacle incomplete) {
+            replace(before, new HashMap<>());
+            throw incomplete;
+        }
+        session.setMaxInactiveInterval(stored.timeout);
         agreeWith(stored, agreed);
+        hasArrived = true;
+        return isComplete;
     }
 
     /** Tomcat has no setter that leaves the creation time alone. */
@@ -111,54 +118,59 @@ final class Replica {
         }
     }
 
-    /** A change outside a turn stays, unless both JVMs have changed that attribute. A removal may be a logout. */
-    private boolean keepsOwn(String name, Long checksum, Snapshot stored) {
-        boolean hasChangedHere = !Objects.equals(checksum, checksums.get(name));
-        if (!Objects.equals(stamps.get(name), stored.stamps.get(name))) {
-            return hasChangedHere && checksum == null;
+    private static boolean attempt(boolean salvages, OpenRequests.Work<IOException> step) throws IOException {
+        try {
+            step.run();
+            return true;
+        } catch (Obstacle obstacle) {
+            if (!salvages) {
+                throw obstacle;
+            }
+            Tasks.sayOnce("a session is damaged, because " + obstacle.getMessage());
+            return false;
         }
-        return hasChangedHere || !stored.values.containsKey(name);
     }
 
-    private void agreeWith(Snapshot snapshot, Map<String, Long> agreed) {
+    /**
+     * Sets attributes without telling the app's listeners, adds their checksums, and returns the previous values. The
+     * objects that leave are passivated, and those that come are activated.
+     */
+    private Map<String, Object> replace(Map<String, Object> changes, Map<List<String>, Long> measured) {
+        Map<String, Object> before = new HashMap<>();
+        session.passivate();
+        try {
+            changes.forEach((name, value) -> {
+                before.put(name, session.getAttribute(name));
+                if (value == null) {
+                    session.removeAttribute(name, false);
+                } else {
+                    session.setAttribute(name, value, false);
+                }
+            });
+            Map<String, Object> loaded = Packing.attributesOf(session);
+            loaded.keySet().retainAll(changes.keySet());
+            measured.putAll(checksumsOf(new Packing(slot, session, loaded, Packing.Limit.NONE)));
+        } catch (Packing.PostponedException changing) {
+            // Without checksums, they count as changed.
+        } finally {
+            session.activate();
+        }
+        return before;
+    }
+
+    private void agreeWith(Snapshot snapshot, Map<List<String>, Long> agreed) {
         version = snapshot.version;
-        stamps = snapshot.stamps;
+        timeout = snapshot.timeout;
+        writtenObstacle = snapshot.obstacle;
+        stamps = new HashMap<>();
+        snapshot.parts.forEach(part -> stamps.put(part.names, part.stamp));
         checksums = agreed;
+        checksums.keySet().retainAll(stamps.keySet());
     }
 
-    private Map<String, Object> values() {
-        Map<String, Object> values = Trial.attributesOf(session);
-        values.put(TIMEOUT, session.getMaxInactiveInterval());
-        return values;
-    }
-
-    private void set(String name, Object value) {
-        if (TIMEOUT.equals(name)) {
-            session.setMaxInactiveInterval((Integer) value);
-        } else if (value == null) {
-            session.removeAttribute(name, false);
-        } else {
-            session.setAttribute(name, value, false);
-        }
-    }
-
-    private Map<String, Long> checksumsOf(Map<String, Object> values) {
-        Map<String, Long> found = new HashMap<>();
-        values.forEach((name, value) -> {
-            if (TIMEOUT.equals(name)) {
-                // Every session has it, and a trial would cost as much as that of a small attribute.
-                found.put(name, Integer.toUnsignedLong((Integer) value));
-                return;
-            }
-            Trial trial = new Trial();
-            Trial.Result result = trial.of(value);
-            if (result == Trial.Result.CHANGING) {
-                throw new ConcurrentModificationException();
-            } else if (result == Trial.Result.UNSAVEABLE) {
-                problem = Optional.of(trial.problem());
-            }
-            found.put(name, result == Trial.Result.SAVEABLE ? trial.checksum() : UNSAVEABLE);
-        });
+    private static Map<List<String>, Long> checksumsOf(Packing packing) {
+        Map<List<String>, Long> found = new HashMap<>();
+        packing.parts.forEach(part -> found.put(part.names, part.stamp));
         return found;
     }
 }

@@ -1,105 +1,151 @@
 package sessioncluster.library;
 
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 import org.apache.catalina.Lifecycle;
 import org.apache.catalina.Session;
 import org.apache.catalina.session.StandardManager;
 import org.apache.catalina.session.StandardSession;
 
 /**
- * Makes Tomcat load and save SESSIONS.ser, and writes SESSIONS.count next to it. Spring's own property would also turn
- * on saving for other web servers. They keep the file that they have loaded, so a crash would undo logouts.
+ * Carries the sessions through a restart in SESSIONS.ser, and writes SESSIONS.count next to it. Like Tomcat's own file, it
+ * is one stream, so that the copies of shared objects can't fill the heap.
  */
 final class SavedSessions {
 
-    private static final int NAMES_IN_LOG = 10;
+    private static final String FILE = "SESSIONS.ser";
+    private static final String SET_ASIDE = "SESSIONS.next";
 
     private final StandardManager manager;
-    private final Path sessionFile;
-    private final Path countFile;
-    private int saved;
-    private int damaged;
+    private final Slot slot;
+    private final Path folder;
+    private int loaded;
 
-    SavedSessions(StandardManager manager, Path folder) {
+    SavedSessions(StandardManager manager, Slot slot, Path folder) {
         this.manager = manager;
-        sessionFile = folder.resolve("SESSIONS.ser").toAbsolutePath();
-        countFile = folder.resolve("SESSIONS.count");
-    }
-
-    /** Tomcat deletes the file. It has already loaded it if the app has turned saving on. */
-    void load() {
-        Tasks.attempt("delete the last count", () -> Files.deleteIfExists(countFile));
-        if (Files.exists(sessionFile)) {
-            manager.setPathname(sessionFile.toString());
-            Tasks.attempt("load all saved sessions", manager::load);
-        }
+        this.slot = slot;
+        this.folder = folder;
         manager.setPathname(null);
     }
 
-    /** There is no count unless these are all of the app's sessions. */
-    void saveAtShutdown(Logins logins, BooleanSupplier areAll) {
-        manager.setPathname(sessionFile.toString());
+    /** Before Tomcat starts: if the app has turned saving on, it would load the file before the beans exist. */
+    static void setAside(Path folder) throws IOException {
+        Files.deleteIfExists(folder.resolve("SESSIONS.count"));
+        if (Files.exists(folder.resolve(FILE))) {
+            Files.move(folder.resolve(FILE), folder.resolve(SET_ASIDE), StandardCopyOption.REPLACE_EXISTING);
+        }
+    }
+
+    /** Returns how many sessions are back completely. It deletes the file, which would undo logouts after a crash. */
+    int load() {
+        Path file = folder.resolve(SET_ASIDE);
+        if (Files.exists(file)) {
+            Tasks.attempt("load all saved sessions", () -> {
+                try (InputStream content = new BufferedInputStream(Files.newInputStream(file))) {
+                    Files.delete(file);
+                    slot.singletons.update();
+                    readAll(new SessionInput(content, slot, manager.getContext().getLoader().getClassLoader()));
+                }
+            });
+        }
+        return loaded;
+    }
+
+    void saveAtShutdown() {
         manager.addLifecycleListener(event -> {
             if (Lifecycle.BEFORE_STOP_EVENT.equals(event.getType())) {
-                Tasks.attempt("end displaced sessions", () -> endExpired(logins));
-                Tasks.attempt("check the sessions before they are saved", this::dropUnsaveableAttributes);
-                saved = manager.getActiveSessions();
-            } else if (Lifecycle.AFTER_STOP_EVENT.equals(event.getType()) && areAll.getAsBoolean()) {
-                Tasks.attempt("write the count of saved sessions", this::writeCount);
+                Tasks.attempt("save the sessions", this::save);
             }
         });
     }
 
-    /** Only this JVM knows that Spring Security has logged them out. */
-    private void endExpired(Logins logins) {
-        for (Session session : manager.findSessions()) {
-            if (logins.isExpired(session.getIdInternal())) {
-                manager.remove(session);
+    private void readAll(SessionInput stream) throws Obstacle {
+        try {
+            // Tomcat itself, in a JVM of an earlier kit, has written an Integer and no skipped fields.
+            Number count = (Number) stream.readObject();
+            for (long left = count.longValue(); left > 0; left--) {
+                StandardSession session = (StandardSession) manager.createEmptySession();
+                session.readObjectData(stream);
+                activate(session, count instanceof Long ? stream.readSkipped() : List.of());
             }
+        } catch (IOException | ClassNotFoundException | RuntimeException | LinkageError | StackOverflowError failure) {
+            throw stream.obstacleBehind(failure);
         }
     }
 
-    /** If Tomcat fails in the middle of one attribute, its whole file may be unreadable. */
-    private void dropUnsaveableAttributes() {
-        Trial trial = new Trial();
-        Set<String> dropped = new TreeSet<>();
+    private void activate(StandardSession session, List<SessionOutput.Skipped> skipped) {
+        manager.add(session);
+        session.activate();
+        try {
+            SessionInput.requireRestored(skipped);
+            loaded++;
+        } catch (Obstacle incomplete) {
+            Tasks.sayOnce("a saved session is damaged, because " + incomplete.getMessage());
+        }
+    }
+
+    private void save() throws IOException {
+        List<StandardSession> sessions = new ArrayList<>();
         for (Session each : manager.findSessions()) {
-            StandardSession session = (StandardSession) each;
-            if (unsaveable(session, trial).isEmpty()) {
-                continue;
+            // Only this JVM knows that Spring Security has logged it out.
+            if (!slot.logins.isExpired(each.getIdInternal())) {
+                sessions.add((StandardSession) each);
             }
-            // Attributes may let go of such fields when they hear that they will be saved.
-            session.passivate();
-            List<String> names = unsaveable(session, trial);
-            names.forEach(name -> session.removeAttribute(name, false));
-            dropped.addAll(names);
-            damaged += names.isEmpty() ? 0 : 1;
+            // Tomcat would tell the app that it has ended.
+            manager.remove(each);
         }
-        if (damaged > 0) {
-            Tasks.say("attributes that cannot be serialized are dropped from " + damaged + " of the sessions: "
-                    + dropped.stream().limit(NAMES_IN_LOG).collect(Collectors.joining(", ")));
+        sessions.forEach(StandardSession::passivate);
+        Map<StandardSession, Obstacle> damaged = dropIncompleteAttributes(sessions);
+        damaged.values().forEach(obstacle -> Tasks.sayOnce("a session is saved with damage, because " + obstacle.getMessage()));
+        if (!sessions.isEmpty()) {
+            write(sessions);
+        }
+        if (slot.report.hidden().isEmpty()) {
+            Report.replace(folder.resolve("SESSIONS.count"), "saved " + sessions.size() + "\ndamaged " + damaged.size() + "\n");
         }
     }
 
-    private static List<String> unsaveable(StandardSession session, Trial trial) {
-        return Trial.attributesOf(session).entrySet().stream()
-                .filter(attribute -> trial.of(attribute.getValue()) != Trial.Result.SAVEABLE)
-                .map(Map.Entry::getKey)
-                .collect(Collectors.toList());
+    /** The app makes a missing attribute anew, but would fail on half of one. Returns the sessions with any damage. */
+    private Map<StandardSession, Obstacle> dropIncompleteAttributes(List<StandardSession> sessions) {
+        Map<StandardSession, Obstacle> damaged = new HashMap<>();
+        SharedObjects shared = new SharedObjects();
+        for (StandardSession session : sessions) {
+            Tasks.attempt("check a session before it is saved", () -> {
+                Packing packing = new Packing(slot, session, Packing.attributesOf(session), Packing.Limit.NONE);
+                shared.add(session, packing);
+                packing.obstacles.forEach((names, obstacle) -> {
+                    if (obstacle.kind == Obstacle.Kind.INCOMPLETE) {
+                        names.forEach(name -> session.removeAttribute(name, false));
+                    }
+                    // Writing a file needs less heap than this check.
+                    if (obstacle.kind != Obstacle.Kind.NO_ROOM) {
+                        damaged.put(session, obstacle);
+                    }
+                });
+            });
+        }
+        shared.found.forEach(damaged::putIfAbsent);
+        return damaged;
     }
 
-    /** Tomcat writes no file if it has no sessions. */
-    private void writeCount() throws IOException {
-        if (saved == 0 || Files.exists(sessionFile)) {
-            Report.replace(countFile, "saved " + saved + "\ndamaged " + damaged + "\n");
+    private void write(List<StandardSession> sessions) throws IOException {
+        Path next = folder.resolve(FILE + ".new");
+        try (SessionOutput stream = new SessionOutput(new BufferedOutputStream(Files.newOutputStream(next)), slot)) {
+            stream.writeObject((long) sessions.size());
+            for (StandardSession session : sessions) {
+                session.writeObjectData(stream);
+                stream.writeSkipped();
+            }
         }
+        Files.move(next, folder.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
     }
 }

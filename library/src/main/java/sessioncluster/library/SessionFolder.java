@@ -28,9 +28,9 @@ import java.util.Set;
 final class SessionFolder {
 
     // Longer IDs don't fit into a file name.
-    static final int LONGEST_ID = 160;
-
+    private static final int LONGEST_ID = 160;
     private static final String ENDED = ".ended";
+    private static final String OUTDATED = ".outdated";
     private static final Duration MARKS_STAY = Duration.ofMinutes(10);
     // The disk may be the database's too.
     private static final long RESERVE_BYTES = 100L << 20;
@@ -41,6 +41,10 @@ final class SessionFolder {
     SessionFolder(Path folder, String writer) {
         this.folder = folder;
         this.writer = writer;
+    }
+
+    static boolean isPossible(String id) {
+        return id != null && !id.isEmpty() && id.length() <= LONGEST_ID;
     }
 
     /** For the log: the name of a session's file would let a reader log in. */
@@ -94,8 +98,24 @@ final class SessionFolder {
         }
     }
 
-    InputStream open(String id) throws IOException {
-        return new BufferedInputStream(new FileInputStream(file(id, "")));
+    long size(String id) {
+        return file(id, "").length();
+    }
+
+    Snapshot read(String id) throws IOException {
+        try (InputStream file = new BufferedInputStream(new FileInputStream(file(id, "")))) {
+            return Snapshot.read(file);
+        }
+    }
+
+    /** If this JVM crashes now, the other one counts the session as damaged. */
+    void markOutdated(String id) throws IOException {
+        file(id, OUTDATED).createNewFile();
+    }
+
+    /** Returns whether there was a mark. */
+    boolean unmarkOutdated(String id) {
+        return file(id, OUTDATED).delete();
     }
 
     /** A reader gets the old content or the new one, also after a crash of this JVM. */

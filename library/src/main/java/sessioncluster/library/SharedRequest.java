@@ -1,75 +1,74 @@
 package sessioncluster.library;
 
-import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import org.apache.catalina.Session;
-import org.apache.catalina.connector.Request;
 
-/** A request during a handover. It gets the newest session, and its changes are in the file before its response. */
+/** A request during a handover. It has its session's turn until it ends, and its changes are in the file before its response. */
 final class SharedRequest {
 
-    // A response that takes longer is a download or a stream, for which the other JVM doesn't wait.
-    private static final Duration AFTER_FIRST_BYTE = Duration.ofMillis(200);
+    final SharedSessions sessions;
 
-    private final SharedSessions sessions;
-    private final Visitors visitors;
-    private final Request request;
-    private final String requestedId;
-    private Turns.Turn turn;
+    private final OpenRequests.Open open;
+    // After a login, the session has a second ID.
+    private final Set<String> turns = new HashSet<>();
     private BeforeResponse hook;
+    private boolean hasEnded;
 
-    SharedRequest(SharedSessions sessions, Visitors visitors, Request request, String requestedId) {
+    SharedRequest(SharedSessions sessions, OpenRequests.Open open) {
         this.sessions = sessions;
-        this.visitors = visitors;
-        this.request = request;
-        boolean isPossible = requestedId != null && !requestedId.isEmpty() && requestedId.length() <= SessionFolder.LONGEST_ID;
-        this.requestedId = isPossible ? requestedId : null;
+        this.open = open;
     }
 
-    void begin() {
-        if (requestedId != null) {
-            turn = sessions.turns.take(requestedId);
-            endTurnAfter(Turns.LONGEST);
-            Tasks.attempt("load a session", () -> sessions.pullOrEnd(requestedId));
+    /** The other JVM can't have the turn: this one has it already, or the other doesn't know the ID yet. */
+    synchronized void hold(String id) {
+        if (!hasEnded && SessionFolder.isPossible(id) && !turns.contains(id) && sessions.turns.tryToBegin(id)) {
+            turns.add(id);
         }
-        hook = new BeforeResponse(request.getResponse().getCoyoteResponse(), () -> {
-            pushAll();
-            endTurnAfter(AFTER_FIRST_BYTE);
+    }
+
+    synchronized void writeBeforeResponse() {
+        hook = new BeforeResponse(open.request.getResponse().getCoyoteResponse(), () -> {
+            if (!hasEnded()) {
+                holdCurrentSession();
+                write(SharedSessions.Moment.IN_REQUEST);
+            }
         });
     }
 
-    /** Also for a request that began before the handover. */
+    void holdCurrentSession() {
+        sessions.slot.visitors.noteIfTest(open.request);
+        hold(open.requestedId);
+        Session current = open.currentSession();
+        if (current != null) {
+            hold(current.getIdInternal());
+        }
+    }
+
     void end() {
-        if (hook != null) {
-            hook.remove();
+        synchronized (this) {
+            hasEnded = true;
+            if (hook != null) {
+                hook.remove();
+            }
         }
-        pushAll();
-        if (turn != null) {
-            turn.end();
-        }
-    }
-
-    /** After a login, the session has another ID, and the requested one must end. */
-    private void pushAll() {
-        visitors.noteIfTest(request);
-        Session session = request.getSessionInternal(false);
-        if (session != null && !session.getIdInternal().equals(requestedId)) {
-            push(sessions.turns.take(session.getIdInternal()));
-        }
-        if (requestedId != null) {
-            push(turn == null ? sessions.turns.take(requestedId) : turn.another());
+        try {
+            write(SharedSessions.Moment.AFTER_REQUEST);
+        } finally {
+            ids().forEach(sessions.turns::end);
         }
     }
 
-    private void push(Turns.Turn own) {
-        Tasks.attempt("write a session", () -> sessions.push(own.id));
-        own.end();
+    private void write(SharedSessions.Moment moment) {
+        ids().forEach(id -> Tasks.attempt("write a session", () -> sessions.push(id, open, moment)));
     }
 
-    private void endTurnAfter(Duration time) {
-        if (turn != null) {
-            CompletableFuture.delayedExecutor(time.toMillis(), TimeUnit.MILLISECONDS, Runnable::run).execute(turn::end);
-        }
+    private synchronized List<String> ids() {
+        return List.copyOf(turns);
+    }
+
+    private synchronized boolean hasEnded() {
+        return hasEnded;
     }
 }

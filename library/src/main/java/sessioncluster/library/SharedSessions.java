@@ -1,8 +1,8 @@
 package sessioncluster.library;
 
+import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.util.ConcurrentModificationException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -11,165 +11,373 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.catalina.Manager;
+import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardSession;
 
-/** Keeps each of Tomcat's sessions equal to its file, while two JVMs share them. */
+/**
+ * Lets two JVMs serve the same sessions, one at a time, so that nothing is ever merged.
+ *
+ * <p>A JVM has a session's turn while it has an open request for it, and while the session's file lacks something. Whoever
+ * gets the turn loads the file. Whoever doesn't, or can't load it, forwards the request to the other JVM.
+ */
 final class SharedSessions {
 
-    private interface Work {
-        void run() throws IOException;
+    enum Moment { IN_REQUEST, AFTER_REQUEST }
+
+    /** A version of a session's file that this JVM can't use. */
+    static final class Refusal {
+        final long version;
+        final String reason;
+
+        Refusal(long version, String reason) {
+            this.version = version;
+            this.reason = reason;
+        }
     }
 
+    // Most turns end within this time, and then the visitor gets the release that nginx has chosen.
+    private static final Duration BEFORE_FORWARDING = Duration.ofMillis(100);
+    // A session may change sides while its request is on the way.
+    private static final int MOST_HOPS = 3;
+    // For a request, while its session is being written or loaded.
+    private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
+    private static final Duration PAUSE = Duration.ofMillis(1);
     private static final int LOCKS = 1024;
-    private static final int ATTEMPTS = 20;
-    private static final long PAUSE_NANOSECONDS = 100_000;
+    // Small objects need several times their size in the file.
+    private static final int HEAP_PER_BYTE = 8;
 
+    final Slot slot;
     final SessionFolder folder;
     final Turns turns;
+    final OtherJvm other;
     final Map<String, Replica> replicas = new ConcurrentHashMap<>();
-    // The sessions whose file this release can't read.
-    final Set<String> unreadable = ConcurrentHashMap.newKeySet();
-    // Until the rehearsal has passed, the JVM only writes its own sessions.
+    // The sessions whose turn this JVM keeps between requests, with the obstacle; "" if only a write is due.
+    final Map<String, String> pinned = new ConcurrentHashMap<>();
+    final Map<String, Refusal> refused = new ConcurrentHashMap<>();
+    // The sessions that have lost something, because the other JVM has ended with it.
+    final Set<String> damaged = ConcurrentHashMap.newKeySet();
+    // Until the rehearsal has passed, each JVM gets only its own visitors.
     volatile boolean takesOthers;
     volatile boolean isClosed;
 
     private final Manager manager;
-    private final Slot slot;
     private final Lock[] locks = Stream.generate(ReentrantLock::new).limit(LOCKS).toArray(Lock[]::new);
 
-    SharedSessions(Manager manager, Slot slot, SessionFolder folder, Turns turns) {
+    SharedSessions(Manager manager, Slot slot, SessionFolder folder, Turns turns, OtherJvm other) {
         this.manager = manager;
         this.slot = slot;
         this.folder = folder;
         this.turns = turns;
+        this.other = other;
     }
 
-    /** Brings a session up to date. If this release can't read it, the other one may still serve it. */
+    /** Returns when the request's session is this JVM's and up to date; with null if the other one has answered. */
+    OpenRequests.Open admit(Request request, int hops) throws IOException {
+        String id = request.getRequestedSessionId();
+        boolean hasTurn = false;
+        boolean mayForward = hops < MOST_HOPS && request.getHeader("Upgrade") == null;
+        long forwardAt = System.nanoTime() + BEFORE_FORWARDING.toNanos();
+        while (SessionFolder.isPossible(id) && !isClosed && !(hasTurn = tryToTake(id, hops >= MOST_HOPS))) {
+            if (refused.containsKey(id) || System.nanoTime() - forwardAt > 0) {
+                if (mayForward && takesOthers && other.answers(request, hops)) {
+                    return null;
+                }
+                LockSupport.parkNanos(BEFORE_FORWARDING.toNanos());
+            }
+            LockSupport.parkNanos(PAUSE.toNanos());
+        }
+        try {
+            OpenRequests.Open open = slot.requests.begin(request);
+            open.in(this).hold(id);
+            open.in(this).writeBeforeResponse();
+            return open;
+        } finally {
+            if (hasTurn) {
+                turns.end(id);
+            }
+        }
+    }
+
+    /** Follows a session's file, if this JVM can load all of it. */
     void pull(String id) throws IOException {
-        exclusively(id, () -> refresh(id));
+        exclusively(id, () -> refresh(id, false));
     }
 
-    /** The same for a request, which must not get an outdated session. */
-    void pullOrEnd(String id) throws IOException {
+    /** Loads as much of a session as possible, because no other JVM has it any more. */
+    void salvage(String id) throws IOException {
         exclusively(id, () -> {
-            refresh(id);
-            if (unreadable.contains(id)) {
+            refresh(id, true);
+            noteIfOutdated(id);
+            if (refused.containsKey(id)) {
+                // What this JVM has of it is outdated.
                 drop(id);
                 folder.end(id);
+                damaged.add(id);
             }
         });
     }
 
-    /** Writes a session's changes, or its end. The caller has the session's turn. */
-    void push(String id) throws IOException {
+    /** Writes a session's changes, or its end, for a request that has its turn. */
+    void push(String id, OpenRequests.Open own, Moment moment) throws IOException {
         exclusively(id, () -> {
-            refresh(id);
-            StandardSession session = (StandardSession) manager.findSession(id);
-            if (session != null && !unreadable.contains(id) && !slot.visitors.isTest(session)) {
-                save(id, replicas.computeIfAbsent(id, any -> new Replica(session)));
+            Replica replica = toWrite(id);
+            if (replica == null) {
+                return;
+            }
+            StandardSession session = replica.session;
+            Map<String, Object> values = Packing.attributesOf(session);
+            // A listener must not be passivated while the app is using it.
+            boolean hasListener = Packing.hasListener(values.values());
+            try {
+                boolean isWritten = (moment == Moment.AFTER_REQUEST || !hasListener) && slot.requests.runIfAlone(own, session, deadline(),
+                        () -> write(id, replica, Packing.ofIdle(slot, session, Packing.Limit.NONE)));
+                if (!isWritten && hasListener) {
+                    throw new Packing.PostponedException();
+                } else if (!isWritten) {
+                    write(id, replica, new Packing(slot, session, values, Packing.Limit.NO_LOCKS));
+                }
+            } catch (Packing.PostponedException later) {
+                if (moment == Moment.AFTER_REQUEST) {
+                    postpone(id);
+                }
             }
         });
+    }
+
+    /** The same outside requests. It leaves a session alone that the other JVM has changed, or is using. */
+    void pushIfIdle(String id, Consumer<Packing> observer) throws IOException {
+        if (!turns.tryToBegin(id)) {
+            return;
+        }
+        try {
+            exclusively(id, () -> {
+                Replica replica = toWrite(id);
+                if (replica != null && (!replica.hasFile() || replica.hasVersion(folder.version(id).orElse(0)))) {
+                    writeIfIdle(id, replica, observer);
+                }
+            });
+        } finally {
+            turns.end(id);
+        }
     }
 
     boolean hasEndedHere(String id) throws IOException {
         return manager.findSession(id) == null || slot.logins.isExpired(id);
     }
 
-    Snapshot read(String id) throws IOException {
-        try (InputStream file = folder.open(id)) {
-            return Snapshot.read(file, manager.getContext().getLoader().getClassLoader());
-        }
-    }
-
-    /** Forgets a session without telling the app's listeners: it lives on, or has ended, in the other JVM. */
+    /** Forgets a session without ending it: it lives on, or has ended, in the other JVM. */
     void drop(String id) {
+        refused.remove(id);
+        unpin(id);
         Optional.ofNullable(replicas.remove(id)).ifPresent(replica -> {
             manager.remove(replica.session);
+            replica.session.passivate();
+            slot.visitors.forget(replica.session);
             slot.logins.forget(id);
         });
     }
 
-    private void refresh(String id) throws IOException {
-        Replica replica = replicas.get(id);
-        if (replica != null && hasEndedHere(id)) {
-            folder.end(id);
-            replicas.remove(id);
-            return;
+    private boolean tryToTake(String id, boolean isLastResort) {
+        if (!turns.tryToBegin(id)) {
+            return false;
         }
-        boolean isOnlyHere = replica == null ? manager.findSession(id) != null : !replica.hasFile();
-        if (isOnlyHere || (replica == null && !takesOthers)) {
-            return;
+        Tasks.attempt("load a session", () -> exclusively(id, () -> {
+            refresh(id, false);
+            noteIfOutdated(id);
+        }));
+        if (!refused.containsKey(id)) {
+            return true;
+        } else if (!isLastResort && other.isRunning()) {
+            turns.end(id);
+            return false;
         }
-        OptionalLong version = folder.version(id);
-        if (version.isEmpty()) {
-            drop(id);
-        } else if (replica == null || !replica.hasVersion(version.getAsLong())) {
-            load(id, replica);
-        } else {
-            replica.noteAccess(folder.accessed(id));
+        Tasks.attempt("load a session", () -> salvage(id));
+        return true;
+    }
+
+    private void noteIfOutdated(String id) {
+        if (!pinned.containsKey(id) && folder.unmarkOutdated(id)) {
+            damaged.add(id);
         }
     }
 
-    private void load(String id, Replica known) throws IOException {
-        Snapshot stored;
+    /** Returns null if there is nothing to write, except the session's end. */
+    private Replica toWrite(String id) throws IOException {
+        if (endIfEndedHere(id)) {
+            return null;
+        }
+        StandardSession session = (StandardSession) manager.findSession(id);
+        if (session == null || slot.visitors.staysBehind(session) || slot.logins.isExpired(id)) {
+            return null;
+        }
+        return replicas.computeIfAbsent(id, any -> new Replica(slot, session, false));
+    }
+
+    private boolean endIfEndedHere(String id) throws IOException {
+        if (!replicas.containsKey(id) || !hasEndedHere(id)) {
+            return false;
+        }
+        folder.end(id);
+        replicas.remove(id);
+        refused.remove(id);
+        unpin(id);
+        return true;
+    }
+
+    private void writeIfIdle(String id, Replica replica, Consumer<Packing> observer) throws IOException {
         try {
-            stored = read(id);
-            unreadable.remove(id);
-        } catch (Snapshot.UnreadableException failure) {
-            Tasks.sayOnce(failure.getMessage());
-            unreadable.add(id);
-            return;
+            boolean isWritten = slot.requests.runIfIdle(replica.session, deadline(), () -> {
+                Packing packing = Packing.ofIdle(slot, replica.session, Packing.Limit.NONE);
+                observer.accept(packing);
+                write(id, replica, packing);
+            });
+            if (isWritten) {
+                return;
+            }
+        } catch (Packing.PostponedException changing) {
+            // A thread of the app is using it.
         }
-        stored.problem.ifPresent(Tasks::sayOnce);
-        Replica replica = known == null ? new Replica(emptySession(id, stored.created)) : known;
-        replica.noteAccess(folder.accessed(id));
-        replica.load(stored);
-        replicas.put(id, replica);
-        slot.logins.register(replica.session);
+        if (!replica.hasFile()) {
+            pin(id, pinned.getOrDefault(id, ""));
+        }
     }
 
-    private StandardSession emptySession(String id, long created) {
-        StandardSession session = (StandardSession) manager.createEmptySession();
-        session.setValid(true);
-        session.setCreationTime(created);
-        session.setId(id, false);
-        return session;
-    }
-
-    private void save(String id, Replica replica) throws IOException {
+    private void write(String id, Replica replica, Packing packing) throws IOException {
+        String obstacle = packing.obstacle().or(() -> replica.sharedObject).map(Obstacle::getMessage).orElse("");
         long accessed = replica.session.getThisAccessedTimeInternal();
         try {
-            if (!replica.saveChanges(content -> folder.write(id, content, accessed))) {
+            if (!replica.saveChanges(packing, obstacle, content -> folder.write(id, content, accessed))) {
                 folder.touch(id, accessed);
-                return;
             }
         } catch (IOException failure) {
             // An outdated file could undo a logout. The session's next request tries again.
-            replicas.remove(id);
+            pin(id, Obstacle.fullDisk().getMessage());
+            replica.forgetFile();
             folder.delete(id);
             throw failure;
+        }
+        if (pinned.containsKey(id)) {
+            folder.unmarkOutdated(id);
+        }
+        if (obstacle.isEmpty()) {
+            unpin(id);
+        } else {
+            pin(id, obstacle);
         }
         // A login may have displaced the user's other sessions.
         for (String displaced : slot.logins.expiredOfSameUser(id)) {
             folder.end(displaced);
             replicas.remove(displaced);
+            unpin(displaced);
         }
     }
 
+    private void postpone(String id) throws IOException {
+        pin(id, pinned.getOrDefault(id, ""));
+        folder.markOutdated(id);
+    }
+
+    /** The caller has the turn. */
+    private void pin(String id, String obstacle) {
+        if (pinned.put(id, obstacle) == null && !turns.tryToBegin(id)) {
+            pinned.remove(id);
+        }
+    }
+
+    private void unpin(String id) {
+        if (pinned.remove(id) != null) {
+            turns.end(id);
+        }
+    }
+
+    private void refresh(String id, boolean salvages) throws IOException {
+        if (endIfEndedHere(id)) {
+            return;
+        }
+        Replica replica = replicas.get(id);
+        if (replica == null ? manager.findSession(id) != null : !replica.hasFile()) {
+            return;
+        }
+        OptionalLong version = folder.version(id);
+        Refusal refusal = refused.get(id);
+        if (version.isEmpty()) {
+            drop(id);
+        } else if (replica != null && replica.hasVersion(version.getAsLong())) {
+            replica.noteAccess(folder.accessed(id));
+        } else if (salvages || refusal == null || refusal.version != version.getAsLong()) {
+            try {
+                load(id, replica, salvages, version.getAsLong());
+            } catch (Obstacle obstacle) {
+                refused.put(id, new Refusal(version.getAsLong(), obstacle.getMessage()));
+            } catch (FileNotFoundException ended) {
+                if (folder.version(id).isPresent()) {
+                    throw ended;
+                }
+                // Its visitor has just logged out.
+                drop(id);
+            }
+        }
+    }
+
+    private void load(String id, Replica known, boolean salvages, long version) throws IOException {
+        if (known == null && !salvages) {
+            slot.heap.requireBesidesReserve(folder.size(id) * HEAP_PER_BYTE);
+        } else {
+            slot.heap.require(folder.size(id) * HEAP_PER_BYTE);
+        }
+        Snapshot stored = folder.read(id);
+        if (!stored.obstacle.isEmpty() && !salvages) {
+            refused.put(id, new Refusal(version, stored.obstacle));
+            return;
+        }
+        Replica replica = known == null ? new Replica(slot, emptySession(id, stored), true) : known;
+        replica.noteAccess(folder.accessed(id));
+        try {
+            if (!replica.load(stored, salvages)) {
+                damaged.add(id);
+            }
+            replicas.put(id, replica);
+        } finally {
+            if (!replicas.containsKey(id)) {
+                manager.remove(replica.session);
+            }
+        }
+        refused.remove(id);
+        if (stored.isTest) {
+            slot.visitors.addTest(replica.session);
+        }
+        slot.logins.register(replica.session);
+    }
+
+    private StandardSession emptySession(String id, Snapshot stored) {
+        StandardSession session = (StandardSession) manager.createEmptySession();
+        session.setValid(true);
+        session.setCreationTime(stored.created);
+        session.setId(id, false);
+        return session;
+    }
+
+    private static long deadline() {
+        return System.nanoTime() + LONGEST_WAIT.toNanos();
+    }
+
     /** The wait is limited, because this thread may hold a monitor of the app that a serialization needs. */
-    private void exclusively(String id, Work work) throws IOException {
+    private void exclusively(String id, OpenRequests.Work<IOException> work) throws IOException {
         Lock lock = locks[Math.floorMod(id.hashCode(), LOCKS)];
-        long deadline = System.nanoTime() + Turns.LONGEST.toNanos();
+        long deadline = deadline();
         while (!lock.tryLock()) {
             if (System.nanoTime() - deadline > 0) {
                 throw new IOException("another thread is still serializing the session");
             }
-            LockSupport.parkNanos(PAUSE_NANOSECONDS);
+            LockSupport.parkNanos(PAUSE.toNanos() / 10);
         }
         try {
-            untilUndisturbed(work);
+            if (!isClosed) {
+                work.run();
+            }
         } catch (IOException failure) {
             // The handover may just have ended.
             if (folder.exists()) {
@@ -177,20 +385,6 @@ final class SharedSessions {
             }
         } finally {
             lock.unlock();
-        }
-    }
-
-    private void untilUndisturbed(Work work) throws IOException {
-        for (int attempt = 1; !isClosed; attempt++) {
-            try {
-                work.run();
-                return;
-            } catch (ConcurrentModificationException changing) {
-                if (attempt == ATTEMPTS) {
-                    throw changing;
-                }
-                LockSupport.parkNanos(attempt * PAUSE_NANOSECONDS);
-            }
         }
     }
 }

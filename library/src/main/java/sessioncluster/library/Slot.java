@@ -12,6 +12,9 @@ final class Slot {
     final Description description;
     final Visitors visitors = new Visitors();
     final OpenRequests requests = new OpenRequests();
+    final AppCode code = new AppCode();
+    final Singletons singletons = new Singletons(code);
+    final Heap heap;
     final Logins logins = new Logins();
     final Examination examination = new Examination();
     // State outside the sessions, which would stay behind in a handover.
@@ -20,8 +23,9 @@ final class Slot {
     private final Map<String, String> variables;
     private final AtomicBoolean hasWebServer = new AtomicBoolean();
 
-    Slot(Map<String, String> variables) {
+    Slot(Map<String, String> variables, Heap heap) {
         this.variables = variables;
+        this.heap = heap;
         report = new Report(variable("SLOT_REPORT").map(Path::of));
         description = new Description(runtimeFolder().map(folder -> folder.resolve("app")));
         runtimeFolder().ifPresent(folder -> examination.start(Path.of(folder + ".suspect"), folder.resolve("threads")));

@@ -4,83 +4,68 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InvalidClassException;
-import java.io.ObjectInputStream;
-import java.io.ObjectOutputStream;
 import java.io.OutputStream;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Optional;
-import org.apache.catalina.util.CustomObjectInputStream;
+import java.util.ArrayList;
+import java.util.List;
 
-/** The content of a session's file. The attributes are in one stream, so objects that they share stay shared. */
+/** The content of a session's file. */
 final class Snapshot {
 
-    /** Names a class, and nothing that a visitor has stored. */
-    static final class UnreadableException extends IOException {
-        private static final long serialVersionUID = 1;
-
-        UnreadableException(String type) {
-            super(cannotLoad(type));
-        }
-    }
+    // Follows the version. A JVM that restarts may find the files of an earlier kit's handover.
+    private static final int FORMAT = 0x5343_0002;
 
     final long version;
     final long created;
-    // The version in which each attribute last changed.
-    final Map<String, Long> stamps = new HashMap<>();
-    // Lacks the attributes that the writer couldn't serialize, and those whose class the reader doesn't have.
-    final Map<String, Object> values = new HashMap<>();
-    Optional<String> problem = Optional.empty();
+    final int timeout;
+    final boolean isTest;
+    // Why only the JVM that has written it should serve it; empty if both can.
+    final String obstacle;
+    final List<Part> parts = new ArrayList<>();
 
-    Snapshot(long version, long created) {
+    Snapshot(long version, long created, int timeout, boolean isTest, String obstacle) {
         this.version = version;
         this.created = created;
+        this.timeout = timeout;
+        this.isTest = isTest;
+        this.obstacle = obstacle;
     }
 
-    static Snapshot read(InputStream file, ClassLoader classes) throws IOException {
-        DataInputStream head = new DataInputStream(file);
-        Snapshot snapshot = new Snapshot(head.readLong(), head.readLong());
-        ObjectInputStream stream = new CustomObjectInputStream(file, classes);
-        for (int left = stream.readInt(); left > 0; left--) {
-            snapshot.readAttribute(stream);
+    static Snapshot read(InputStream file) throws IOException {
+        DataInputStream data = new DataInputStream(file);
+        long version = data.readLong();
+        if (data.readInt() != FORMAT) {
+            throw new IOException("an earlier version of the kit has written the session");
+        }
+        Snapshot snapshot = new Snapshot(version, data.readLong(), data.readInt(), data.readBoolean(), data.readUTF());
+        for (int parts = data.readInt(); parts > 0; parts--) {
+            List<String> names = new ArrayList<>();
+            for (int left = data.readInt(); left > 0; left--) {
+                names.add(data.readUTF());
+            }
+            byte[] bytes = new byte[data.readInt()];
+            data.readFully(bytes);
+            snapshot.parts.add(new Part(names, bytes, data.readLong()));
         }
         return snapshot;
     }
 
     void write(OutputStream file) throws IOException {
-        DataOutputStream head = new DataOutputStream(file);
-        head.writeLong(version);
-        head.writeLong(created);
-        try (ObjectOutputStream stream = new ObjectOutputStream(file)) {
-            stream.writeInt(stamps.size());
-            for (Map.Entry<String, Long> stamp : stamps.entrySet()) {
-                Object value = values.get(stamp.getKey());
-                stream.writeUTF(stamp.getKey());
-                stream.writeLong(stamp.getValue());
-                stream.writeUTF(value == null ? "" : value.getClass().getName());
-                stream.writeObject(value);
+        DataOutputStream data = new DataOutputStream(file);
+        data.writeLong(version);
+        data.writeInt(FORMAT);
+        data.writeLong(created);
+        data.writeInt(timeout);
+        data.writeBoolean(isTest);
+        data.writeUTF(obstacle);
+        data.writeInt(parts.size());
+        for (Part part : parts) {
+            data.writeInt(part.names.size());
+            for (String name : part.names) {
+                data.writeUTF(name);
             }
+            data.writeInt(part.bytes.length);
+            data.write(part.bytes);
+            data.writeLong(part.stamp);
         }
-    }
-
-    private void readAttribute(ObjectInputStream stream) throws IOException {
-        String name = stream.readUTF();
-        stamps.put(name, stream.readLong());
-        String type = stream.readUTF();
-        try {
-            Optional.ofNullable(stream.readObject()).ifPresent(value -> values.put(name, value));
-        } catch (ClassNotFoundException missing) {
-            // The only failure after which the stream can go on.
-            problem = Optional.of(cannotLoad(missing.getMessage()));
-        } catch (InvalidClassException changed) {
-            throw new UnreadableException(changed.classname == null ? type : changed.classname);
-        } catch (IOException | RuntimeException | LinkageError | StackOverflowError failure) {
-            throw new UnreadableException(type);
-        }
-    }
-
-    private static String cannotLoad(String type) {
-        return "the release cannot load the class " + type;
     }
 }

@@ -127,7 +127,8 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             areClientsInSession = true;
             slot.reasonToStay = Optional.empty();
         } else if (hasClientsInMemory.test(bean) && !areClientsInSession) {
-            slot.reasonToStay = Optional.of("the app keeps OAuth2 tokens in memory, outside the sessions");
+            slot.reasonToStay = Optional.of("the app keeps OAuth2 tokens in memory, outside the sessions. "
+                    + "Keep them in the session or a database");
         }
     }
 }

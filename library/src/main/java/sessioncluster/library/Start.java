@@ -7,11 +7,13 @@ import org.springframework.context.ConfigurableApplicationContext;
 public final class Start implements ApplicationContextInitializer<ConfigurableApplicationContext> {
 
     // One for the JVM, because an app can have several contexts.
-    private static final Slot SLOT = new Slot(System.getenv());
+    private static final Slot SLOT = new Slot(System.getenv(), new Heap(Heap::free));
 
     @Override
     public void initialize(ConfigurableApplicationContext context) {
         SLOT.attempt("watch this version of Spring", () -> {
+            SLOT.code.addCaller();
+            SLOT.singletons.add(context);
             SpringHooks hooks = new SpringHooks(SLOT, context);
             context.getBeanFactory().addBeanPostProcessor(hooks);
             context.addApplicationListener(hooks);

@@ -2,16 +2,18 @@ package sessioncluster.library;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.catalina.Container;
 import org.apache.catalina.Context;
 import org.apache.catalina.Lifecycle;
 import org.apache.catalina.LifecycleEvent;
 import org.apache.catalina.LifecycleListener;
+import org.apache.catalina.LifecycleState;
 import org.apache.catalina.Manager;
 import org.apache.catalina.connector.Connector;
 import org.apache.catalina.session.StandardManager;
 
-/** Sets up Tomcat while its context starts, which is before Spring Boot opens the port. */
+/** Sets up Tomcat while it starts, before Spring Boot opens the port. */
 final class TomcatHooks implements LifecycleListener {
 
     private static final String ACCEPT_COUNT = "acceptCount";
@@ -38,6 +40,9 @@ final class TomcatHooks implements LifecycleListener {
 
     void beginShutdown() {
         Tasks.attempt(EventStreams.TASK, streams::beginShutdown);
+        if (slot.sessionFolder().isPresent()) {
+            Tasks.attempt("note the singletons", slot.singletons::update);
+        }
     }
 
     @Override
@@ -46,9 +51,23 @@ final class TomcatHooks implements LifecycleListener {
         if (Lifecycle.BEFORE_START_EVENT.equals(event.getType())) {
             Tasks.attempt("raise Tomcat's accept-count", () -> raiseAcceptCount(context));
             slot.attempt("watch requests", () -> watchRequests(context));
-        } else if (Lifecycle.AFTER_START_EVENT.equals(event.getType())) {
-            slot.attempt("count Tomcat's sessions", () -> manageSessions(context.getManager()));
-            slot.requireLoaded(loaded);
+            slot.sessionFolder().ifPresent(folder -> Tasks.attempt("find saved sessions", () -> SavedSessions.setAside(folder)));
+            slot.attempt("wait for the start", () -> beforePortOpens(context, () -> {
+                slot.attempt("count Tomcat's sessions", () -> manageSessions(context.getManager()));
+                slot.requireLoaded(loaded);
+            }));
+        }
+    }
+
+    /** Only then has Spring made the beans that sessions refer to. */
+    private static void beforePortOpens(Context context, Runnable task) {
+        AtomicBoolean isDone = new AtomicBoolean();
+        for (Connector connector : Container.getService(context).findConnectors()) {
+            connector.addLifecycleListener(event -> {
+                if (Lifecycle.BEFORE_START_EVENT.equals(event.getType()) && !isDone.getAndSet(true)) {
+                    task.run();
+                }
+            });
         }
     }
 
@@ -63,15 +82,14 @@ final class TomcatHooks implements LifecycleListener {
 
     private void watchRequests(Context context) {
         OtherCookies cookies = new OtherCookies(context);
-        // The host's pipeline also includes error pages and the app's request listeners.
-        context.getParent().getPipeline().addValve(new AroundRequest(slot, this::shared, (request, response) -> {
+        new AroundRequest(slot, this::shared, (request, response) -> {
             slot.visitors.noteIfTest(request);
             if (request.isAsync()) {
                 streams.add(request, response);
             } else {
                 cookies.inspect(response);
             }
-        }));
+        }).putFirstIn(Container.getService(context).getContainer());
         slot.report.hideWhile(cookies::reason);
         Tasks.everySecond(EventStreams.TASK, streams::inspect);
     }
@@ -91,31 +109,32 @@ final class TomcatHooks implements LifecycleListener {
                 slot.visitors.dropTests(manager);
             }
         });
+        if (saves) {
+            slot.requests.trackSessionsOf(manager);
+        }
         // Before the saving, so that at shutdown it takes shared sessions away first.
         if (saves && slot.orderFile().isPresent()) {
-            handover = new Handover(manager, slot);
+            handover = new Handover(manager, slot, streams);
             handover.start();
         }
-        slot.sessionFolder().map(folder -> new SavedSessions(manager, folder)).ifPresent(saved -> {
-            saved.load();
+        slot.sessionFolder().map(folder -> new SavedSessions(manager, slot, folder)).ifPresent(saved -> {
+            loaded = saved.load();
             if (saves) {
-                saved.saveAtShutdown(slot.logins, () -> slot.report.hidden().isEmpty());
+                saved.saveAtShutdown();
             }
         });
         slot.logins.registerAllOf(manager);
-        // A session may have timed out during the restart.
-        loaded = manager.getActiveSessions() + manager.getExpiredSessions();
         if (saves && slot.runtimeFolder().isPresent()) {
             new Inspector(manager, slot, slot.runtimeFolder().get()).start();
         }
         slot.report.show(() -> reportLines(manager, saves));
     }
 
-    /** Only Tomcat's counters. There are none once it stops, because it then ends the sessions that it has saved. */
+    /** Only Tomcat's counters. There are none once it stops, because the saved sessions leave it. */
     private Optional<String> reportLines(StandardManager manager, boolean saves) {
         String lines = "loaded " + loaded + "\nlive " + manager.getActiveSessions() + "\nexpired " + manager.getExpiredSessions()
                 + "\n" + (saves ? "saves 1\n" : "") + testLine() + handoverLines(manager);
-        return manager.getState().isAvailable() ? Optional.of(lines) : Optional.empty();
+        return manager.getState() == LifecycleState.STARTED ? Optional.of(lines) : Optional.empty();
     }
 
     private String testLine() {
@@ -126,7 +145,7 @@ final class TomcatHooks implements LifecycleListener {
         if (handover == null) {
             return "";
         }
-        String ability = slot.reasonToStay.map(reason -> "stays " + reason).orElse("handover 1");
+        String ability = slot.reasonToStay.map(reason -> "stays " + reason).orElse("handover 2");
         return "visitors " + slot.visitors.count(manager) + "\n" + ability + "\n";
     }
 

@@ -14,7 +14,9 @@ import org.apache.catalina.Context;
 import org.apache.catalina.LifecycleException;
 import org.apache.catalina.Wrapper;
 import org.apache.catalina.startup.Tomcat;
+import org.apache.catalina.valves.RemoteIpValve;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 
@@ -29,6 +31,8 @@ final class App implements AutoCloseable {
     final Context context;
     final Map<String, String> variables = new HashMap<>();
     final Map<String, Object> properties = new HashMap<>();
+    final GenericApplicationContext beans = new GenericApplicationContext();
+    volatile long freeHeap = Long.MAX_VALUE;
 
     private final Path folder;
 
@@ -37,6 +41,9 @@ final class App implements AutoCloseable {
         tomcat.setBaseDir(folder.resolve("tomcat").toString());
         tomcat.setPort(0);
         tomcat.getConnector().setProperty("address", "127.0.0.1");
+        tomcat.getConnector().setThrowOnFailure(true);
+        tomcat.getEngine().getPipeline().addValve(new RemoteIpValve());
+        beans.refresh();
         context = tomcat.addContext("", null);
         variables.put("SLOT_ID", "blue1");
         variables.put("SLOT_REPORT", folder.resolve("report").toString());
@@ -61,9 +68,17 @@ final class App implements AutoCloseable {
         StandardEnvironment environment = new StandardEnvironment();
         environment.getPropertySources().addFirst(new MapPropertySource("operator", properties));
         ConfigurationPropertySources.attach(environment);
-        context.addLifecycleListener(new TomcatHooks(new Slot(variables), new AppProperties(environment)));
+        Slot slot = new Slot(variables, new Heap(() -> freeHeap));
+        slot.code.add(App.class);
+        slot.singletons.add(beans);
+        context.addLifecycleListener(new TomcatHooks(slot, new AppProperties(environment)));
         tomcat.start();
         return this;
+    }
+
+    <T> T bean(String name, T bean) {
+        beans.getBeanFactory().registerSingleton(name, bean);
+        return bean;
     }
 
     String url() {

@@ -78,7 +78,7 @@ class EventStreamsTest {
             request.startAsync().setTimeout(0);
             response.setContentType(type);
         });
-        app.context.getPipeline().addValve(new AroundRequest(new Slot(Map.of()), () -> null, (request, response) -> {
+        app.context.getPipeline().addValve(new AroundRequest(new Slot(Map.of(), new Heap(Heap::free)), () -> null, (request, response) -> {
             streams.add(request, response);
             seen.complete(request.getAsyncContext());
         }));

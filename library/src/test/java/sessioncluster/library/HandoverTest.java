@@ -1,20 +1,31 @@
 package sessioncluster.library;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.ObjectInputStream;
 import java.io.Serializable;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.servlet.AsyncContext;
 import javax.servlet.http.HttpServletRequest;
 import javax.servlet.http.HttpServletResponse;
 import javax.servlet.http.HttpSession;
@@ -24,6 +35,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class HandoverTest {
 
@@ -77,7 +90,7 @@ class HandoverTest {
 
     /** The path is a list of actions. */
     private void serve(HttpServletRequest request, HttpServletResponse response) throws IOException {
-        HttpSession session = request.getSession(request.getRequestURI().equals("/begin"));
+        HttpSession session = request.getSession(request.getRequestURI().startsWith("/begin"));
         for (String action : session == null ? new String[0] : request.getRequestURI().split("/")) {
             if (action.equals("count")) {
                 response.getWriter().print(((AtomicInteger) session.getAttribute("value")).incrementAndGet());
@@ -85,15 +98,40 @@ class HandoverTest {
                 response.getWriter().print(request.changeSessionId());
             } else if (action.equals("logout")) {
                 session.invalidate();
-            } else if (action.equals("note")) {
-                session.setAttribute("note", "late");
             } else if (action.equals("flush")) {
                 response.flushBuffer();
             } else if (action.equals("wait")) {
                 entered.complete(null);
                 released.join();
+            } else if (action.equals("later")) {
+                AsyncContext async = request.startAsync();
+                entered.complete(null);
+                released.thenRun(() -> async.dispatch("/count"));
+            } else if (action.equals("events")) {
+                request.startAsync().setTimeout(0);
+                response.setContentType(EventStreams.EVENTS);
+                response.flushBuffer();
+                entered.complete(null);
+            } else if (action.equals("where")) {
+                response.getWriter().print(request.getLocalPort() == old.tomcat.getConnector().getLocalPort() ? "old" : "next");
+            } else if (action.equals("unserializable")) {
+                session.setAttribute("thread", new Thread());
+            } else if (action.equals("echo")) {
+                echo(request, response);
             }
         }
+    }
+
+    private static void echo(HttpServletRequest request, HttpServletResponse response) throws IOException {
+        response.setStatus(201);
+        response.setContentType("text/plain;charset=UTF-8");
+        response.addHeader("Set-Cookie", "a=1");
+        response.addHeader("Set-Cookie", "b=2");
+        List<String> names = Collections.list(request.getHeaderNames());
+        names.remove("connection");
+        Collections.sort(names);
+        response.getWriter().print(List.of(request.getMethod(), request.getRequestURI(), request.getQueryString(),
+                request.getRemoteAddr(), names, new String(request.getInputStream().readAllBytes(), UTF_8)));
     }
 
     private CompletableFuture<String> openRequest(App app, String path) throws Exception {
@@ -136,14 +174,84 @@ class HandoverTest {
     }
 
     @Test
-    void aChangeIsSharedBeforeItsResponseAndNobodyWaitsForAStream() throws Exception {
+    void aChangeIsInTheFileBeforeItsResponse() throws Exception {
         slots.share();
-        CompletableFuture<String> stream = openRequest(old, "count/flush/wait/note");
-        assertEquals("2", slots.get(next, "count", id));
+        Path file = folder.resolve("shared").resolve(Base64.getUrlEncoder().withoutPadding().encodeToString(id.getBytes(UTF_8)));
+        byte[] before = Files.readAllBytes(file);
+        openRequest(old, "count/flush/wait");
+        assertFalse(Arrays.equals(before, Files.readAllBytes(file)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"wait/count,true", "wait/count,false", "flush/wait/count,false", "later,true", "later,false"})
+    void anOpenRequestKeepsItsSessionAndBlocksNobody(String path, boolean isFromBefore) throws Exception {
+        CompletableFuture<String> open = isFromBefore ? openRequest(old, path) : null;
+        assertEquals("", slots.share());
+        open = isFromBefore ? open : openRequest(old, path);
+        assertEquals("1old", slots.get(next, "count/where", id));
+        assertTrue(slots.order("leave").startsWith("staying 1\n"));
         released.complete(null);
-        assertEquals("1", stream.join());
-        assertEquals("3", slots.get(next, "count", id));
-        assertEquals("late", next.session(id).getAttribute("note"));
+        assertEquals("2", open.join());
+        App.await(() -> slots.order("leave").equals("staying 0\nstaying 0\n"));
+        assertEquals("3next", slots.get(next, "count/where", id));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"POST,10,true", "PUT,100000,true", "PATCH,100000,false", "DELETE,0,true"})
+    void aForwardedRequestAndItsResponseAreUnchanged(String method, int length, boolean hasLength) throws Exception {
+        slots.share();
+        openRequest(old, "wait");
+        byte[] body = "\u00e4".repeat(length).getBytes(UTF_8);
+        List<List<Object>> seen = new ArrayList<>();
+        for (App app : List.of(old, next)) {
+            HttpResponse<String> response = slots.send(HttpRequest.newBuilder(URI.create(app.url() + "echo/a%20b?c=%26"))
+                    .method(method, hasLength ? BodyPublishers.ofByteArray(body) : BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body)))
+                    .headers("Cookie", "JSESSIONID=" + id, "X-Forwarded-For", "192.0.2.7")).join();
+            seen.add(List.of(response.statusCode(), response.headers().allValues("Set-Cookie"),
+                    response.headers().allValues("Content-Type"), response.body()));
+        }
+        assertEquals(seen.get(0), seen.get(1));
+        assertTrue(seen.get(1).toString().contains("192.0.2.7"));
+    }
+
+    @Test
+    void aVisitorCannotClaimAnotherAddress() throws Exception {
+        slots.share();
+        assertTrue(slots.send(next, "echo?a", id, OtherJvm.HEADER, "guess 1 192.0.2.7").join().contains("127.0.0.1"));
+    }
+
+    @Test
+    void anIdleEventStreamEndsWhenItsJvmShouldLeave() throws Exception {
+        CompletableFuture<String> stream = openRequest(old, "events");
+        slots.share();
+        assertEquals("old", slots.get(next, "where", id));
+        App.await(() -> slots.order("leave").equals("staying 0\nstaying 0\n"));
+        assertEquals(List.of("", "next"), List.of(stream.join(), slots.get(next, "where", id)));
+    }
+
+    @Test
+    void aSessionThatCanNoLongerMoveStaysWhereItIs() throws Exception {
+        slots.share();
+        slots.get(old, "unserializable", id);
+        assertEquals("1old", slots.get(next, "count/where", id));
+        App.await(() -> slots.order("leave").startsWith("staying 1\nstays the class java.lang.Thread in the attribute thread"));
+        slots.stop(old);
+        assertEquals("2next", slots.get(next, "count/where", id));
+        assertEquals("kept 0\nlost 1\n", slots.order("take"));
+    }
+
+    @Test
+    void aSessionWithLocksIsNotSerializedNextToARequest() throws Exception {
+        List<String> wishes = Collections.synchronizedList(new ArrayList<>());
+        old.session(id).setAttribute("wishes", wishes);
+        slots.share();
+        CompletableFuture<String> open = openRequest(old, "wait");
+        synchronized (wishes) {
+            assertEquals("1", slots.get(old, "count", id));
+        }
+        released.complete(null);
+        open.join();
+        assertEquals("2", slots.get(next, "count", id));
     }
 
     @Test
@@ -154,17 +262,9 @@ class HandoverTest {
     }
 
     @Test
-    void aRequestFromBeforeTheHandoverSharesItsChange() throws Exception {
-        CompletableFuture<String> open = openRequest(old, "wait/count");
-        slots.share();
-        released.complete(null);
-        assertEquals(List.of("1", "2"), List.of(open.join(), slots.get(next, "count", id)));
-    }
-
-    @Test
     void aLateRequestDoesNotUndoALogout() throws Exception {
         slots.share();
-        CompletableFuture<String> stream = openRequest(old, "flush/wait/note");
+        CompletableFuture<String> stream = openRequest(old, "flush/wait");
         slots.get(next, "logout", id);
         released.complete(null);
         stream.join();
@@ -201,38 +301,42 @@ class HandoverTest {
     @Test
     void theRehearsalNamesOnlyTheClassAndChangesNothing() throws Exception {
         old.sessionWith(new Changed());
-        assertEquals("stays the release cannot load the class " + Changed.class.getName() + "\n",
-                slots.order("copy") + slots.order("rehearse"));
-        assertEquals("", slots.get(next, "count", id));
-        Files.move(folder.resolve("shared"), folder.resolve("deleted"));
+        assertEquals("stays " + Obstacle.unreadable(Changed.class.getName()).getMessage() + "\n", slots.share());
+        Files.delete(folder.resolve("order"));
+        App.await(() -> next.context.getManager().getActiveSessions() == 0);
         assertEquals("1", slots.get(old, "count", id));
     }
 
     @Test
-    void aFieldThatCannotBeSerializedIsNamed() throws Exception {
-        old.sessionWith(new ArrayList<>(List.of(new Thread())));
-        String reason = "stays the class java.lang.Thread cannot be serialized\n";
-        assertEquals(reason, slots.order("copy"));
-    }
-
-    @Test
-    void anAttributeThatOnlyOneReleaseKnowsStaysThereAndCountsInARollback() throws Exception {
+    void aSessionThatOnlyTheNewReleaseCanLoadStaysThereInARollback() throws Exception {
         slots.share();
         Missing cart = new Missing();
         next.session(id).setAttribute("cart", cart);
-        assertEquals("123", slots.get(next, "count", id) + slots.get(old, "count", id) + slots.get(next, "count", id));
+        assertEquals("1next2next", slots.get(next, "count/where", id) + slots.get(old, "count/where", id));
         assertSame(cart, next.session(id).getAttribute("cart"));
+        App.await(() -> slots.order("leave", "old next").startsWith("staying 1\nstays the release cannot load the class shop.Cart"));
         slots.stop(next);
-        assertEquals("kept 0\nlost 1\n", slots.order("take"));
+        assertEquals("kept 0\nlost 1\n", slots.order("take", "old"));
+        assertEquals("3", slots.get(old, "count", id));
         assertNull(old.session(id).getAttribute("cart"));
     }
 
     @Test
+    void theSessionOfTheProofMovesButIsNotCounted() throws Exception {
+        String proof = slots.send(old, "begin/login", "none", Visitors.TEST_HEADER, Visitors.MOVING).join();
+        assertEquals("", slots.order("copy") + slots.order("rehearse"));
+        assertEquals("next", slots.get(next, "where", proof));
+        slots.order("share");
+        slots.stop(old);
+        assertEquals("kept 1\nlost 0\n", slots.order("take"));
+    }
+
+    @Test
     void onlyNewSessionsOfTestVisitorsStayBehind() throws Exception {
-        slots.send(old, "begin", "../none", Visitors.TEST_HEADER).join();
+        slots.send(old, "begin", "../none", Visitors.TEST_HEADER, "1").join();
         old.context.getManager().findSession(id).setNew(false);
-        slots.send(old, "count", id, Visitors.TEST_HEADER).join();
-        old.awaitReport("loaded 0\nlive 2\nexpired 0\nsaves 1\ntests 1\nvisitors 1\nhandover 1\n");
+        slots.send(old, "count", id, Visitors.TEST_HEADER, "1").join();
+        old.awaitReport("loaded 0\nlive 2\nexpired 0\nsaves 1\ntests 1\nvisitors 1\nhandover 2\n");
         slots.share();
         assertEquals(1, next.context.getManager().getActiveSessions());
     }

@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -91,7 +90,8 @@ class InspectionTest {
         for (int made = 0; made < 500; made++) {
             app.sessionWith(new ArrayList<>(List.of(new Object())));
         }
-        assertEquals("unsaveable 500\nunchecked 0\nstays the class java.lang.Object cannot be serialized\n", inspect());
+        assertEquals("unsaveable 500\nunchecked 0\nstays the class java.lang.Object in the attribute value cannot be serialized. "
+                + "Make it Serializable, or keep it out of the session\n", inspect());
     }
 
     @ParameterizedTest
@@ -122,14 +122,15 @@ class InspectionTest {
     }
 
     @Test
-    void handoverWaitsForAnOpenRequestBeforeItCopiesTheSession() throws Exception {
-        request("page", app.sessionWith("cart").getId());
+    void handoverCopiesASessionOnlyAfterItsOpenRequest() throws Exception {
+        CompletableFuture<?> response = request("page", app.sessionWith("cart").getId());
         hasArrived.join();
-        long ordered = System.nanoTime();
         Report.replace(folder.resolve("order"), "copy 1 green1 blue1");
-        App.await(() -> trials.get() > 0);
-        assertTrue(System.nanoTime() - ordered >= Inspection.LONGEST.toNanos());
         App.await(() -> Files.exists(folder.resolve("report.handover")));
+        assertEquals(0, trials.get());
+        mayEnd.complete(null);
+        response.join();
+        App.await(() -> trials.get() > 0);
         Files.delete(folder.resolve("order"));
     }
 
@@ -145,11 +146,18 @@ class InspectionTest {
     }
 
     @Test
-    void largeSessionIsGivenUpInANearlyFullHeap() {
+    void largeSessionIsGivenUpInANearlyFullHeap() throws Exception {
         app.sessionWith(IntStream.range(0, 10_000).boxed().toArray());
         app.sessionWith("cart");
-        String result = new Inspection(new Slot(Map.of()), () -> 1_000_000).of(app.context.getManager());
-        assertEquals(ONE_UNCHECKED + "stays the heap has too little room to copy a session\n", result);
+        app.freeHeap = 1_000_000;
+        assertEquals(ONE_UNCHECKED + "stays " + Obstacle.fullHeap().getMessage() + "\n", inspect());
+    }
+
+    @Test
+    void onlyTheSessionsThatShareAnObjectAreCounted() throws Exception {
+        List<String> queue = new ArrayList<>();
+        List.of(queue, queue, new ArrayList<>()).forEach(app::sessionWith);
+        assertTrue(inspect().startsWith("unsaveable 2\nunchecked 0\nstays several sessions share one java.util.ArrayList"));
     }
 
     private CompletableFuture<?> request(String page, String id) {
@@ -183,6 +191,10 @@ class InspectionTest {
 
         private void writeObject(ObjectOutputStream stream) throws IOException {
             writer.write(stream);
+        }
+
+        private Object readResolve() {
+            return "copy";
         }
     }
 }

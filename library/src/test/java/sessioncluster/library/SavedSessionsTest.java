@@ -3,6 +3,7 @@ package sessioncluster.library;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.servlet.http.HttpSession;
 import org.apache.catalina.LifecycleException;
+import org.apache.catalina.session.StandardManager;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.core.NestedExceptionUtils;
@@ -81,6 +83,55 @@ class SavedSessionsTest {
             app.variables.put("SLOT_MUST_LOAD", "1");
             Throwable failure = assertThrows(LifecycleException.class, app::startWithLibrary);
             assertEquals("This release cannot load the saved sessions", NestedExceptionUtils.getRootCause(failure).getMessage());
+        }
+    }
+
+    @Test
+    void sessionGetsTheSingletonsOfTheNextJvm() throws Exception {
+        String id;
+        try (App app = new App(folder).startWithLibrary()) {
+            id = app.sessionWith(new Habits.Basket(app.bean("prices", new Habits.Prices()), app.bean("orders", new Habits.Orders()))).getId();
+        }
+        assertEquals("saved 1\ndamaged 0\n", Files.readString(folder.resolve("SESSIONS.count")));
+        try (App app = new App(folder)) {
+            List<Object> own = List.of(app.bean("prices", new Habits.Prices()), app.bean("orders", new Habits.Orders()).open);
+            Habits.Basket basket = (Habits.Basket) app.startWithLibrary().session(id).getAttribute("value");
+            assertSame(own.get(0), basket.prices);
+            assertSame(own.get(1), basket.queue);
+        }
+    }
+
+    @Test
+    void attributeThatWouldLoseATransientValueIsDroppedAndCounted() throws Exception {
+        String id = saveSessionWith(new Habits.Note());
+        assertEquals("saved 1\ndamaged 1\n", Files.readString(folder.resolve("SESSIONS.count")));
+        try (App app = new App(folder).startWithLibrary()) {
+            assertNull(app.session(id).getAttribute("value"));
+        }
+    }
+
+    @Test
+    void listenerIsPassivatedOnceAndActivatedOnce() throws Exception {
+        String id = saveSessionWith(new Habits.Draft());
+        try (App app = new App(folder).startWithLibrary()) {
+            Habits.Draft draft = (Habits.Draft) app.session(id).getAttribute("value");
+            assertEquals(List.of("dear", "PA"), List.of(draft.text.toString(), draft.events));
+        }
+    }
+
+    @Test
+    void fileThatTomcatItselfHasWrittenIsLoaded() throws Exception {
+        String id;
+        try (App app = new App(folder)) {
+            StandardManager manager = new StandardManager();
+            manager.setPathname(folder.resolve("SESSIONS.ser").toString());
+            app.context.setManager(manager);
+            app.tomcat.start();
+            id = app.sessionWith(new Habits.Draft()).getId();
+        }
+        try (App app = new App(folder).startWithLibrary()) {
+            assertEquals("dear", ((Habits.Draft) app.session(id).getAttribute("value")).text.toString());
+            assertTrue(app.read("report").startsWith("loaded 1\n"));
         }
     }
 

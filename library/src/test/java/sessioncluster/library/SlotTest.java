@@ -20,7 +20,7 @@ class SlotTest {
 
     @Test
     void unknownVersionHidesTheSessionsInsteadOfFailing() throws Exception {
-        Slot slot = new Slot(Map.of("SLOT_REPORT", folder.resolve("report").toString()));
+        Slot slot = new Slot(Map.of("SLOT_REPORT", folder.resolve("report").toString()), new Heap(Heap::free));
         assertFalse(slot.attempt("watch Tomcat 99", () -> {
             throw new NoSuchMethodError();
         }));
@@ -29,7 +29,7 @@ class SlotTest {
 
     @Test
     void hiddenSessionsDoNotCountAsLoaded() {
-        Slot slot = new Slot(Map.of("SLOT_MUST_LOAD", "2"));
+        Slot slot = new Slot(Map.of("SLOT_MUST_LOAD", "2"), new Heap(Heap::free));
         slot.requireLoaded(2);
         assertThrows(IllegalStateException.class, () -> slot.requireLoaded(1));
         slot.report.hide("Shiro keeps the sessions");
@@ -38,7 +38,7 @@ class SlotTest {
 
     @Test
     void unknownWebServerHidesTheSessions() {
-        Slot slot = new Slot(Map.of());
+        Slot slot = new Slot(Map.of(), new Heap(Heap::free));
         new SpringHooks(slot, new GenericApplicationContext()).postProcessAfterInitialization(new Other(), "server");
         assertEquals(Optional.of("the app uses SlotTest.Other"), slot.report.hidden());
     }

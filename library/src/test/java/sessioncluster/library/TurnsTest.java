@@ -12,14 +12,12 @@ class TurnsTest {
     @Test
     void requestsOfOneJvmAreParallelAndTheOtherWaitsForTheLast(@TempDir Path folder) throws Exception {
         try (Turns old = new Turns(folder.resolve("lock")); Turns next = new Turns(folder.resolve("lock"))) {
-            Turns.Turn first = old.take("session");
-            Turns.Turn second = old.takeIfFree("session").orElseThrow();
-            assertTrue(next.takeIfFree("another").isPresent());
-            first.end();
-            first.end();
-            assertFalse(next.takeIfFree("session").isPresent());
-            second.end();
-            assertTrue(next.takeIfFree("session").isPresent());
+            assertTrue(old.tryToBegin("session") && old.tryToBegin("session"));
+            assertTrue(next.tryToBegin("another"));
+            old.end("session");
+            assertFalse(next.tryToBegin("session"));
+            old.end("session");
+            assertTrue(next.tryToBegin("session"));
         }
     }
 }

@@ -7,6 +7,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +47,11 @@ final class TwoSlots implements AutoCloseable {
 
     /** Returns the answers without their first lines. */
     String order(String phase) throws Exception {
-        Report.replace(folder.resolve("order"), phase + " shared next old\n");
+        return order(phase, "next old");
+    }
+
+    String order(String phase, String slots) throws Exception {
+        Report.replace(folder.resolve("order"), phase + " shared " + slots + "\n");
         String head = phase + " shared\n";
         StringBuilder answers = new StringBuilder();
         for (App app : running) {
@@ -57,14 +62,24 @@ final class TwoSlots implements AutoCloseable {
         return answers.toString();
     }
 
+    /** Returns why the sessions stay, if they do. */
     String share() throws Exception {
-        return order("copy") + order("rehearse") + order("share");
+        for (String phase : List.of("copy", "rehearse", "share")) {
+            String reason = order(phase);
+            if (!reason.isEmpty()) {
+                return reason;
+            }
+        }
+        return "";
     }
 
     CompletableFuture<String> send(App app, String path, String session, String... headers) {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(app.url() + path)).header("Cookie", "JSESSIONID=" + session);
-        List.of(headers).forEach(name -> request.header(name, "1"));
-        return client.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).thenApply(HttpResponse::body);
+        return send(headers.length == 0 ? request : request.headers(headers)).thenApply(HttpResponse::body);
+    }
+
+    CompletableFuture<HttpResponse<String>> send(HttpRequest.Builder request) {
+        return client.sendAsync(request.timeout(Duration.ofSeconds(30)).build(), HttpResponse.BodyHandlers.ofString());
     }
 
     String get(App app, String path, String session) {

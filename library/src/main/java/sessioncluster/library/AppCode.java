@@ -1,0 +1,58 @@
+package sessioncluster.library;
+
+import java.security.CodeSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.Pattern;
+
+/** Tells the app's own classes from those of libraries, which usually take care of their own serialization. */
+final class AppCode {
+
+    private static final Pattern STARTS_THE_APP = Pattern.compile("^(?!sessioncluster\\.|org\\.springframework\\.boot\\.)");
+
+    private final List<Class<?>> mainClasses = new CopyOnWriteArrayList<>();
+    private final ClassValue<Shape> shapes = new ClassValue<>() {
+        @Override
+        protected Shape computeValue(Class<?> type) {
+            return new Shape(type, AppCode.this::isOwn);
+        }
+    };
+
+    static boolean isJdk(Class<?> type) {
+        return type.getClassLoader() == null || type.getClassLoader() == ClassLoader.getPlatformClassLoader();
+    }
+
+    /** Takes the class that has called Spring Boot for the main class. */
+    void addCaller() {
+        StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+                .walk(frames -> frames.map(StackWalker.StackFrame::getDeclaringClass)
+                        .filter(type -> !isJdk(type) && STARTS_THE_APP.matcher(type.getName()).find()).findFirst())
+                .ifPresent(this::add);
+    }
+
+    void add(Class<?> mainClass) {
+        mainClasses.add(mainClass);
+    }
+
+    Shape shapeOf(Class<?> type) {
+        return shapes.get(type);
+    }
+
+    boolean isOwn(Class<?> type) {
+        return !isJdk(type) && !type.isArray() && mainClasses.stream().anyMatch(
+                main -> type.getName().startsWith(rootPackage(main)) || Objects.equals(location(type), location(main)));
+    }
+
+    /** The app's other modules are JARs like any library: com.acme.web.Main goes with com.acme.orders.Order. */
+    private static String rootPackage(Class<?> main) {
+        String own = main.getPackageName();
+        boolean hasParent = own.indexOf('.') != own.lastIndexOf('.');
+        return (hasParent ? own.substring(0, own.lastIndexOf('.')) : own) + ".";
+    }
+
+    private static String location(Class<?> type) {
+        CodeSource source = type.getProtectionDomain().getCodeSource();
+        return source == null ? null : String.valueOf(source.getLocation());
+    }
+}

@@ -1,0 +1,163 @@
+package sessioncluster.library;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.Set;
+import org.apache.catalina.connector.Request;
+import org.apache.coyote.ActionCode;
+import org.apache.coyote.Response;
+import org.apache.tomcat.util.http.MimeHeaders;
+
+/**
+ * Passes one request to the other JVM's Tomcat, and its response back as it arrives. The JDK's clients would replace the
+ * header Host, and the library can't bring another one into the app.
+ */
+final class Forwarding {
+
+    private static final Set<String> OF_THE_CONNECTION = Set.of("connection", "keep-alive", "transfer-encoding", "expect");
+    private static final int BAD_GATEWAY = 502;
+    private static final long UNTIL_THE_END = Long.MAX_VALUE;
+
+    private final Request request;
+    private final Response response;
+    private final Socket socket;
+    private final OutputStream out;
+    private final InputStream in;
+    private final byte[] buffer = new byte[16 * 1024];
+
+    Forwarding(Request request, Socket socket) throws IOException {
+        this.request = request;
+        this.socket = socket;
+        response = request.getResponse().getCoyoteResponse();
+        socket.setTcpNoDelay(true);
+        out = new BufferedOutputStream(socket.getOutputStream());
+        in = new BufferedInputStream(socket.getInputStream());
+    }
+
+    void run(String mark) {
+        try {
+            send(mark);
+        } catch (IOException cutOff) {
+            // The app may have answered without reading the body. If the visitor is gone, the app learns it like this.
+            Tasks.attempt("end a forwarded request", () -> {
+                if (!socket.isClosed()) {
+                    socket.shutdownOutput();
+                }
+            });
+        }
+        try {
+            receive();
+        } catch (IOException | RuntimeException cutOff) {
+            if (response.isCommitted()) {
+                response.action(ActionCode.CLOSE_NOW, null);
+            } else {
+                response.reset();
+                response.setStatus(BAD_GATEWAY);
+            }
+        }
+    }
+
+    private void send(String mark) throws IOException {
+        String query = request.getQueryString();
+        writeLine(request.getMethod() + " " + request.getRequestURI() + (query == null ? "" : "?" + query) + " HTTP/1.1");
+        MimeHeaders headers = request.getCoyoteRequest().getMimeHeaders();
+        for (int index = 0; index < headers.size(); index++) {
+            String name = headers.getName(index).toString();
+            if (isPassedOn(name) && !name.equalsIgnoreCase(OtherJvm.HEADER)) {
+                writeLine(name + ": " + headers.getValue(index));
+            }
+        }
+        boolean isChunked = headers.getValue("transfer-encoding") != null;
+        if (isChunked) {
+            writeLine("Transfer-Encoding: chunked");
+        }
+        writeLine(OtherJvm.HEADER + ": " + mark);
+        writeLine("Connection: close");
+        writeLine("");
+        InputStream body = request.getStream();
+        for (int count = body.read(buffer); count > 0; count = body.read(buffer)) {
+            if (isChunked) {
+                writeLine(Integer.toHexString(count));
+            }
+            out.write(buffer, 0, count);
+            if (isChunked) {
+                writeLine("");
+            }
+        }
+        if (isChunked) {
+            writeLine("0");
+            writeLine("");
+        }
+        out.flush();
+    }
+
+    private void receive() throws IOException {
+        response.setStatus(Integer.parseInt(readLine().split(" ")[1]));
+        boolean isChunked = false;
+        for (String line = readLine(); !line.isEmpty(); line = readLine()) {
+            String[] header = line.split(": ?", 2);
+            isChunked |= header[0].equalsIgnoreCase("transfer-encoding");
+            if (header[0].equalsIgnoreCase("content-length")) {
+                response.setContentLength(Long.parseLong(header[1]));
+            } else if (isPassedOn(header[0])) {
+                // Tomcat's addHeader would rewrite the content type.
+                response.getMimeHeaders().addValue(header[0]).setString(header[1]);
+            }
+        }
+        // A stream may send its first event much later.
+        response.action(ActionCode.CLIENT_FLUSH, null);
+        if (request.getMethod().equals("HEAD")) {
+            return;
+        }
+        if (!isChunked) {
+            pass(response.getContentLengthLong() < 0 || response.getStatus() == 304 ? UNTIL_THE_END : response.getContentLengthLong());
+            return;
+        }
+        for (long size = Long.parseLong(readLine(), 16); size > 0; size = Long.parseLong(readLine(), 16)) {
+            pass(size);
+            readLine();
+        }
+    }
+
+    private void pass(long bytes) throws IOException {
+        for (long left = bytes; left > 0;) {
+            int count = in.read(buffer, 0, (int) Math.min(left, buffer.length));
+            if (count < 0 && bytes == UNTIL_THE_END) {
+                return;
+            } else if (count < 0) {
+                throw new EOFException();
+            }
+            response.doWrite(ByteBuffer.wrap(buffer, 0, count));
+            response.action(ActionCode.CLIENT_FLUSH, null);
+            left -= count;
+        }
+    }
+
+    private static boolean isPassedOn(String header) {
+        return !OF_THE_CONNECTION.contains(header.toLowerCase(Locale.ROOT));
+    }
+
+    private void writeLine(String line) throws IOException {
+        out.write((line + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    private String readLine() throws IOException {
+        StringBuilder line = new StringBuilder();
+        for (int each = in.read(); each != '\n'; each = in.read()) {
+            if (each < 0) {
+                throw new EOFException();
+            } else if (each != '\r') {
+                line.append((char) each);
+            }
+        }
+        return line.toString();
+    }
+}

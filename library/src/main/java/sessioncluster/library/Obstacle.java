@@ -1,0 +1,95 @@
+package sessioncluster.library;
+
+import java.io.IOException;
+import java.lang.reflect.Field;
+
+/**
+ * Why a session would not work as before in another JVM. The message continues "because …", and ends with the remedy.
+ * It names classes and fields, and nothing that a visitor has stored.
+ */
+final class Obstacle extends IOException {
+
+    enum Kind {
+        // The copy of an attribute would lack something, or there is none.
+        INCOMPLETE,
+        // The copy is complete, but cut off from something outside the session.
+        DETACHED,
+        NO_ROOM,
+    }
+
+    private static final long serialVersionUID = 1;
+
+    final Kind kind;
+
+    private Obstacle(Kind kind, String reason, String remedy) {
+        super(reason + ". " + remedy);
+        this.kind = kind;
+    }
+
+    static String nameOf(Field field) {
+        return field.getDeclaringClass().getName() + "." + field.getName();
+    }
+
+    static Obstacle unserializable(String type, String place) {
+        return new Obstacle(Kind.INCOMPLETE, "the class " + type + " in " + place + " cannot be serialized",
+                "Make it Serializable, or keep it out of the session");
+    }
+
+    static Obstacle transientValue(Field field) {
+        return new Obstacle(Kind.INCOMPLETE, "the transient field " + nameOf(field) + " would lose its value",
+                "Remove `transient`, or restore the value in readObject");
+    }
+
+    static Obstacle inheritedValue(Field field) {
+        return new Obstacle(Kind.INCOMPLETE, "the field " + nameOf(field) + " would lose its value",
+                "Let " + field.getDeclaringClass().getSimpleName() + " implement Serializable");
+    }
+
+    static Obstacle shared(String type, String place) {
+        return new Obstacle(Kind.DETACHED, "several sessions share one " + type + " in " + place + ", and would get copies",
+                "Keep its ID in the session instead, or make it a singleton bean");
+    }
+
+    static Obstacle unloadedEntity(String place) {
+        return new Obstacle(Kind.DETACHED, "Hibernate has not loaded all of " + place + ", and only this JVM still can",
+                "Load it before it goes into the session, or keep the entity's ID instead");
+    }
+
+    static Obstacle wicket(String type) {
+        return new Obstacle(Kind.DETACHED, "Wicket keeps the pages of " + type + " outside the session",
+                "Such sessions can only drain");
+    }
+
+    static Obstacle containerLogin() {
+        return new Obstacle(Kind.DETACHED, "Tomcat itself keeps the logins, outside the sessions' attributes",
+                "Log visitors in with Spring Security instead");
+    }
+
+    static Obstacle unreadable(String type) {
+        return new Obstacle(Kind.INCOMPLETE, "the release cannot load the class " + type,
+                "Keep the name and the fields' types of a class that is in sessions");
+    }
+
+    static Obstacle otherVersion(String type, long stored) {
+        return new Obstacle(Kind.INCOMPLETE, "the release has another version of the class " + type,
+                "If it can work with the old objects, give it `static final long serialVersionUID = " + stored + "L`");
+    }
+
+    static Obstacle newField(Field field) {
+        return new Obstacle(Kind.INCOMPLETE, "the release's new field " + nameOf(field) + " would stay empty",
+                "Set it in readObject");
+    }
+
+    static Obstacle missingSingleton(String name) {
+        return new Obstacle(Kind.INCOMPLETE, "the release lacks " + name + ", which sessions refer to",
+                "Keep it for one more release");
+    }
+
+    static Obstacle fullHeap() {
+        return new Obstacle(Kind.NO_ROOM, "the heap has too little room for a copy of the sessions", "Raise app_heap_percent");
+    }
+
+    static Obstacle fullDisk() {
+        return new Obstacle(Kind.NO_ROOM, "the disk has too little room for a copy of the sessions", "Free some space");
+    }
+}

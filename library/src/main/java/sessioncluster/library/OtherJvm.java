@@ -1,0 +1,88 @@
+package sessioncluster.library;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.UUID;
+import org.apache.catalina.connector.Connector;
+import org.apache.catalina.connector.Request;
+
+/** The JVM in the other slot of a handover, which gets the requests of the sessions that it is working on. */
+final class OtherJvm {
+
+    static final String HEADER = "Session-Cluster-Forwarded";
+
+    private static final int CONNECT_MILLISECONDS = 2000;
+    // Only the other JVM can read it, so no visitor can claim another address.
+    private static final String SECRET = UUID.randomUUID().toString();
+
+    // Empty once it has left the handover.
+    volatile String id = "";
+
+    private final Path folder;
+    private final String ownId;
+    private final Turns turns;
+
+    OtherJvm(Path folder, String ownId, Turns turns) {
+        this.folder = folder;
+        this.ownId = ownId;
+        this.turns = turns;
+    }
+
+    /** Makes a forwarded request look as it did in the other JVM; returns how often it has been forwarded. */
+    static int receive(Request request) {
+        String header = request.getCoyoteRequest().getHeader(HEADER);
+        String[] words = header == null ? new String[0] : header.split(" ");
+        if (words.length != 3 || !MessageDigest.isEqual(bytes(words[0]), bytes(SECRET))) {
+            return 0;
+        }
+        request.getCoyoteRequest().getMimeHeaders().removeHeader(HEADER);
+        request.setRemoteAddr(words[2]);
+        request.setRemoteHost(words[2]);
+        return Integer.parseInt(words[1]);
+    }
+
+    /** Tells it where this JVM listens. The turn on the file's name shows that it still runs. */
+    void introduce(Connector own) throws IOException {
+        InetAddress address = (InetAddress) own.getProperty("address");
+        InetAddress host = address == null || address.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : address;
+        Report.replace(folder.resolve(fileOf(ownId)), host.getHostAddress() + " " + own.getLocalPort() + " " + SECRET);
+        for (int tries = 0; tries < 1000 && !turns.tryToBegin(fileOf(ownId)); tries++) {
+            // The other JVM has it for the moment in which it looks.
+            Thread.yield();
+        }
+    }
+
+    boolean isRunning() {
+        return !id.isEmpty() && turns.isTheOthers(fileOf(id));
+    }
+
+    /** Lets it answer a request; returns false if it takes no connection, and nothing has been sent. */
+    boolean answers(Request request, int hops) throws IOException {
+        try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+            String[] words;
+            try {
+                words = Files.readString(folder.resolve(fileOf(id))).split(" ");
+                socket.connect(new InetSocketAddress(words[0], Integer.parseInt(words[1])), CONNECT_MILLISECONDS);
+            } catch (IOException closed) {
+                return false;
+            }
+            new Forwarding(request, socket).run(words[2] + " " + (hops + 1) + " " + request.getRemoteAddr());
+            return true;
+        }
+    }
+
+    private static String fileOf(String slotId) {
+        return slotId + ".address";
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.ISO_8859_1);
+    }
+}

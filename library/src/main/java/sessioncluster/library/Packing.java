@@ -1,0 +1,328 @@
+package sessioncluster.library;
+
+import static sessioncluster.library.Types.isA;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.NotSerializableException;
+import java.io.OutputStream;
+import java.io.Serializable;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.AbstractCollection;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.ConcurrentModificationException;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.Vector;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.zip.CRC32;
+import org.apache.catalina.session.StandardSession;
+
+/**
+ * Serializes the attributes of one session, and finds what a copy would lose. The inspection, the handover and a restart
+ * all judge a session by it.
+ */
+final class Packing {
+
+    /** The session can't be serialized right now, which says nothing about it. */
+    static final class PostponedException extends IOException {
+        private static final long serialVersionUID = 1;
+    }
+
+    interface Limit {
+        Limit NONE = shape -> true;
+        // Next to a request, which may take the same locks in another order.
+        Limit NO_LOCKS = shape -> !shape.mayLock;
+
+        /** Returns whether the work may go on with an object of this shape. */
+        boolean allows(Shape shape);
+    }
+
+    private static final Predicate<Object> IS_LISTENER = isA("javax.servlet.http.HttpSessionActivationListener")
+            .or(isA("jakarta.servlet.http.HttpSessionActivationListener"));
+    private static final Predicate<Object> IS_AUTHORITY = isA("org.springframework.security.core.GrantedAuthority");
+    // The streams remember each object, and a buffer doubles. Together they may use about a quarter of the free heap.
+    private static final int FREE_BYTES_PER_OBJECT = 512;
+    private static final int FREE_BYTES_PER_BYTE = 8;
+    private static final int OBJECTS_BETWEEN_CHECKS = 1024;
+    private static final int BYTES_BETWEEN_CHECKS = 64 * 1024;
+    private static final int LONGEST_NAME = 100;
+
+    // Without those that would be incomplete. Here, a part's stamp is its checksum.
+    final List<Part> parts = new ArrayList<>();
+    // By the names of the attributes that they concern.
+    final Map<List<String>, Obstacle> obstacles = new LinkedHashMap<>();
+    // The objects that a second session must not have too, each with its field or attribute.
+    final List<Map.Entry<Object, Object>> state = new ArrayList<>();
+
+    private final Slot slot;
+    private final Limit limit;
+    private final ClassLoader classes;
+    private final Map<String, Object> values;
+    private final Map<Object, String> firstAttribute = new IdentityHashMap<>();
+    private final Map<String, Set<String>> groups = new HashMap<>();
+    private long objects;
+    private long bytes;
+    private long nextCheckAtBytes = BYTES_BETWEEN_CHECKS;
+
+    /** The session must be passivated, if it has listeners. */
+    Packing(Slot slot, StandardSession session, Map<String, Object> values, Limit limit) throws PostponedException {
+        this.slot = slot;
+        this.limit = limit;
+        this.values = values;
+        classes = session.getManager().getContext().getLoader().getClassLoader();
+        slot.singletons.update();
+        Map<String, Attempt> single = new HashMap<>();
+        values.keySet().forEach(name -> groups.put(name, new TreeSet<>(Set.of(name))));
+        for (String name : values.keySet()) {
+            single.put(name, new Attempt(List.of(name)));
+        }
+        for (Set<String> group : new LinkedHashSet<>(groups.values())) {
+            List<String> names = List.copyOf(group);
+            finish(names.size() == 1 ? single.get(names.get(0)) : new Attempt(names));
+        }
+        if (session.getPrincipal() != null) {
+            obstacles.put(List.of(), Obstacle.containerLogin());
+        }
+    }
+
+    /** Packs a session that no request is using. It hears that it is passivated, and then activated again. */
+    static Packing ofIdle(Slot slot, StandardSession session, Limit limit) throws PostponedException {
+        session.passivate();
+        try {
+            return new Packing(slot, session, attributesOf(session), limit);
+        } finally {
+            session.activate();
+        }
+    }
+
+    /** Returns the attributes that Tomcat is meant to save; none if the session has ended. */
+    static Map<String, Object> attributesOf(StandardSession session) {
+        Map<String, Object> attributes = new TreeMap<>();
+        try {
+            for (String name : Collections.list(session.getAttributeNames())) {
+                Object value = session.getAttribute(name);
+                if (value != null && session.getManager().willAttributeDistribute(name, value)) {
+                    attributes.put(name, value);
+                }
+            }
+        } catch (IllegalStateException ended) {
+            attributes.clear();
+        }
+        return attributes;
+    }
+
+    static boolean hasListener(Collection<Object> attributes) {
+        return attributes.stream().anyMatch(IS_LISTENER);
+    }
+
+    /** Describes a value of `state`. */
+    static String describe(Object place) {
+        if (place instanceof Field) {
+            return "the field " + Obstacle.nameOf((Field) place);
+        }
+        String name = place.toString().replaceAll("[^\\w.$-]", "?");
+        return "the attribute " + name.substring(0, Math.min(name.length(), LONGEST_NAME));
+    }
+
+    Optional<Obstacle> obstacle() {
+        return obstacles.values().stream().findFirst();
+    }
+
+    private void finish(Attempt attempt) {
+        if (attempt.part != null && !attempt.expected.isEmpty()) {
+            attempt.tryRoundTrip();
+        }
+        if (attempt.obstacle != null) {
+            obstacles.put(attempt.names, attempt.obstacle);
+        }
+        if (attempt.obstacle == null || attempt.obstacle.kind == Obstacle.Kind.DETACHED) {
+            parts.add(attempt.part);
+        }
+    }
+
+    private void group(Object object, String attribute) {
+        String first = firstAttribute.putIfAbsent(object, attribute);
+        if (first != null && groups.get(first) != groups.get(attribute)) {
+            Set<String> joined = groups.get(first);
+            joined.addAll(groups.get(attribute));
+            joined.forEach(name -> groups.put(name, joined));
+        }
+    }
+
+    /** Many apps give all users with the same role one list of authorities. */
+    private static boolean isSafeToCopy(Object container) {
+        if (container instanceof Object[]) {
+            return ((Object[]) container).length == 0;
+        }
+        // Other collections may take a lock.
+        boolean isPlain = container instanceof AbstractCollection && !(container instanceof Vector)
+                && container.getClass().getPackageName().equals("java.util");
+        return isPlain && ((Collection<?>) container).stream().findFirst().filter(IS_AUTHORITY).isPresent();
+    }
+
+    /** One stream with some attributes. */
+    private final class Attempt {
+        final List<String> names;
+        Part part;
+        Obstacle obstacle;
+        List<SessionOutput.Skipped> expected = List.of();
+
+        // The field of the app by which an object was reached.
+        private final Map<Object, Field> holders = new IdentityHashMap<>();
+        private String attribute;
+        private Object last;
+        private IOException stop;
+
+        Attempt(List<String> names) throws PostponedException {
+            this.names = names;
+            try {
+                write();
+            } catch (IOException | RuntimeException | LinkageError | StackOverflowError failure) {
+                // The app's writeObject may have wrapped the exception.
+                boolean isChanging = failure instanceof ConcurrentModificationException
+                        || failure.getCause() instanceof ConcurrentModificationException;
+                if (isChanging || stop instanceof PostponedException) {
+                    throw new PostponedException();
+                }
+                obstacle = stop == null ? unserializable(failure) : (Obstacle) stop;
+            }
+        }
+
+        private void write() throws IOException {
+            ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+            CRC32 checksum = new CRC32();
+            SessionOutput stream = new SessionOutput(limited(buffer, checksum), slot) {
+                @Override
+                void meet(Object object, Shape shape) throws IOException {
+                    check(object, shape);
+                }
+            };
+            for (String name : names) {
+                attribute = name;
+                stream.writeObject(values.get(name));
+            }
+            stream.flush();
+            // Without the skipped fields: a cache that fills is no change.
+            long stamp = checksum.getValue();
+            expected = stream.writeSkipped().stream().filter(each -> each.singleton == null).collect(Collectors.toList());
+            if (stop != null) {
+                throw stop;
+            }
+            part = new Part(names, buffer.toByteArray(), stamp);
+        }
+
+        private OutputStream limited(ByteArrayOutputStream buffer, CRC32 checksum) {
+            return new OutputStream() {
+                @Override
+                public void write(int one) throws IOException {
+                    write(new byte[] {(byte) one}, 0, 1);
+                }
+
+                @Override
+                public void write(byte[] some, int offset, int length) throws IOException {
+                    bytes += length;
+                    if (bytes > nextCheckAtBytes) {
+                        nextCheckAtBytes = bytes + BYTES_BETWEEN_CHECKS;
+                        requireHeap(bytes * FREE_BYTES_PER_BYTE);
+                    }
+                    checksum.update(some, offset, length);
+                    buffer.write(some, offset, length);
+                }
+            };
+        }
+
+        private void check(Object object, Shape shape) throws IOException {
+            // A stream that fails writes the exception too.
+            if (object instanceof IOException) {
+                return;
+            }
+            if (stop == null && !limit.allows(shape)) {
+                stop = new PostponedException();
+            }
+            if (stop != null) {
+                throw stop;
+            }
+            if (++objects % OBJECTS_BETWEEN_CHECKS == 0) {
+                requireHeap(objects * FREE_BYTES_PER_OBJECT);
+            }
+            if (!(object instanceof Serializable)) {
+                last = object;
+            }
+            Field holder = holders.get(object);
+            Object place = holder == null ? attribute : holder;
+            if (shape.isWicketSession) {
+                obstacle = Obstacle.wicket(object.getClass().getName());
+            } else if (shape.isLoadedLater(object)) {
+                obstacle = Obstacle.unloadedEntity(describe(place));
+            }
+            boolean isAppsContainer = shape.isContainer && (holder != null || object == values.get(attribute));
+            if (shape.isMutable || (isAppsContainer && !isSafeToCopy(object))) {
+                state.add(Map.entry(object, place));
+            }
+            if (names.size() == 1 && values.size() > 1 && !shape.isValue) {
+                group(object, attribute);
+            }
+            for (Field field : shape.references) {
+                Object value = Shape.read(field, object);
+                if (value != null && !(value instanceof String || value instanceof Number)) {
+                    holders.putIfAbsent(value, field);
+                }
+            }
+        }
+
+        private void requireHeap(long needed) throws Obstacle {
+            try {
+                slot.heap.require(needed);
+            } catch (Obstacle full) {
+                stop = full;
+                throw full;
+            }
+        }
+
+        private Obstacle unserializable(Throwable failure) {
+            Object culprit = failure instanceof NotSerializableException && last != null ? last : values.get(attribute);
+            Field holder = holders.get(culprit);
+            return Obstacle.unserializable(culprit.getClass().getName(), describe(holder == null ? attribute : holder));
+        }
+
+        /** Shows whether the classes restore their skipped fields. A listener may do that later, in the next JVM. */
+        private void tryRoundTrip() {
+            if (hasListener(names.stream().map(values::get).collect(Collectors.toList()))) {
+                return;
+            }
+            try {
+                List<SessionOutput.Skipped> copies = part.unpack(slot, classes, new HashMap<>());
+                SessionInput.requireRestored(copies);
+                for (int index = 0; copies.size() == expected.size() && index < copies.size(); index++) {
+                    requireSameIfInherited(expected.get(index), copies.get(index));
+                }
+            } catch (IOException failure) {
+                obstacle = failure instanceof Obstacle ? (Obstacle) failure : unserializable(failure);
+            }
+        }
+
+        /** The constructor of a superclass that isn't Serializable runs again, and may set other values. */
+        private void requireSameIfInherited(SessionOutput.Skipped original, SessionOutput.Skipped copy) throws Obstacle {
+            Object value = Shape.read(original.field, original.owner);
+            boolean isData = value instanceof Comparable || value instanceof Collection || value instanceof Map;
+            if (isData && !Modifier.isTransient(original.field.getModifiers())
+                    && !Objects.equals(value, Shape.read(copy.field, copy.owner))) {
+                throw Obstacle.inheritedValue(original.field);
+            }
+        }
+    }
+}

@@ -1,0 +1,132 @@
+package sessioncluster.library;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InvalidClassException;
+import java.io.ObjectInputStream;
+import java.io.ObjectStreamClass;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import org.springframework.core.ConfigurableObjectInputStream;
+import org.springframework.util.ReflectionUtils;
+
+/** Reads what SessionOutput has written, with this JVM's own singletons. */
+final class SessionInput extends ConfigurableObjectInputStream {
+
+    private static final Set<String> INJECTS = Set.of("Autowired", "Inject", "Resource", "Value", "PersistenceContext");
+
+    private final Slot slot;
+    private final ClassLoader classes;
+    private String lastClass = "of an attribute";
+
+    SessionInput(InputStream source, Slot slot, ClassLoader classes) throws IOException {
+        super(source, classes);
+        this.slot = slot;
+        this.classes = classes;
+        enableResolveObject(true);
+    }
+
+    /** Fills the skipped fields that had a singleton. Returns the others, which the app must restore. */
+    List<SessionOutput.Skipped> readSkipped() throws IOException, ClassNotFoundException {
+        List<SessionOutput.Skipped> others = new ArrayList<>();
+        for (int left = readInt(); left > 0; left--) {
+            Object owner = readObject();
+            String type = readUTF();
+            String name = readUTF();
+            Object singleton = readObject();
+            // The release may have removed the field, and readResolve may have replaced the owner.
+            for (Field field : owner == null ? List.<Field>of() : slot.code.shapeOf(owner.getClass()).skipped) {
+                if (!field.getName().equals(name) || !field.getDeclaringClass().getName().equals(type)) {
+                    continue;
+                }
+                if (singleton == null) {
+                    others.add(new SessionOutput.Skipped(owner, field, null));
+                } else if (Shape.read(field, owner) == null) {
+                    ReflectionUtils.setField(field, owner, singleton);
+                }
+            }
+        }
+        return others;
+    }
+
+    /** Call it after the app has heard of the activation. */
+    static void requireRestored(List<SessionOutput.Skipped> fields) throws Obstacle {
+        for (SessionOutput.Skipped each : fields) {
+            if (Shape.isDefault(each.field, Shape.read(each.field, each.owner))) {
+                boolean isTransient = Modifier.isTransient(each.field.getModifiers());
+                throw isTransient ? Obstacle.transientValue(each.field) : Obstacle.inheritedValue(each.field);
+            }
+        }
+    }
+
+    /** The message of the app's own exception may quote a visitor's data. */
+    Obstacle obstacleBehind(Throwable failure) {
+        if (failure instanceof Obstacle) {
+            return (Obstacle) failure;
+        }
+        String changed = failure instanceof InvalidClassException ? ((InvalidClassException) failure).classname : null;
+        String missing = failure instanceof ClassNotFoundException ? failure.getMessage() : null;
+        return Obstacle.unreadable(changed != null ? changed : missing != null ? missing : lastClass);
+    }
+
+    @Override
+    protected Object resolveObject(Object object) throws IOException {
+        return object instanceof Singletons.Name ? slot.singletons.find((Singletons.Name) object, classes) : object;
+    }
+
+    @Override
+    protected Class<?> resolveClass(ObjectStreamClass stored) throws IOException, ClassNotFoundException {
+        if (stored.getName().equals(Singletons.Name.class.getName())) {
+            return Singletons.Name.class;
+        }
+        Class<?> type = super.resolveClass(stored);
+        if (!AppCode.isJdk(type)) {
+            lastClass = type.getName();
+        }
+        if (slot.code.isOwn(type)) {
+            requireSameVersion(stored, type);
+            requireNoEmptyField(type);
+        }
+        return type;
+    }
+
+    private static void requireSameVersion(ObjectStreamClass stored, Class<?> type) throws Obstacle {
+        ObjectStreamClass own = ObjectStreamClass.lookup(type);
+        // Java ignores the version of a record.
+        boolean isRecord = type.getSuperclass() != null && type.getSuperclass().getName().equals("java.lang.Record");
+        if (own != null && !isRecord && own.getSerialVersionUID() != stored.getSerialVersionUID()) {
+            throw Obstacle.otherVersion(type.getName(), stored.getSerialVersionUID());
+        }
+    }
+
+    /** No constructor runs for a copy, and Spring injects nothing. */
+    private void requireNoEmptyField(Class<?> type) throws IOException {
+        List<String> known;
+        try {
+            known = List.of(readUTF().split(" "));
+        } catch (EOFException savedByTomcat) {
+            return;
+        }
+        for (Field field : Shape.declaredFields(type)) {
+            boolean isNew = !known.contains(field.getName()) && !Modifier.isStatic(field.getModifiers());
+            if (isNew && isAlwaysSet(field) && !type.isEnum() && !readsItself(type)) {
+                throw Obstacle.newField(field);
+            }
+        }
+    }
+
+    private static boolean isAlwaysSet(Field field) {
+        return Modifier.isFinal(field.getModifiers())
+                || Arrays.stream(field.getAnnotations()).anyMatch(each -> INJECTS.contains(each.annotationType().getSimpleName()));
+    }
+
+    private static boolean readsItself(Class<?> type) {
+        return ReflectionUtils.findMethod(type, "readObject", ObjectInputStream.class) != null
+                || ReflectionUtils.findMethod(type, "readResolve") != null;
+    }
+}
