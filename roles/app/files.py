@@ -141,6 +141,7 @@ def shared_files(settings: AppSettings, url_address: str) -> dict[str, bytes]:
         **paths.variables,
         **slot_variables(settings, url_address),
         "session_seconds": str(settings.session_timeout_seconds),
+        "restart_hung_jvm": "yes" if settings.restart_hung_jvm else "",
     }
 
     def unit(template: str) -> bytes:

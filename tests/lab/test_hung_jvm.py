@@ -13,9 +13,14 @@ from tests.lab.rig import ACTIVE_UNIT, APP, WORKER, Rig, wait_until
 
 
 @pytest.fixture(scope="module")
-def rig(tmp_path_factory):
+def jar(tmp_path_factory):
+    return releases.with_fault(tmp_path_factory.mktemp("jar") / "app.jar", "none")
+
+
+@pytest.fixture(scope="module")
+def rig(jar):
     with Rig.of(f"session-hung{WORKER}", "bookworm").running() as rig:
-        rig.deploy_well(*releases.with_fault(tmp_path_factory.mktemp("jar") / "app.jar", "none"))
+        rig.deploy_well(*jar)
         yield rig
 
 
@@ -62,3 +67,17 @@ def test_hung_jvm_restarts_after_a_thread_dump(rig, noted, fault):
     assert len(noted.errors) == errors and rig.started()["app2"] == before["app2"]
     rig.run("app1", f"journalctl -u {ACTIVE_UNIT} _PID={before['app1']} | grep 'Full thread dump'")
     assert f"was {fault}, and was restarted" in rig.status("--json").output
+
+
+def test_hung_jvm_is_left_alone_if_its_restart_is_turned_off(rig, jar):
+    before = rig.started()
+    rig.deploy_well(*jar, "restart_hung_jvm=false")
+    assert rig.started() == before
+    rig.run("app1", f"kill -STOP {before['app1']}")
+    # Twice as long as a restart would take.
+    with pytest.raises(httpx.ReadTimeout):
+        httpx.get(rig.app_url("app1"), timeout=45)
+    assert rig.started() == before
+    rig.run("app1", f"kill -CONT {before['app1']}")
+    rig.deploy_well(*jar)
+    assert rig.started() == before

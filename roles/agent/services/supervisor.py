@@ -24,7 +24,15 @@ class Sessions(NamedTuple):
     follower_unit_file: str
 
 
-def main(machine: Machine, layout: Layout, checks: Checks, sessions: Sessions) -> None:
+class Hangs(NamedTuple):
+    """The setting of that name."""
+
+    restart_hung_jvm: bool
+
+
+def main(
+    machine: Machine, layout: Layout, checks: Checks, sessions: Sessions, hangs: Hangs
+) -> None:
     connections = RedisConnections(machine, layout, sessions.follower_unit_file)
     # A restart of a slot keeps the loop below busy.
     Thread(target=_watch_connections, args=(machine, connections), daemon=True).start()
@@ -32,11 +40,14 @@ def main(machine: Machine, layout: Layout, checks: Checks, sessions: Sessions) -
     traffic = Traffic(machine.clock, counts_loopback=False)
     supervisor = Supervisor(machine, checks, sessions.session_seconds, traffic.idle_seconds)
     watchdog, has_work = Watchdog(supervisor, layout), True
+    # A JVM examines its threads for as long as an earlier watchdog's question stays.
+    machine.files.remove(*(slot.runtime(".suspect") for slot in read_slots(machine.files, layout)))
     while True:
         has_work = look_at_slots(supervisor, layout, has_work)
         if not has_work:
             traffic.stop()
-        watchdog.look()
+        if hangs.restart_hung_jvm:
+            watchdog.look()
         machine.clock.sleep(LOOK_SECONDS)
 
 
