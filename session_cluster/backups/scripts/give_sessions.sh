@@ -28,11 +28,13 @@ for stage in begins has_ended; do
 done
 [ "$(redis_says persistence rdb_last_bgsave_status)" = ok ] || {
     echo "Redis could not write a snapshot; the last lines of its log:"
-    tail -n 5 "$redis_log"
+    as_redis tail -n 5 "$redis_log"
     exit 1
 }
+# Redis has named this path, and its user could replace the file by a link.
 exec 7<"$file"
-rm -f "$file"
+[ "$(stat -L -c %U /dev/fd/7)" = "$redis_account" ] || give_up "the snapshot $file doesn't belong to $redis_account"
+as_redis rm -f "$file"
 exec 8>&-
 
 # Without the memory for a restore, only the format is tested.
