@@ -69,6 +69,21 @@ def _restarts(plan: Plan) -> Iterator[str]:
         )
 
 
+def _unrehearsed(site: Site, plan: Plan) -> Iterator[str]:
+    """Name the restarts in which only the attempt shows whether a release can load the sessions."""
+    has_choice = {server.name for server in site.servers if server.drawback}
+    starts = (step for step in plan.steps if step.action == "start" and not step.is_optional)
+    revisions = {str(slot): slot.revision for step in starts for slot in step.slots}
+    slots = {
+        str(slot): slot
+        for slot in plan.held
+        if slot.store == "sticky" and slot.sessions and slot.server not in has_choice
+        if revisions.get(str(slot), slot.revision) != slot.revision
+    }
+    if slots:
+        yield f"If the release can't load the sessions on {listed(slots.values())}, they end."
+
+
 def _handovers(plan: Plan) -> Iterator[str]:
     if sharing := plan.slots("share"):
         yield (
@@ -105,8 +120,9 @@ def _draining(settings: Settings, plan: Plan) -> Iterator[str]:
         yield f"Sessions on {listed(unsaved)} can't be saved and keep their release to the end."
 
 
-def _visitors(settings: Settings, plan: Plan) -> Iterator[str]:
+def _visitors(settings: Settings, site: Site, plan: Plan) -> Iterator[str]:
     yield from _restarts(plan)
+    yield from _unrehearsed(site, plan)
     yield from _handovers(plan)
     yield from _draining(settings, plan)
     if plan.losses:
@@ -129,7 +145,7 @@ class Announcer:
         return [
             *self._servers(site, plan),
             *self._database(plan),
-            *_visitors(self.cluster.settings, plan),
+            *_visitors(self.cluster.settings, site, plan),
             *announced_departures(self.cluster, self.facts),
             *announced_left_behind(self.cluster),
         ]

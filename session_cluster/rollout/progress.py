@@ -80,6 +80,7 @@ class Progress:
         if action in ("suspend", "start", "revert", "stop", "share"):
             self.record.changed.add((slot.server, slot.name))
         self.record.started |= action == "start"
+        self.warn(slot.server, (f"{slot.name}: {cause}." for cause in output["cause"]))
         for name, outcome in outcomes(output["migration"]).items():
             self.record.migrations[slot.server, name] = outcome
             self.say(slot.server, [f"migration {name}: {outcome}"])

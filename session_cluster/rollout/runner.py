@@ -197,7 +197,7 @@ class Runner:
         for each in problems:
             logger.warning(
                 f"    The draining slot of {each.host} returns to its release, because the active "
-                "one can't load its sessions. Its log names the class."
+                "one can't load its sessions."
             )
 
     def _leave_previous(self, problem: Problem) -> None:

@@ -1,5 +1,7 @@
 """Handovers that are interrupted or refused, and state outside the sessions; in this order."""
 
+import re
+
 import pytest
 
 from lab.counting import User, counter_data, counter_jar
@@ -72,6 +74,17 @@ def test_release_that_cannot_load_the_sessions_names_the_class_and_is_watched(ri
             "drains instead, because the release cannot load the class kit.counter.Tally" in output
         )
         assert "Watch the release" in output and "draining" in rig.slots()
+        assert {user.edition for user in visitors.users} == {"b"}
+        rig.deploy_well(*APP, script="rollback.py")
+        assert_all_have_moved(rig, visitors, "b")
+    assert_unharmed(visitors)
+
+
+def test_release_that_fails_on_a_moved_test_session_gets_no_real_one(rig):
+    with counting(rig.address("lb1"), users=2) as visitors:
+        output = rig.deploy_well(*APP, *edition("strict", OWN_SESSIONS_ONLY="true")).output
+        assert "drains instead, because a test visitor's session fails" in output, output
+        assert re.search(r"Sessions: 0 moved, [1-9]\d* still on the old release, 0 ended", output)
         assert {user.edition for user in visitors.users} == {"b"}
         rig.deploy_well(*APP, script="rollback.py")
         assert_all_have_moved(rig, visitors, "b")

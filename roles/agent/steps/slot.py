@@ -37,6 +37,8 @@ CONFLICTS = (
     "|cannot allocate memory|OOM killer|lock acquisition failure.*checkHeartbeat"
 )
 UNLOADABLE = "Exception: This release cannot load the saved sessions"
+# Up to the first character that a terminal might act on.
+NOT_LOADED = r"session-cluster: (not all saved sessions are back, because [\w -~]{1,600})"
 HAVE_OPEN_REQUESTS = "they have open requests there"
 MOST_LOG_LINES = 2000
 
@@ -236,6 +238,11 @@ class Actions:
             self._machine.say("conflict the host ran short of memory")
         if self._logged(UNLOADABLE):
             self._machine.say("unloadable yes")
+            self._say_why_not_loaded()
+
+    def _say_why_not_loaded(self) -> None:
+        for cause in re.findall(NOT_LOADED, "\n".join(self._logged(NOT_LOADED)))[:1]:
+            self._machine.say(f"cause {cause}")
 
     def _logged(self, pattern: str) -> list[str]:
         lines = self._machine.systemd.log(self._slot.unit, self._began)
@@ -244,6 +251,8 @@ class Actions:
     def _say_sessions(self) -> None:
         if sessions := outcome(self._machine, self._slot):
             self._machine.say(f"sessions {sessions.kept} {sessions.lost}")
+            if sessions.lost:
+                self._say_why_not_loaded()
 
     def _supervise(self) -> None:
         self._machine.systemd.restart(self._slot.layout.supervisor_unit, wait=False)

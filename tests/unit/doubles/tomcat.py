@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 START_SECONDS = 2
 UNSERIALIZABLE = "stays the class shop.Cart cannot be serialized\n"
+NOT_LOADED = "not all saved sessions are back, because the release cannot load the class shop.Cart"
 UNLOADABLE = "java.lang.IllegalStateException: This release cannot load the saved sessions"
 
 
@@ -58,6 +59,8 @@ class Jvm:
         if self._folder:
             if self.app.loads_sessions:
                 self.sessions = sessions_in(self._files, f"{self._folder}/SESSIONS.ser")
+            elif self._files.exists(f"{self._folder}/SESSIONS.ser"):
+                self._log(f"session-cluster: {NOT_LOADED}\x1b[2J")
             self._files.remove(f"{self._folder}/SESSIONS.ser", f"{self._folder}/SESSIONS.count")
         self._loaded = len(self.sessions)
         counted = 0 if self.app.hides_sessions else self._loaded

@@ -5,7 +5,7 @@ import pytest
 from roles.agent.deploy_lock import between_steps
 from roles.agent.limits import SAVED_SESSIONS_SECONDS, SILENCE_SECONDS
 from tests.unit.doubles.lone_server import LoneServer
-from tests.unit.doubles.tomcat import App
+from tests.unit.doubles.tomcat import NOT_LOADED, App
 
 HIDING, EARLIER = App(hides_sessions=True), App(is_of_earlier_kit=True)
 
@@ -153,3 +153,12 @@ def test_operators_own_java_options_are_kept(environment, drop_in):
     server.release("blue", "old", environment=environment)
     options = server.jvm("blue").environment["JDK_JAVA_OPTIONS"]
     assert options == f"-javaagent:{server.layout.loader_jar} -Da=1 -Db=2"
+
+
+@pytest.mark.parametrize("can_drain", [False, True])
+def test_start_names_the_class_that_it_cannot_load(can_drain):
+    server = LoneServer()
+    server.release("blue", "old")
+    server.visit("blue")
+    server.start("blue", "new", app=App(loads_sessions=False), can_drain=can_drain)
+    assert f"cause {NOT_LOADED}" in server.said

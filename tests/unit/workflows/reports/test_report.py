@@ -6,6 +6,8 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from time import time
 
+import pytest
+
 from roles.engine.steps.run import Outcome
 from session_cluster.reports.record import Check, record_of
 from session_cluster.reports.requests import sort_requests
@@ -63,6 +65,27 @@ def test_last_line_of_a_drill_says_that_it_leaves_out_the_drills_visitors(hosts,
     record_of(run).exercises.append({"exercise": "Kill an app server", "failed": 605})
     write_report(run, Outcome(HELD, None, has_worked=True))
     assert "ended. That leaves out the drill's own visitors." in caplog.text
+
+
+@pytest.mark.parametrize(
+    ("draining", "staying"),
+    [
+        (["revision old"], 5),
+        (["revision old", "is_shared yes", "staying 2"], 2),
+        (["revision new"], 0),
+    ],
+)
+def test_last_line_counts_the_sessions_on_the_old_release(hosts, caplog, draining, staying):
+    run = hosts.run(report_folder="")
+    active = ["state active", "store sticky", "revision new", "sessions 9"]
+    draining = ["state draining", "store sticky", "sessions 5", *draining]
+    lines = [*(f"green_{each}" for each in active), *(f"blue_{each}" for each in draining)]
+    hosts.all_facts["app1"], hosts.all_facts["app2"] = ["release r1", *lines], ["release r1"]
+    hosts.answers["open_requests"] = []
+    caplog.set_level(logging.INFO, "pyinfra")
+    record_of(run).moved_sessions["app1"] = 7
+    write_report(run, Outcome(HELD, None, has_worked=True))
+    assert f"Sessions: 7 moved, {staying} still on the old release, 0 ended." in caplog.text
 
 
 def test_timeline_follows_an_address_from_one_release_to_the_next():

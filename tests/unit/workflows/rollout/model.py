@@ -160,6 +160,8 @@ class Model(RunningSite):
                 can_drain = may_decline(step, slot, site, plan, goal)
                 works = self._act(step.action, timed(slot), can_drain)
                 self._changed()
+                if step.action == "stop" and step.is_optional:
+                    continue
                 if not works or (step.action == failing and slot.server in fails_on):
                     return False
         assert not self.spare or not is_exact, "the plan has counted too many"

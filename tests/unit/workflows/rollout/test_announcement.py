@@ -20,8 +20,8 @@ WATCH = "Watches the release for 60 s"
 def plan(hosts, tmp_path, monkeypatch):
     monkeypatch.setattr(overlap, "unlocked_jobs", lambda *_: [Job("Loans.remind", "every 1 h")])
 
-    def text(before, after, **data):
-        running = [line.replace("sticky", before) for line in RUNNING]
+    def text(before, after, facts=(), **data):
+        running = [*facts, *(line.replace("sticky", before) for line in RUNNING)]
         running += [
             "revision 0ld.1",
             "history 0ld.1",
@@ -77,3 +77,9 @@ def test_maintenance_mode_starts_before_a_release_and_ends_after_it(plan, hosts)
 def test_watch_promises_a_rollback_only_if_it_would_make_one(plan, step, goes_back):
     said = plan("clustered", "clustered", migrations="breaking", journey=[{"get": "/", **step}])
     assert WATCH in said and ("goes back" in said) == goes_back
+
+
+@pytest.mark.parametrize("restarts", ["in_place", "auto"])
+def test_restart_that_cannot_be_avoided_may_end_sessions(plan, restarts):
+    said = plan("sticky", "sticky", ["blue_sessions 3", "blue_unsaveable 0"], restarts=restarts)
+    assert (f"If the release can't load the sessions on {BOTH}" in said) == (restarts == "in_place")

@@ -2,6 +2,8 @@
 
 import pytest
 
+from session_cluster.rollout.site import Goal
+from tests.unit.workflows.rollout.model import LINGER, PORTS
 from tests.unit.workflows.rollout.test_planner import plan, site_after
 
 
@@ -72,6 +74,54 @@ def test_slot_drains_if_the_release_cannot_take_its_sessions(fault):
     assert [(s.state, s.sessions) for s in site.slots()] == [("draining", 1), ("active", 0)]
     host = site.hosts["app1"]
     assert not host.files.names(host.layout.shared_sessions)
+
+
+def test_slot_whose_handover_was_refused_is_not_restarted_at_the_end_of_linger():
+    site = site_after("sticky")
+    (old,) = jvms(site)
+    site.deploy("sticky", loads_sessions=False)
+    site.wait(2 * LINGER)
+    assert old in jvms(site)
+
+
+def test_rollback_leaves_sessions_that_the_earlier_release_cannot_load():
+    site = site_after()
+    site.deploy("sticky", loads_sessions=False)
+    newer = site.deploy("sticky")
+    site.arrive()
+    visitors = set(site.visitors)
+    assert site.run(site.history[0], draining="move")
+    assert [(s.revision, s.sessions) for s in site.slots() if s.state == "draining"] == [(newer, 1)]
+    assert visitors and visitors <= site.in_memory().keys()
+
+
+@pytest.mark.parametrize(("draining", "losses"), [("move", {}), ("force", {"on app1 (blue)": 1})])
+def test_only_a_broken_release_is_left_at_the_price_of_sessions(draining, losses):
+    site = site_after("sticky")
+    site.arrive(is_saveable=False)
+    site.deploy("sticky")
+    planned = site.plan(Goal("run", PORTS, draining=draining))
+    assert (planned.losses, bool(planned.unmoved)) == (losses, not losses)
+
+
+@pytest.mark.parametrize("draining", ["keep", "move"])
+def test_setting_turns_the_handover_off(draining):
+    planned = plan(site_after("sticky"), "sticky", hands_over=False, draining=draining)
+    assert not planned.slots("share") and not planned.losses
+    assert planned.held if draining == "move" else planned.lingering
+
+
+def test_slot_with_open_requests_keeps_running_until_they_have_ended():
+    site = site_after("sticky")
+    (old,), visitors = jvms(site), set(site.visitors)
+    site.in_watch = lambda slot: setattr(old, "busy_sessions", 1)
+    release = site.deploy("sticky", watches=True)
+    site.wait(2 * LINGER)
+    assert old in jvms(site)
+    assert [slot.staying for slot in plan(site, "sticky").cut_off] == [1]
+    old.busy_sessions = 0
+    site.wait(5)
+    assert_everybody_is_on(site, release, visitors)
 
 
 def test_linger_keeps_visitors_on_their_release_until_drain():

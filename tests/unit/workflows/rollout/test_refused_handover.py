@@ -1,12 +1,15 @@
 """A run goes on without the handovers that hosts refuse, unless that would end sessions."""
 
+from dataclasses import replace
 from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.steps.slot import HAVE_OPEN_REQUESTS
+from session_cluster.rollout.handing_over import hand_over
 from session_cluster.rollout.problems import Problem, StepError
 from session_cluster.rollout.runner import Runner
-from session_cluster.rollout.site import Goal
+from session_cluster.rollout.site import Goal, Slot, Step
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import site_after
 
@@ -43,6 +46,39 @@ def test_swap_stops_before_it_ends_sessions_that_the_plan_has_not_counted():
     with pytest.raises(StepError) as error:
         steps_of(site_after("sticky", "sticky", lingers=True), "clustered", ["app1"])
     assert "going on would end them" in error.value.problems[0].reason
+
+
+def stopping(problem, is_optional):
+    """Return what is left of a stop that a host has declined, and the slots that must stop now."""
+    servers = Mock(is_recovery=False, act=Mock(side_effect=[[problem], []]))
+    observer, goal = Mock(site=site_after("sticky").site), Goal("run", PORTS)
+    runner = Runner(goal, observer, Mock(), Mock(), servers, Mock())
+    problems = runner._carry_out(Step("stop", (Slot("app1", "blue"),), is_optional=is_optional))
+    return problems, list(map(str, servers.act.call_args.args[1]))
+
+
+@pytest.mark.parametrize("reason", [REASON, HAVE_OPEN_REQUESTS])
+def test_slot_keeps_running_for_its_last_sessions_after_a_release(reason, caplog):
+    assert stopping(Problem("app1", reason, is_refusal=True, staying=2), True) == ([], [])
+    assert f"app1 (blue) keeps running for 2 of the sessions, because {reason}." in caplog.text
+
+
+def test_slot_that_is_needed_stops_for_open_requests_but_ends_no_uncounted_session():
+    busy = Problem("app1", HAVE_OPEN_REQUESTS, is_refusal=True, staying=2)
+    assert stopping(busy, False) == ([], ["app1 (blue)"])
+    with pytest.raises(StepError):
+        stopping(replace(busy, reason=REASON), False)
+
+
+@pytest.mark.parametrize(("failure", "last"), [(None, "share"), (REASON, "withdraw")])
+def test_one_moved_test_session_decides_for_all_servers(failure, last):
+    events = Mock(**{"act.return_value": None, "failed_move.return_value": failure})
+    givers = [Slot(server, "blue", revision="old") for server in ("app1", "app2")]
+    receivers = {each.server: Slot(each.server, "green", revision="new") for each in givers}
+    problems = hand_over(givers, receivers, events, events)
+    done = [arguments[0] if name == "act" else name for name, arguments, _ in events.mock_calls]
+    assert done == ["begin_move", "offer", "failed_move", last, "offer", last]
+    assert [each.reason for each in problems] == ([failure, failure] if failure else [])
 
 
 def test_host_that_does_not_answer_may_have_begun_the_handover():

@@ -24,6 +24,8 @@ final class SavedSessions {
 
     private static final String FILE = "SESSIONS.ser";
     private static final String SET_ASIDE = "SESSIONS.next";
+    // The agent shows the rest of this line.
+    private static final String NOT_LOADED = "not all saved sessions are back, because ";
 
     private final StandardManager manager;
     private final Slot slot;
@@ -68,7 +70,7 @@ final class SavedSessions {
         });
     }
 
-    private void readAll(SessionInput stream) throws Obstacle {
+    private void readAll(SessionInput stream) {
         try {
             // Tomcat itself, in a JVM of an earlier kit, has written an Integer and no skipped fields.
             Number count = (Number) stream.readObject();
@@ -78,7 +80,7 @@ final class SavedSessions {
                 activate(session, count instanceof Long ? stream.readSkipped() : List.of());
             }
         } catch (IOException | ClassNotFoundException | RuntimeException | LinkageError | StackOverflowError failure) {
-            throw stream.obstacleBehind(failure);
+            Tasks.say(NOT_LOADED + stream.obstacleBehind(failure).getMessage());
         }
     }
 
@@ -89,7 +91,7 @@ final class SavedSessions {
             SessionInput.requireRestored(skipped);
             loaded++;
         } catch (Obstacle incomplete) {
-            Tasks.sayOnce("a saved session is damaged, because " + incomplete.getMessage());
+            Tasks.sayOnce(NOT_LOADED + incomplete.getMessage());
         }
     }
 

@@ -34,6 +34,10 @@ public class Counter {
     @Value("${crash.after:0}")
     private int crashAfter;
 
+    // It fails on sessions from another edition, in a way that only a request shows.
+    @Value("${own.sessions.only:false}")
+    private boolean ownSessionsOnly;
+
     public static void main(String[] arguments) {
         SpringApplication.run(Counter.class, arguments);
     }
@@ -52,8 +56,17 @@ public class Counter {
     }
 
     @GetMapping("/")
-    String home(Principal user) {
-        return user == null ? "nobody" : "Hello " + user.getName();
+    String home(Principal user, WebRequest request) {
+        if (user == null) {
+            return "nobody";
+        }
+        Object begunIn = request.getAttribute("edition", SCOPE_SESSION);
+        if (begunIn == null) {
+            request.setAttribute("edition", edition, SCOPE_SESSION);
+        } else if (ownSessionsOnly && !begunIn.equals(edition)) {
+            throw new IllegalStateException("a session of another edition");
+        }
+        return "Hello " + user.getName();
     }
 
     @PostMapping("/count")
