@@ -133,9 +133,8 @@ def _on_old_release(facts: HostFacts) -> int | None:
 
 
 def _sessions(run: Run, measured: Measured, ended: Sequence[int | None]) -> str:
-    before, after = (
-        [at[each] for each in run.cluster.app] for at in (measured.before, measured.after)
-    )
+    before = [measured.before[each] for each in run.cluster.app]
+    after = [measured.after[each] for each in run.cluster.app]
     stores = {slot.store for each in (*before, *after) for slot in each.slots} - {""}
     counts = []
     if any(slot.store == "clustered" for each in after for slot in each.slots):
