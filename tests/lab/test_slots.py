@@ -128,6 +128,8 @@ def test_rollback_returns_at_once_to_a_release_that_still_runs(
 def test_rollback_to_a_release_that_still_runs_needs_its_journey(sticky, tmp_path):
     sticky.deploy_well(releases.light(tmp_path / "kept.jar"), STICKY)
     before = sticky.started()
+    # Without one of its own, as after an earlier kit's deploy, a revision gets today's.
+    sticky.run("app1", "find /var/lib/session-cluster -name journey -delete")
     outcome = sticky.deploy(STICKY, 'journey=[{"get": "/missing"}]', script="rollback.py")
     assert "because it still runs" in outcome.output
     assert outcome.exit_code == 1 and "health check failed: smoke" in outcome.output

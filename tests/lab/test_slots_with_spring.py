@@ -50,9 +50,10 @@ def test_sessions_that_a_restart_would_end_are_drained_or_counted(settled, fault
         sticky.run("app1", f"flock /var/lib/session-cluster/{APP}/step true")
         visitors.assert_unharmed()
         output = sticky.deploy_well(*app, script="drain.py").output
-        # Tomcat gives up at the first session that it can't load.
-        assert int(re.search(r"sessions kept: \d+, lost: (\d+)", output)[1]) == 4, output
-        assert ("Sessions that end: 4 on app1" in output) == (fault != "unloadable")
+        assert "faults." in output and "0 moved, 4 still on the old release, 0 ended" in output
+        visitors.assert_unharmed()
+        output = sticky.deploy_well(*app, "allow_session_loss=true", script="drain.py").output
+        assert "Sessions that end: 4 on app1" in output and ", 4 ended." in output, output
 
 
 @pytest.mark.one_server
@@ -77,5 +78,5 @@ def test_only_a_run_that_would_move_sessions_inspects_them(settled):
         sticky.deploy_well(*app)
         assert not sticky.run("app1", answers)
         output = sticky.deploy_well(*app, "release_label=next").output
-    assert re.search(r"drains, because the class \S+ cannot be serialized", output), output
+    assert re.search(r"drains, because the class \S+ in .* cannot be serialized", output), output
     assert sticky.run("app1", answers)

@@ -118,15 +118,24 @@ def test_upgrade_keeps_a_draining_slot_and_its_revision(site, tmp_path, commit, 
 
 
 @pytest.mark.parametrize("hosts", [ONE_VM], ids=["c077cf9f"])
-def test_upgrade_restarts_nothing_and_the_next_release_takes_the_sessions(site, tmp_path):
+def test_upgrade_restarts_nothing_and_only_the_next_release_drains(site, tmp_path):
     rig, first = site.rig, site.release("1.jar")
     site.run(export("c077cf9f", tmp_path / "older"), "deploy.py", first, STICKY)
     started = rig.started()
     with regulars(rig):
         site.run(PROJECT, "deploy.py", first, STICKY)
         assert rig.started() == started
-        site.run(PROJECT, "deploy.py", site.release("2.jar"), STICKY, NO_WATCH)
-        assert "draining" not in rig.slots()
+        output = site.run(PROJECT, "deploy.py", site.release("2.jar"), STICKY, NO_WATCH)
+        assert "drains, because an earlier version of the kit has started its JVM" in output
+        assert rig.slots()["draining"]["process"] == started["app1"]
+
+
+@pytest.mark.parametrize("hosts", [ONE_VM], ids=["c077cf9f"])
+def test_restart_in_place_loads_the_sessions_that_an_earlier_kit_has_saved(site, tmp_path):
+    site.run(export("c077cf9f", tmp_path / "older"), "deploy.py", site.release("1.jar"), STICKY)
+    in_place = (site.release("2.jar"), STICKY, NO_WATCH, "restarts=in_place")
+    with regulars(site.rig):
+        assert "could not be inspected" in site.run(PROJECT, "deploy.py", *in_place)
 
 
 # Connects to the hold service, and asks its question only when the file /run/ask exists.

@@ -67,7 +67,7 @@ def count_sessions(machine: Machine, slot: Slot) -> Counts:
         tests=found("tests", 0),
         needs_inspection=found("saves") == 1,
     )
-    return counts if counts.unsaveable is None else _unchecked(counts)
+    return counts if counts.needs_inspection else _unchecked(counts)
 
 
 def _unchecked(counts: Counts) -> Counts:
