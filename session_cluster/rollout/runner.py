@@ -28,6 +28,10 @@ WOULD_END_SESSIONS = (
     "would end them. Wait until that slot has stopped, or stop it: "
     "`session-cluster drain --data allow_session_loss=true`."
 )
+NO_SLOT_IS_FREE = (
+    "it can't load the active slot's sessions, and the other slot is still draining. Wait until "
+    "that has stopped, or stop it: `session-cluster drain --data allow_session_loss=true`."
+)
 
 
 @dataclass(eq=False)
@@ -42,6 +46,8 @@ class Runner:
     progress: Progress
 
     def __post_init__(self) -> None:
+        # The slots that restart although the printed plan didn't say so. They must lose nothing.
+        self._unannounced = set[str]()
         self.plan = self._plan()
 
     def _plan(self) -> Plan:
@@ -78,6 +84,7 @@ class Runner:
             logger.warning(f"    {slot} {verb}, because {reasons[slot.server]}.")
         if held := [slot for slot in plan.held if str(slot) not in map(str, self.plan.held)]:
             logger.warning(f"    So requests for {listed(held)} wait for a restart.")
+            self._unannounced.update([] if may_end_sessions else map(str, held))
         self._continue_with(plan)
 
     def _note_staying(self, step: Step, problems: list[Problem]) -> None:
@@ -138,10 +145,13 @@ class Runner:
                 continue
             self.progress.step_failed()
             self.servers.checks.visitors.forget()
+            cannot_load = all(each.obstacle == "" for each in problems)
             if step.action == "recheck":
                 self._leave_previous(problems[0])
-            elif step.is_optional and all(each.obstacle == "" for each in problems):
+            elif step.is_optional and cannot_load:
                 self._leave_draining(step, problems)
+            elif self._unannounced.intersection(map(str, step.slots)) and cannot_load:
+                raise StepError(step, [Problem(problems[0].host, NO_SLOT_IS_FREE)])
             elif not self._change_method(problems):
                 raise StepError(step, problems)
             self._plan_again()
@@ -169,6 +179,8 @@ class Runner:
         if step.action in ("suspend", "start"):
             servers.prepare_restart(step, plan)
         can_drain = {str(s) for s in step.slots if may_decline(step, s, site, plan, self.goal)}
+        if step.action == "start":
+            can_drain |= self._unannounced
         problems = servers.act(step.action, [self.router.timed(s) for s in step.slots], can_drain)
         return self._after_stop(step, problems) if step.action == "stop" else problems
 

@@ -8,7 +8,7 @@ import pytest
 from roles.agent.steps.slot import HAVE_OPEN_REQUESTS
 from session_cluster.rollout.handing_over import hand_over
 from session_cluster.rollout.problems import Problem, StepError
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.runner import NO_SLOT_IS_FREE, Runner
 from session_cluster.rollout.site import Goal, Slot, Step
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import site_after
@@ -46,6 +46,19 @@ def test_swap_stops_before_it_ends_sessions_that_the_plan_has_not_counted():
     with pytest.raises(StepError) as error:
         steps_of(site_after("sticky", "sticky", lingers=True), "clustered", ["app1"])
     assert "going on would end them" in error.value.problems[0].reason
+
+
+def test_restart_that_the_plan_did_not_announce_must_load_all_sessions():
+    model = site_after("sticky", "sticky", lingers=True)
+    unloadable = Problem("app1", "start", obstacle="")
+    servers = Mock(is_recovery=False, act=Mock(return_value=[unloadable]))
+    servers.share.return_value = [Problem("app1", REASON, is_refusal=True)]
+    goal = Goal("run", PORTS, {"app1": ("new", "sticky")})
+    lbs = Mock(**{"load.return_value": []})
+    with pytest.raises(StepError) as error:
+        Runner(goal, Mock(site=model.site), Mock(), lbs, servers, Mock()).carry_out()
+    assert error.value.problems[0].reason == NO_SLOT_IS_FREE
+    assert servers.act.call_args.args[::2] == ("start", {"app1 (green)"})
 
 
 def stopping(problem, is_optional):

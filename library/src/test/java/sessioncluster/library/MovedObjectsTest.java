@@ -94,6 +94,7 @@ class MovedObjectsTest {
                 Arguments.of(new Habits.Note(), "the transient field " + HABITS + "Note.text would lose its value. Remove"),
                 Arguments.of(new Habits.ForgetfulDraft(), "the transient field " + HABITS + "ForgetfulDraft.subject would lose"),
                 Arguments.of(new Habits.Job(), "the class java.lang.Thread in the field " + HABITS + "Job.worker cannot be serialized"),
+                Arguments.of(new org.apache.wicket.Session(), "Wicket keeps the pages of org.apache.wicket.Session outside"),
                 Arguments.of(new Habits.User(), "the field " + HABITS + "Entity.id would lose its value. Let Entity implement"));
     }
 

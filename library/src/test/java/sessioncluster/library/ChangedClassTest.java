@@ -1,0 +1,70 @@
+package sessioncluster.library;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** One release writes an object, and the next one has changed its class. */
+class ChangedClassTest {
+
+    private static final String VERSION = "static final long serialVersionUID = 1; ";
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void classWithoutAVersionMovesWithTheOneThatTheRemedyNames() throws Exception {
+        String remedy = assertThrows(Obstacle.class, () -> move("", "int added;")).getMessage();
+        assertTrue(remedy.startsWith("the release has another version of the class shop.Cart. "), remedy);
+        assertEquals("tea", move("", remedy.split("`")[1] + "; int added;").toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"final StringBuilder added = new StringBuilder();", "@interface Autowired { } @Autowired transient Object added;"})
+    void newFieldThatAConstructorOrSpringWouldSetIsNamed(String field) {
+        String members = VERSION + field.replace("@interface", "@java.lang.annotation.Retention(java.lang.annotation.RetentionPolicy.RUNTIME) @interface");
+        String reason = assertThrows(Obstacle.class, () -> move(VERSION, members)).getMessage();
+        assertTrue(reason.startsWith("the release's new field shop.Cart.added would stay empty"), reason);
+    }
+
+    private Object move(String before, String after) throws Exception {
+        Class<?> old = compile(before);
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        SessionOutput stream = new SessionOutput(bytes, slotOf(old));
+        stream.writeObject(old.getConstructor().newInstance());
+        stream.writeSkipped();
+        Class<?> next = compile(after);
+        Map<String, Object> values = new HashMap<>();
+        new Part(List.of("cart"), bytes.toByteArray(), 0).unpack(slotOf(next), next.getClassLoader(), values);
+        return values.get("cart");
+    }
+
+    private static Slot slotOf(Class<?> main) {
+        Slot slot = new Slot(Map.of(), new Heap(Heap::free));
+        slot.code.add(main);
+        return slot;
+    }
+
+    private Class<?> compile(String members) throws IOException, ClassNotFoundException {
+        Path release = Files.createTempDirectory(folder, "release");
+        Path source = Files.writeString(release.resolve("Cart.java"), "package shop; public class Cart implements java.io.Serializable {"
+                + " String item = \"tea\"; public String toString() { return item; } " + members + " }");
+        assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, "-d", release.toString(), source.toString()));
+        return new URLClassLoader(new URL[] {release.toUri().toURL()}).loadClass("shop.Cart");
+    }
+}
