@@ -23,6 +23,7 @@ final class Inspection {
     private static final int SAMPLE = 200;
 
     private final Slot slot;
+    private final AppState appState;
     private final long deadline = System.nanoTime() + LONGEST.toNanos();
     private final Set<Session> unsaveable = new HashSet<>();
     private final Set<Session> unchecked = new HashSet<>();
@@ -31,6 +32,7 @@ final class Inspection {
 
     Inspection(Slot slot) {
         this.slot = slot;
+        appState = AppState.of(slot);
     }
 
     /** Returns the lines that README.md describes. */
@@ -52,7 +54,7 @@ final class Inspection {
 
     private boolean inspectIfIdle(StandardSession session) {
         try {
-            return slot.requests.runIfIdle(session, deadline, () -> judge(session, Packing.ofIdle(slot, session, shape -> hasTime())));
+            return slot.requests.runIfIdle(session, deadline, () -> judge(session, Packing.ofIdle(slot, appState, session, shape -> hasTime())));
         } catch (Packing.PostponedException later) {
             return false;
         }

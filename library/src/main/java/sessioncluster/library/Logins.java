@@ -1,6 +1,7 @@
 package sessioncluster.library;
 
-import java.lang.reflect.Method;
+import static sessioncluster.library.Types.call;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -9,7 +10,6 @@ import java.util.concurrent.CopyOnWriteArraySet;
 import org.apache.catalina.Manager;
 import org.apache.catalina.Session;
 import org.apache.catalina.session.StandardSession;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Tells Spring Security's in-memory registries about sessions from another JVM, so that maximumSessions counts them.
@@ -17,7 +17,7 @@ import org.springframework.util.ReflectionUtils;
  */
 final class Logins {
 
-    private static final String CONTEXT = "SPRING_SECURITY_CONTEXT";
+    static final String CONTEXT = "SPRING_SECURITY_CONTEXT";
 
     private final Set<Object> registries = new CopyOnWriteArraySet<>();
     private volatile Manager manager;
@@ -71,15 +71,5 @@ final class Logins {
 
     private static boolean saysExpired(Object entry) {
         return Boolean.TRUE.equals(call(entry, "isExpired"));
-    }
-
-    /** Returns null without a target. */
-    private static Object call(Object target, String name, Object... arguments) {
-        if (target == null) {
-            return null;
-        }
-        Method method = ReflectionUtils.findMethod(target.getClass(), name, (Class<?>[]) null);
-        ReflectionUtils.makeAccessible(method);
-        return ReflectionUtils.invokeMethod(method, target, arguments);
     }
 }

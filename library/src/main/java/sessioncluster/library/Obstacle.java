@@ -50,6 +50,11 @@ final class Obstacle extends IOException {
                 "Keep its ID in the session instead, or make it a singleton bean");
     }
 
+    static Obstacle heldByApp(String type, String place, String holder) {
+        return new Obstacle(Kind.DETACHED, "the " + type + " in " + place + " is also in " + holder + ", and would become a copy",
+                "Keep its ID in the session instead, or make it a singleton bean");
+    }
+
     static Obstacle unloadedEntity(String place) {
         return new Obstacle(Kind.DETACHED, "Hibernate has not loaded all of " + place + ", and only this JVM still can",
                 "Load it before it goes into the session, or keep the entity's ID instead");

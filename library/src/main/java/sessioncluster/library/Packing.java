@@ -69,6 +69,7 @@ final class Packing {
     final List<Map.Entry<Object, Object>> state = new ArrayList<>();
 
     private final Slot slot;
+    private final AppState appState;
     private final Limit limit;
     private final ClassLoader classes;
     private final Map<String, Object> values;
@@ -79,8 +80,9 @@ final class Packing {
     private long nextCheckAtBytes = BYTES_BETWEEN_CHECKS;
 
     /** The session must be passivated, if it has listeners. */
-    Packing(Slot slot, StandardSession session, Map<String, Object> values, Limit limit) throws PostponedException {
+    Packing(Slot slot, AppState appState, StandardSession session, Map<String, Object> values, Limit limit) throws PostponedException {
         this.slot = slot;
+        this.appState = appState;
         this.limit = limit;
         this.values = values;
         classes = session.getManager().getContext().getLoader().getClassLoader();
@@ -100,10 +102,10 @@ final class Packing {
     }
 
     /** Packs a session that no request is using. It hears that it is passivated, and then activated again. */
-    static Packing ofIdle(Slot slot, StandardSession session, Limit limit) throws PostponedException {
+    static Packing ofIdle(Slot slot, AppState appState, StandardSession session, Limit limit) throws PostponedException {
         session.passivate();
         try {
-            return new Packing(slot, session, attributesOf(session), limit);
+            return new Packing(slot, appState, session, attributesOf(session), limit);
         } finally {
             session.activate();
         }
@@ -272,6 +274,7 @@ final class Packing {
             boolean isAppsContainer = shape.isContainer && (holder != null || object == values.get(attribute));
             if (shape.isMutable || (isAppsContainer && !isSafeToCopy(object))) {
                 state.add(Map.entry(object, place));
+                noteIfHeldByApp(object, place);
             }
             if (names.size() == 1 && values.size() > 1 && !shape.isValue) {
                 group(object, attribute);
@@ -281,6 +284,14 @@ final class Packing {
                 if (value != null && !(value instanceof String || value instanceof Number)) {
                     holders.putIfAbsent(value, field);
                 }
+            }
+        }
+
+        /** A login's user is read from its store, wherever that is, so a copy is what apps expect. */
+        private void noteIfHeldByApp(Object object, Object place) {
+            String holder = appState.holderOf(object);
+            if (holder != null && obstacle == null && !attribute.equals(Logins.CONTEXT)) {
+                obstacle = Obstacle.heldByApp(object.getClass().getName(), describe(place), holder.isEmpty() ? "the servlet context" : holder);
             }
         }
 

@@ -149,7 +149,7 @@ final class Replica {
             });
             Map<String, Object> loaded = Packing.attributesOf(session);
             loaded.keySet().retainAll(changes.keySet());
-            measured.putAll(checksumsOf(new Packing(slot, session, loaded, Packing.Limit.NONE)));
+            measured.putAll(checksumsOf(new Packing(slot, AppState.UNKNOWN, session, loaded, Packing.Limit.NONE)));
         } catch (Packing.PostponedException changing) {
             // Without checksums, they count as changed.
         } finally {

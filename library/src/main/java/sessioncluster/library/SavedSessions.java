@@ -119,10 +119,11 @@ final class SavedSessions {
     /** The app makes a missing attribute anew, but would fail on half of one. Returns the sessions with any damage. */
     private Map<StandardSession, Obstacle> dropIncompleteAttributes(List<StandardSession> sessions) {
         Map<StandardSession, Obstacle> damaged = new HashMap<>();
+        AppState appState = sessions.isEmpty() ? AppState.UNKNOWN : AppState.of(slot);
         SharedObjects shared = new SharedObjects();
         for (StandardSession session : sessions) {
             Tasks.attempt("check a session before it is saved", () -> {
-                Packing packing = new Packing(slot, session, Packing.attributesOf(session), Packing.Limit.NONE);
+                Packing packing = new Packing(slot, appState, session, Packing.attributesOf(session), Packing.Limit.NONE);
                 shared.add(session, packing);
                 packing.obstacles.forEach((names, obstacle) -> {
                     if (obstacle.kind == Obstacle.Kind.INCOMPLETE) {

@@ -59,6 +59,8 @@ final class SharedSessions {
     final Map<String, Refusal> refused = new ConcurrentHashMap<>();
     // The sessions that have lost something, because the other JVM has ended with it.
     final Set<String> damaged = ConcurrentHashMap.newKeySet();
+    // As of the last look at all sessions.
+    volatile AppState appState = AppState.UNKNOWN;
     // Until the rehearsal has passed, each JVM gets only its own visitors.
     volatile boolean takesOthers;
     volatile boolean isClosed;
@@ -133,11 +135,11 @@ final class SharedSessions {
             boolean hasListener = Packing.hasListener(values.values());
             try {
                 boolean isWritten = (moment == Moment.AFTER_REQUEST || !hasListener) && slot.requests.runIfAlone(own, session, deadline(),
-                        () -> write(id, replica, Packing.ofIdle(slot, session, Packing.Limit.NONE)));
+                        () -> write(id, replica, Packing.ofIdle(slot, appState, session, Packing.Limit.NONE)));
                 if (!isWritten && hasListener) {
                     throw new Packing.PostponedException();
                 } else if (!isWritten) {
-                    write(id, replica, new Packing(slot, session, values, Packing.Limit.NO_LOCKS));
+                    write(id, replica, new Packing(slot, appState, session, values, Packing.Limit.NO_LOCKS));
                 }
             } catch (Packing.PostponedException later) {
                 if (moment == Moment.AFTER_REQUEST) {
@@ -230,7 +232,7 @@ final class SharedSessions {
     private void writeIfIdle(String id, Replica replica, Consumer<Packing> observer) throws IOException {
         try {
             boolean isWritten = slot.requests.runIfIdle(replica.session, deadline(), () -> {
-                Packing packing = Packing.ofIdle(slot, replica.session, Packing.Limit.NONE);
+                Packing packing = Packing.ofIdle(slot, appState, replica.session, Packing.Limit.NONE);
                 observer.accept(packing);
                 write(id, replica, packing);
             });

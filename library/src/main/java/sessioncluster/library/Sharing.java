@@ -167,6 +167,7 @@ final class Sharing {
     }
 
     private void writeAll(boolean stopsAtObstacle) throws IOException {
+        sessions.appState = AppState.of(slot);
         SharedObjects shared = new SharedObjects();
         for (Session each : manager.findSessions()) {
             StandardSession session = (StandardSession) each;

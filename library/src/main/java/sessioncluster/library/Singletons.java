@@ -77,6 +77,11 @@ final class Singletons {
         names = found;
     }
 
+    List<Object> all() {
+        update();
+        return List.copyOf(names.keySet());
+    }
+
     /** Returns null for an ordinary object. */
     Name nameOf(Object object, Shape shape) {
         if (!shape.constants.isEmpty() && !knownClasses.contains(object.getClass())) {

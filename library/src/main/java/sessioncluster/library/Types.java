@@ -1,8 +1,10 @@
 package sessioncluster.library;
 
+import java.lang.reflect.Method;
 import java.util.function.Predicate;
+import org.springframework.util.ReflectionUtils;
 
-/** Recognizes beans by the name of a type, because the app may lack it. */
+/** Recognizes and calls objects by name, because the app may lack their types. */
 final class Types {
 
     private Types() {
@@ -14,5 +16,15 @@ final class Types {
         } catch (ClassNotFoundException | LinkageError absent) {
             return bean -> false;
         }
+    }
+
+    /** Returns null without a target. */
+    static Object call(Object target, String name, Object... arguments) {
+        if (target == null) {
+            return null;
+        }
+        Method method = ReflectionUtils.findMethod(target.getClass(), name, (Class<?>[]) null);
+        ReflectionUtils.makeAccessible(method);
+        return ReflectionUtils.invokeMethod(method, target, arguments);
     }
 }

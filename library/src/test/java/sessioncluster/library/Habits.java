@@ -5,6 +5,7 @@ import java.io.ObjectInputStream;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.StringJoiner;
 import javax.servlet.http.HttpSessionActivationListener;
 import javax.servlet.http.HttpSessionEvent;
@@ -63,6 +64,10 @@ final class Habits {
 
     static final class Product implements Serializable {
         int stock;
+    }
+
+    static final class Catalogue {
+        Map<String, List<Product>> shelves = Map.of("tea", List.of(new Product()));
     }
 
     static final class Level implements Serializable {

@@ -17,8 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.config.AbstractFactoryBean;
+import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 
 /** The objects in a session work as before in the other JVM, or the session stays. */
 class MovedObjectsTest {
@@ -112,6 +114,30 @@ class MovedObjectsTest {
         old.sessionWith(new ArrayList<>(List.of(product)));
         old.sessionWith(product);
         assertTrue(slots.share().startsWith("stays several sessions share one " + HABITS + "Product in the attribute value"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"singleton", "application scope", "cache"})
+    void objectThatOneSessionSharesWithTheAppKeepsItHere(String place) throws Exception {
+        Habits.Catalogue catalogue = new Habits.Catalogue();
+        if (place.equals("singleton")) {
+            old.bean("catalogue", catalogue);
+        } else if (place.equals("cache")) {
+            old.bean("caches", new ConcurrentMapCacheManager()).getCache("shelves").put("all", catalogue.shelves);
+        } else {
+            old.bean("servletContext", old.context.getServletContext()).setAttribute("catalogue", catalogue);
+        }
+        old.sessionWith(catalogue.shelves.get("tea").get(0));
+        String holder = place.equals("cache") ? "a cache of Spring" : "the field " + HABITS + "Catalogue.shelves";
+        String answer = slots.share();
+        assertTrue(answer.startsWith("stays the " + HABITS + "Product in the attribute value is also in " + holder + ","), answer);
+    }
+
+    @Test
+    void loginMovesAlthoughABeanHasItsUser() throws Exception {
+        Object user = old.bean("users", new Habits.Catalogue()).shelves.get("tea").get(0);
+        old.sessionWith("cart").setAttribute(Logins.CONTEXT, user);
+        assertEquals("", slots.share());
     }
 
     @Test

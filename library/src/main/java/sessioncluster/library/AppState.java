@@ -1,0 +1,144 @@
+package sessioncluster.library;
+
+import static sessioncluster.library.Types.isA;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.Enumeration;
+import java.util.HashMap;
+import java.util.Hashtable;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Vector;
+import java.util.function.Predicate;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.util.ClassUtils;
+
+/**
+ * The objects that the app holds outside its sessions: in its beans, their static fields, and Spring's caches. A copy of a
+ * session that refers to one would be cut off from it.
+ *
+ * <p>It follows the app's own classes and the JDK's collections, takes none of the app's locks, and has a limit.
+ */
+final class AppState {
+
+    static final AppState UNKNOWN = new AppState(null);
+
+    private static final int MOST_OBJECTS = 100_000;
+    private static final int FREE_BYTES_PER_OBJECT = 256;
+
+    private final AppCode code;
+    // Each with a description of the first field or cache on the way to it.
+    private final Map<Object, String> holders = new IdentityHashMap<>();
+    private final Map<Class<?>, List<Field>> fields = new HashMap<>();
+    private final Deque<Object> waiting = new ArrayDeque<>();
+    private long limit;
+
+    private AppState(AppCode code) {
+        this.code = code;
+    }
+
+    static AppState of(Slot slot) {
+        AppState state = new AppState(slot.code);
+        state.limit = Math.min(MOST_OBJECTS, Heap.free() / FREE_BYTES_PER_OBJECT);
+        Predicate<Object> isServletContext = isA("javax.servlet.ServletContext").or(isA("jakarta.servlet.ServletContext"));
+        for (Object singleton : slot.singletons.all()) {
+            Tasks.attempt("look at the app's beans", () -> {
+                if (singleton instanceof CacheManager) {
+                    state.addCaches((CacheManager) singleton);
+                } else if (isServletContext.test(singleton)) {
+                    state.addApplicationScope(singleton);
+                } else {
+                    state.addBean(singleton);
+                }
+            });
+        }
+        while (!state.waiting.isEmpty()) {
+            Tasks.attempt("look at the app's objects", () -> state.follow(state.waiting.remove()));
+        }
+        return state;
+    }
+
+    /** Returns null unless the app holds this very object. */
+    String holderOf(Object object) {
+        return holders.get(object);
+    }
+
+    private void addBean(Object bean) {
+        if (bean != null && code.shapeOf(bean.getClass()).isOwn && holders.putIfAbsent(bean, "") == null) {
+            waiting.add(bean);
+        }
+    }
+
+    private void addApplicationScope(Object servletContext) {
+        for (Object name : Collections.list((Enumeration<?>) Types.call(servletContext, "getAttributeNames"))) {
+            addBean(Types.call(servletContext, "getAttribute", name));
+        }
+    }
+
+    private void addCaches(CacheManager manager) {
+        for (String name : manager.getCacheNames()) {
+            Cache cache = manager.getCache(name);
+            Object store = cache == null ? Map.of() : cache.getNativeCache();
+            // Caffeine has that method. Another library's own map may be on another host.
+            Object content = ClassUtils.hasMethod(store.getClass(), "asMap") ? Types.call(store, "asMap") : store;
+            if (content instanceof Map && (content != store || AppCode.isJdk(store.getClass()))) {
+                addAll(((Map<?, ?>) content).values(), "a cache of Spring");
+            }
+        }
+    }
+
+    private void follow(Object object) {
+        String holder = holders.get(object);
+        if (object instanceof Object[]) {
+            for (Object each : (Object[]) object) {
+                add(each, holder);
+            }
+        } else if (!AppCode.isJdk(object.getClass())) {
+            for (Field field : fields.computeIfAbsent(object.getClass(), this::ownReferences)) {
+                boolean isFirst = holder.isEmpty() || Modifier.isStatic(field.getModifiers());
+                add(Shape.read(field, object), isFirst ? "the field " + Obstacle.nameOf(field) : holder);
+            }
+        } else if (!(code.shapeOf(object.getClass()).mayLock || object instanceof Vector || object instanceof Hashtable)) {
+            addAll(object instanceof Map ? ((Map<?, ?>) object).values() : (Collection<?>) object, holder);
+        }
+    }
+
+    private void addAll(Collection<?> objects, String holder) {
+        try {
+            objects.stream().limit(limit).forEach(each -> add(each, holder));
+        } catch (RuntimeException changing) {
+            // A request is using it. The objects so far still count.
+        }
+    }
+
+    private void add(Object object, String holder) {
+        if (object == null || holders.size() >= limit) {
+            return;
+        }
+        boolean isCollection = AppCode.isJdk(object.getClass()) && (object instanceof Collection || object instanceof Map);
+        boolean leadsOn = isCollection || object instanceof Object[] || code.shapeOf(object.getClass()).isOwn;
+        if (leadsOn && holders.putIfAbsent(object, holder) == null) {
+            waiting.add(object);
+        } else if (code.shapeOf(object.getClass()).isContainer) {
+            holders.putIfAbsent(object, holder);
+        }
+    }
+
+    private List<Field> ownReferences(Class<?> type) {
+        List<Field> found = new ArrayList<>();
+        for (Class<?> each = type; each != null; each = each.getSuperclass()) {
+            if (code.isOwn(each)) {
+                Shape.declaredFields(each).stream().filter(field -> !field.getType().isPrimitive()).forEach(found::add);
+            }
+        }
+        return found;
+    }
+}
