@@ -51,7 +51,7 @@ class Undisturbed(ExitStack):
     def _skip(self, *_, **__):
         pass
 
-    plan = release = roll_back = expect = expect_end_of = expect_one_jvm = _skip
+    plan = release = roll_back = expect = expect_end_of = expect_gone = expect_one_jvm = _skip
 
 
 class Deployed(Undisturbed):
@@ -68,7 +68,7 @@ class Deployed(Undisturbed):
     def app_log(self):
         """Return the app's and the library's complaints, which go with the lab."""
         journal = f"journalctl -q -u {APP}@blue -u {APP}@green"
-        complaints = "grep -E ' (WARN|ERROR) |Exception|session-cluster: '"
+        complaints = "grep -E ' (WARN|ERROR) |Exception:|session-cluster: '"
         return self.rig.run("app1", f"{journal} | {complaints} | cut -c 1-400 | tail -n 60")
 
     def _kit(self, title, *data, **options):
@@ -120,6 +120,15 @@ class Deployed(Undisturbed):
             stream.read()
         except httpx.TransportError as error:
             self._check(False, f"the idle stream has not ended properly: {error!r}")
+
+    def expect_gone(self, visitors):
+        """A session that counts as ended must not go on with broken attributes."""
+        for visitor in visitors:
+            if (greeting := visitor.answer("GET /")) != "200 nobody":
+                page = visitor.answer(f"POST /{visitor.obstacle}")
+                self._check(False, f"{visitor.name} counts as ended, but gets {greeting}; {page}")
+            # Either way, later runs must not find this visitor.
+            visitor.answer("POST /logout", headers={"X-CSRF-TOKEN": visitor.token()})
 
     def expect_one_jvm(self):
         try:

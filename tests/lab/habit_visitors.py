@@ -19,17 +19,20 @@ class Visitor:
     """Logs in at once. `obstacle` is a page after which the session can't move."""
 
     def __init__(self, url, name, obstacle=""):
-        self.name, self.seen, self._token = name, [], ""
+        self.name, self.obstacle, self.seen = name, obstacle, []
         self._habits = [*HABITS, *([f"POST /{obstacle}"] if obstacle else [])]
         # A reload of nginx closes idle connections, and httpx doesn't try again as browsers do.
         limits = httpx.Limits(max_keepalive_connections=0)
         self.client = httpx.Client(
             base_url=url, timeout=PATIENCE_SECONDS, limits=limits, trust_env=False
         )
-        self._token = self.client.get("/token").text
+        self._token = self.token()
         self.ask("POST /login", data={"username": name, "password": "secret"})
-        self._token = self.client.get("/token").text
+        self._token = self.token()
         self.browse()
+
+    def token(self):
+        return self.client.get("/token").text
 
     def answer(self, request, **options):
         """Return the status and the page, without what depends on the time or the address."""

@@ -15,12 +15,12 @@ from tests.lab.habit_sites import Deployed, Undisturbed
 from tests.lab.habit_visitors import OpenRequests
 from tests.lab.rig import APP, WORKER, Rig
 
-# The page that leaves an obstacle in the session, what a run calls it, and the sessions it takes.
+# The page that leaves an obstacle in the session, its name and remedy, and the sessions it takes.
 OBSTACLES = {
-    "note": (r"kit\.habits\.Note\.text", 1),
-    "upload": (r"kit\.habits\.Upload\.rows", 1),
-    "product": (r"kit\.habits\.Product", 2),
-    "customer": (r"kit\.habits\.Customer\.addresses", 1),
+    "note": (r"kit\.habits\.Note\.text.*readObject", 1),
+    "upload": (r"kit\.habits\.Upload\.rows.*Make it Serializable", 1),
+    "product": (r"kit\.habits\.Product.*Keep its ID", 2),
+    "customer": (r"kit\.habits\.Customer\.addresses.*Load it before", 1),
 }
 ENDINGS = ["ends: @PreDestroy", "ends: sessionDestroyed", "ends: valueUnbound"]
 
@@ -112,6 +112,7 @@ def keep_obstacles(site, regulars):
 
     site.release("e", "restarts=in_place")
     site.expect("Sessions that end: 5 on app1", counts=[(2, 0, 5)], e=regulars)
+    site.expect_gone(stuck)
     browse(*regulars)
     return stuck
 
@@ -146,12 +147,14 @@ def record(site, ended):
     lines, effects = [], site.effects()
     for visitor in site.visitors:
         own = [each for each in effects if each.startswith(f"{visitor.name} ")]
-        # The callbacks of one logout come in any order, and those of an ended session at any time.
+        # The callbacks of one logout come in any order.
         endings = sorted(each for each in own if " ends: " in each)
         in_order = iter(endings)
         own = [next(in_order) if each in endings else each for each in own]
         lines += [f"{visitor.name} #{n} {each}" for n, each in enumerate(visitor.seen)]
-        lines += [each for each in own if visitor not in ended or each not in endings]
+        # How a counted session ends is not specified.
+        unspecified = [*endings, f"{visitor.name} logs out"] if visitor in ended else []
+        lines += [each for each in own if each not in unspecified]
     return lines
 
 
@@ -179,13 +182,11 @@ def test_visitors_get_the_same_as_without_any_event_or_the_run_names_them(boot, 
         try:
             site.release("a")
             ended = visit(site)
-            # An ended session is gone as a whole. It doesn't go on without some attributes.
-            greetings = {visitor.answer("GET /") for visitor in ended}
             # A JVM that stops must not call the listeners again.
             rig.run("app1", f"systemctl stop {APP}@blue {APP}@green")
             found = record(site, ended)
         finally:
             print(*site.surprises, site.app_log(), sep="\n")
     differences = list(unified_diff(expected, found, "no event", "the kit", n=0, lineterm=""))
-    assert not site.surprises + differences, "\n".join(site.surprises + differences)
-    assert greetings == {"200 nobody"}
+    if problems := site.surprises + differences:
+        pytest.fail("\n".join(problems), pytrace=False)
