@@ -56,7 +56,7 @@ final class Obstacle extends IOException {
     }
 
     static Obstacle unloadedEntity(String place) {
-        return new Obstacle(Kind.DETACHED, "Hibernate has not loaded all of " + place + ", and only this JVM still can",
+        return new Obstacle(Kind.INCOMPLETE, "Hibernate has not loaded all of " + place + ", and only this JVM still can",
                 "Load it before it goes into the session, or keep the entity's ID instead");
     }
 
