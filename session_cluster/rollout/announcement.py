@@ -117,7 +117,7 @@ def _draining(settings: Settings, plan: Plan) -> Iterator[str]:
             "then wait for one restart with the active one."
         )
     if unsaved:
-        yield f"Sessions on {listed(unsaved)} can't be saved and keep their release to the end."
+        yield f"Sessions on {listed(unsaved)} can't move, and keep their release until they end."
 
 
 def _visitors(settings: Settings, site: Site, plan: Plan) -> Iterator[str]:

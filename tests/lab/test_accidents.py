@@ -71,7 +71,7 @@ def test_rollback_works_without_its_java_and_names_an_earlier_password(rig, tmp_
 
 def test_stopped_app_restarts_with_its_sessions(rig):
     output = rig.deploy_well("session_profile=sticky", "restarts=in_place").output
-    assert "Sessions: 0 kept" in output, "test visitors count"
+    assert "Sessions: 0 moved" in output, "test visitors count"
     before = rig.started()
     with rig.client() as visitor:
         visitor.post(rig.page, content="a note")

@@ -118,7 +118,7 @@ def test_sessions_in_memory_drain_through_further_releases_and_the_switch(move):
 
 def test_drain_stops_the_old_apps_and_the_way_back_starts_them(move):
     output = move.run("drain", "session_profile=clustered", "allow_session_loss=true")
-    assert re.search(r"at least \d+ lost", output)
+    assert re.search(r"at least \d+ ended", output)
     assert not any(map(move.runs_old_app, SERVERS))
     move.run("rollback", "release=original")
     assert all(map(move.runs_old_app, SERVERS)) and not any(map(move.runs_slots, SERVERS))
