@@ -51,7 +51,8 @@ class Undisturbed(ExitStack):
     def _skip(self, *_, **__):
         pass
 
-    plan = release = roll_back = expect = expect_end_of = expect_gone = expect_one_jvm = _skip
+    plan = release = roll_back = _skip
+    expect = expect_end_of = expect_fresh_start = expect_one_jvm = _skip
 
 
 class Deployed(Undisturbed):
@@ -121,13 +122,12 @@ class Deployed(Undisturbed):
         except httpx.TransportError as error:
             self._check(False, f"the idle stream has not ended properly: {error!r}")
 
-    def expect_gone(self, visitors):
-        """A session that counts as ended must not go on with broken attributes."""
+    def expect_fresh_start(self, visitors):
+        """A session that counts as ended may lack an attribute, but must not have a broken one."""
         for visitor in visitors:
-            if (greeting := visitor.answer("GET /")) != "200 nobody":
-                page = visitor.answer(f"POST /{visitor.obstacle}")
-                self._check(False, f"{visitor.name} counts as ended, but gets {greeting}; {page}")
-            # Either way, later runs must not find this visitor.
+            page = visitor.answer(f"POST /{visitor.obstacle}")
+            self._check(page.startswith("200"), f"{visitor.name} counts as ended, and gets {page}")
+            # Later runs must not find this visitor.
             visitor.answer("POST /logout", headers={"X-CSRF-TOKEN": visitor.token()})
 
     def expect_one_jvm(self):

@@ -112,7 +112,7 @@ def keep_obstacles(site, regulars):
 
     site.release("e", "restarts=in_place")
     site.expect("Sessions that end: 5 on app1", counts=[(2, 0, 5)], e=regulars)
-    site.expect_gone(stuck)
+    site.expect_fresh_start(stuck)
     browse(*regulars)
     return stuck
 
