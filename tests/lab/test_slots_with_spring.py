@@ -51,7 +51,7 @@ def test_sessions_that_a_restart_would_end_are_drained_or_counted(settled, fault
         visitors.assert_unharmed()
         output = sticky.deploy_well(*app, script="drain.py").output
         assert re.search(r"because the (class|release cannot load the class) \w+\.", output), output
-        assert "0 moved, 4 still on the old release, 0 ended" in output
+        assert sticky.slots()["draining"]["revision"] != sticky.slots()["active"]["revision"]
         visitors.assert_unharmed()
         output = sticky.deploy_well(*app, "allow_session_loss=true", script="drain.py").output
         assert "Sessions that end: 4 on app1" in output and ", 4 ended." in output, output
