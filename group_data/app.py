@@ -81,8 +81,9 @@ migrations = "auto"
 
 # How long visitors with a session in memory keep their release: a time with its unit, or None to
 # hand their sessions over at once. Those that can't move then keep it for session_timeout. After
-# that time, their slot restarts with the active release. A shorter time than the rollout needs,
-# such as "0s", is raised: to 15 s, plus drain_timeout and twice watch_seconds where these apply.
+# that time, their slot restarts with the active release, unless that would harm a session. A
+# shorter time than the rollout needs, such as "0s", is raised: to 15 s, plus drain_timeout and
+# twice watch_seconds where these apply.
 linger: str | None = None
 
 # Whether sessions in memory may move between two running JVMs. With False, no command hands them
