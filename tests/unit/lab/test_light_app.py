@@ -52,7 +52,7 @@ def test_sessions_of_an_earlier_kit_go_on_with_the_library(tmp_path):
     assert (tmp_path / "SESSIONS.ser").read_bytes()[77:81] == b"\0\0\0\1"
     assert not (tmp_path / "SESSIONS.count").exists()
     with with_one_more_session(tmp_path, SLOT_MUST_LOAD="1", **LIBRARY) as report:
-        assert report == "loaded 1\nlive 2\nexpired 0\nunsaveable 0\n"
+        assert report == "loaded 1\nlive 2\nexpired 0\nunsaveable 0\nsaves 1\n"
     assert (tmp_path / "SESSIONS.count").read_text() == "saved 2\ndamaged 0\n"
 
 

@@ -85,6 +85,7 @@ def test_new_plan_matches_the_current_state_of_the_hosts(
         f"Rolls app1 from 0ld to {run.decision.release}, in place.",
         "Watches the release for 60 s, and goes back if it is worse.",
         "Requests for app1 (blue) wait for one restart, or two if it fails.",
+        "If the release can't load the sessions on app1 (blue), they end.",
         "0 sessions lost.",
     ]
 
