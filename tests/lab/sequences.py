@@ -53,7 +53,7 @@ def assert_sessions_survive_and_slots_match(settled, store, events, folder):
     model = Model({name: {} for name in rig.members("app")})
     for host in model.hosts.values() if rig.topology.light else ():
         # The light app can't take part in a handover.
-        host.systemd.usual_app = App(keeps_tokens=True)
+        host.systemd.usual_app = App(knows_handover=False)
     model.deploy(store)
     with regulars(rig) as visitors:
         for event in events.split():

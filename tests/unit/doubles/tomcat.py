@@ -32,6 +32,7 @@ class App(NamedTuple):
     # Its state outside the sessions would not move.
     keeps_tokens: bool = False
     answers_questions: bool = True
+    knows_handover: bool = True
 
 
 def sessions_in(files, path):
@@ -165,7 +166,8 @@ class Jvm:
             report = f"{self._loaded} {live} {self._expired} {unsaveable} {saves}\n"
         elif app.saves_sessions:
             report += f"saves 1\nvisitors {len(self.sessions)}\n"
-            report += "stays of its state\n" if app.keeps_tokens else "handover 2\n"
+            if app.knows_handover:
+                report += "stays of its state\n" if app.keeps_tokens else "handover 2\n"
         if path := self._variables.get("SLOT_REPORT"):
             self._files.remove(path)
             self._files.write(path, report)
