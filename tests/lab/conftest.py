@@ -25,7 +25,7 @@ from tests.lab.knocking import MATRIX
 from tests.lab.regulars import PATIENCE_SECONDS
 from tests.lab.rig import VISITORS, WORKER, Rig, Seen
 from tests.lab.settled import Settled
-from tests.lab.sharing import needs_bare_hosts
+from tests.lab.sharing import lab_of, needs_bare_hosts
 from tests.lab.warm import WarmStarts
 
 SEEN = "what visitors saw"
@@ -159,6 +159,15 @@ def _compared_runs(monkeypatch: pytest.MonkeyPatch) -> None:
     agreement.RUNS.clear()
     monkeypatch.setattr(commands, "run_process", noted_run)
     monkeypatch.setattr(Traffic, "stop", compared_stop)
+
+
+@pytest.fixture(autouse=True)
+def _no_other_inventory(request: pytest.FixtureRequest) -> Iterator[None]:
+    """After a test on a shared lab, make its hosts forget the test's own inventory."""
+    yield
+    if lab_of(request.node) != "own":
+        for rig in rigs_among(request.node.funcargs.values()):
+            rig.forget_other_inventories()
 
 
 @pytest.fixture(autouse=True)

@@ -2,7 +2,7 @@
 
 import os
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -19,11 +19,13 @@ from tenacity import (
 from lab import commands
 from lab.cloud import apply_cloud
 from lab.commands import LAB_INVENTORY, Outcome
+from lab.errors import LabError
 from lab.lab import Lab, print_app_port
 from lab.ledger.traffic import Traffic
 from lab.lifecycle import bring_down, bring_up
-from lab.topology import Cloud, Topology
+from lab.topology import PROJECT, Cloud, Topology
 from session_cluster.cluster.paths import Paths
+from session_cluster.comparison.inventories import name_of
 from session_cluster.rollout.steps import ROLLOUT_STEP
 from session_cluster.visits.clients import trusting
 
@@ -154,6 +156,15 @@ class Rig(Lab):
         """Empty the draining slots that earlier tests have left."""
         if any("draining" in self.slots(name) for name in self.members("app")):
             self.deploy_well(*data, "allow_session_loss=true", script="drain.py")
+
+    def forget_other_inventories(self) -> None:
+        """Otherwise the lab's inventory may not rename a site that another one has deployed."""
+        record = f"{Paths(APP).state}/site"
+        script = f"grep -qsx 'site_inventory {name_of(PROJECT / LAB_INVENTORY)}' {record}"
+        for host in self.topology.hosts:
+            # The test may have left a host switched off.
+            with suppress(LabError):
+                self.run(host.name, f"{script} || rm -f {record}")
 
     def app_url(self, name: str) -> str:
         """Return the URL of an app server, at the port that it uses now."""
