@@ -106,6 +106,10 @@ without = ""
 allow_empty = ""
 replace_site = False
 
+# For the command line, after a deploy was undone because the site answered differently than before.
+# It takes the IDs that this run has printed, and accepts only those differences.
+accept_differences = ""
+
 # Shell commands that run on this machine; "" is none. before_roll runs right before the first
 # app server changes, and its failure stops the run (a database migration). after_deploy
 # runs at the end of a run that changed something or failed (a notification). Both get the release,

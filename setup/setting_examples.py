@@ -32,6 +32,7 @@ EXAMPLES: dict[str, object] = {
     "without": "app3,lb2",
     "allow_empty": "MAIL_PASSWORD",
     "replace_site": True,
+    "accept_differences": "3fa2c1,9b07de",
     "before_roll": "./migrate.sh",
     "after_deploy": "./notify.sh",
     "hook_timeout": "20min",

@@ -15,6 +15,7 @@ ACCEPTED = {
     "journey": 'a list of steps, such as [{"get": "/"}]',
     "patch_window": 'two times in UTC, such as "22:00-04:30", or ""',
     "metrics_folder": 'an absolute path without spaces, or ""',
+    "accept_differences": "the IDs that a run has printed, separated by commas",
     "allow_empty": "names of variables, properties or app_files, separated by commas",
     "without": "host names separated by commas, such as app3,lb2",
     "minimum_version": 'a version of the kit, such as "0.2", or ""',

@@ -56,6 +56,7 @@ class Settings(
     without: Names
     allow_empty: Names
     replace_site: bool
+    accept_differences: Names
     report_folder: LocalFolder
     staging: bool
     drill_confirm: str

@@ -87,6 +87,11 @@ PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
         ["2-4", "22:00", "22:00-24:00"],
     ),
     "metrics_folder": ('an absolute path without spaces, or ""', ["", "/a/b/"], ["a", "/a b"]),
+    "accept_differences": (
+        "the IDs that a run has printed, separated by commas",
+        ["", "3fa2c1,9b07de"],
+        ["3f a2", "3f,"],
+    ),
     "allow_empty": (
         "names of variables, properties or app_files, separated by commas",
         ["", "A,keys/b.p12"],
