@@ -81,7 +81,7 @@ def _outdated_package(cluster: Cluster, member: Member, facts: HostFacts) -> str
         return None
     if cluster.redis_group.deploys(member):
         problem = "Redis is too old (its ACLs can't restrict channels)"
-    elif member in cluster.lb and cluster.settings.uses_tls:
+    elif member in cluster.lb and cluster.settings.uses_tls and not cluster.settings.nginx_site:
         problem = "nginx is too old for tls (it can't reject handshakes for other names)"
     else:
         return None

@@ -25,6 +25,15 @@ def test_nginx_that_cannot_reject_handshakes_is_refused_for_tls() -> None:
     assert preflight_error(site, site.app[0], facts(**OLD), None) is None
 
 
+def test_old_nginx_is_accepted_for_the_https_of_nginx_site(tmp_path) -> None:
+    own = tmp_path / "own.conf"
+    own.write_text(
+        "server { listen 443 ssl; server_name shop.example;"
+        " location / { proxy_pass http://image-studio; } }"
+    )
+    assert reason(cluster(**SECURE, nginx_site=str(own)), **OLD) is None
+
+
 @pytest.mark.parametrize(("names", "refused"), [([], True), (["shop.example"], False)])
 def test_port_of_other_app_is_shared_only_with_server_names(
     names: list[str], refused: bool
