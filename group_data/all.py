@@ -75,9 +75,10 @@ session_cookie = ""
 adopt_apps: list[str] = []
 adopt_nginx: list[str] = []
 
-# Folders with the files of such an app, which the new one may use too, also in a home folder:
-# {"/home/ubuntu/shop/uploads": "uploads"}. The value is the folder's name in the app's working
-# directory, "." to work in that folder, or "". They keep their owner, and get an ACL for the app.
+# For sites that an earlier version has adopted; app_user has replaced it. Folders of the old app
+# that the app's own user may use too: {"/home/ubuntu/shop/uploads": "uploads"}. The value is the
+# folder's name in the app's working directory, "." to work in that folder, or "". They keep their
+# owner, and get an ACL for the app.
 adopt_folders: dict[str, str] = {}
 
 # The database that `session-cluster check` gives the app instead of the site's, and may migrate and

@@ -48,6 +48,19 @@ app_files: dict[str, str] = {}
 # the app's user; existing ones keep their owner. Each server has its own. See docs/apps.md.
 app_folders: list[str] = []
 
+# An existing user that the app runs as: "ubuntu", or with a group "ubuntu:www-data". The app then
+# has that user's home and permissions, and no sandbox. "" is a user of its own, named like the app.
+# `init --adopt` writes the old app's user. See docs/apps.md.
+app_user = ""
+
+# The working directory of an app with app_user. It must exist on each app server, and Spring reads
+# the application.yml there and in its folder config. "" is /.
+app_working_directory = ""
+
+# The permissions that the app's new files don't get, as a string such as "0027". "" is "0077", or
+# "0022" with app_user.
+app_umask = ""
+
 # A suffix for the release's identifier, which starts with the JAR's SHA-256: "v2-3", for example.
 release_label = ""
 

@@ -54,7 +54,7 @@ class Configuration:
                 for name, value in flattened(properties)
             ]
         self.entries = {canonical(entry.name): entry for entry in entries}
-        self._in_order, self._profiles = entries, settings.active_profiles
+        self.in_order, self._profiles = entries, settings.active_profiles
 
     def value(self, name: str) -> str:
         """Return a property with its placeholders replaced; "" if it is not set."""
@@ -75,7 +75,7 @@ class Configuration:
     def values(self, name: str) -> list[str]:
         """Return the elements of a list property, however it is written."""
         spelling = re.compile(rf"{canonical(name)}(\[\d+\]|\d*)")
-        found = [each for each in self._in_order if spelling.fullmatch(canonical(each.name))]
+        found = [each for each in self.in_order if spelling.fullmatch(canonical(each.name))]
         # Spring doesn't merge the lists of several sources.
         names = dict.fromkeys(each.name for each in found if each.source == found[-1].source)
         parts = (part for each in names for part in self.value(each).split(","))

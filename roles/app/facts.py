@@ -153,7 +153,8 @@ class AppFacts(SystemFacts):
     # Other users can read the environment or the properties.
     exposed: bool = flag()
     port: int | None = number()
-    # A file that it has open in its log or state folder, and one in the latter that is no log.
+    running_user: str = text("")
+    # A log that it has open, and a file in its state folder that is no log.
     log_file: str = text("")
     state_file: str = text("")
     # The HTTP status of the readiness check; 0 for no answer.

@@ -19,7 +19,7 @@ from roles.engine.templates import render
 
 LIBRARY = Path(__file__).parent / "library"
 # Sandbox options for the app and for the code that release.sh runs.
-COMMON_SANDBOX = (
+SANDBOX = (
     "NoNewPrivileges=yes",
     "CapabilityBoundingSet=",
     "LockPersonality=yes",
@@ -43,15 +43,15 @@ COMMON_SANDBOX = (
     # fail as "not permitted" instead of ending the program.
     "SystemCallErrorNumber=EPERM",
     "SystemCallFilter=@system-service",
-    "UMask=0077",
 )
-SANDBOX = (*COMMON_SANDBOX, "RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX")
+PRIVATE_UMASK, USUAL_UMASK = "0077", "0022"
 
 
 def unpacking_sandbox(paths: AppPaths) -> tuple[str, ...]:
     """Return the sandbox for code that release.sh runs from a JAR: no network and no secrets."""
     return (
-        *COMMON_SANDBOX,
+        *SANDBOX,
+        f"UMask={PRIVATE_UMASK}",
         "PrivateNetwork=yes",
         # No AF_UNIX: PrivateNetwork doesn't block socket files, such as a database's.
         "RestrictAddressFamilies=AF_INET AF_INET6",
@@ -112,6 +112,11 @@ def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str
         app_heap_percent=settings.app_heap_percent,
         shutdown_seconds=shutdown_seconds(*settings.given_properties),
         stop_seconds=stop_seconds(*settings.given_properties),
+        app_user=settings.app_user,
+        user=settings.user,
+        group=settings.group,
+        working_directory=settings.working_directory,
+        umask=settings.app_umask or (USUAL_UMASK if settings.app_user else PRIVATE_UMASK),
         sandbox=SANDBOX,
         app_folders=settings.app_folders,
         in_homes=list(filter(IN_A_HOME.fullmatch, settings.app_folders)),

@@ -1,6 +1,7 @@
-"""The further folders that an app may write to."""
+"""The further folders that an app may write to, and its working directory."""
 
 import re
+from pathlib import PurePosixPath
 
 from roles.app.paths import AppPaths
 from roles.engine.setting_types import RESERVED
@@ -37,3 +38,18 @@ def checked_folder(given: str, paths: AppPaths) -> str:
     else:
         return folder
     raise ValueError(f"folders such as /srv/uploads, but {given!r} {reason}")
+
+
+def checked_working_directory(given: str, paths: AppPaths) -> str:
+    """Return a working directory for app_user; raises ValueError with what is accepted."""
+    directory = PurePosixPath("/", given.lstrip("/"))
+    of_the_kit = (paths.home, paths.configuration, paths.state)
+    if ".." in directory.parts:
+        reason = "has .. in it"
+    elif any(map(directory.is_relative_to, ("/tmp", "/var/tmp"))):
+        reason = "is hidden from the app, which gets a /tmp of its own"
+    elif any(map(directory.is_relative_to, of_the_kit)):
+        reason = "belongs to the kit"
+    else:
+        return str(directory)
+    raise ValueError(f"a folder such as /home/ubuntu/shop, but {given!r} {reason}")

@@ -53,6 +53,9 @@ def java_path(settings: AppSettings, facts: AppFacts, artifact: Artifact | None)
 def java_error(settings: AppSettings, facts: AppFacts, artifact: Artifact) -> str | None:
     """Report why an app server's Java can't run the JAR; None if it can, or if that is unknown."""
     if settings.java_command and facts.java is None:
+        if settings.app_user:
+            # It may be in that user's home. The check of the user's surroundings looks there.
+            return None
         return (
             f"java_command is {settings.java_command!r}: there is no such program that the app "
             "can run (its sandbox hides home folders and the host's /tmp). Install it, or set "

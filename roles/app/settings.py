@@ -9,7 +9,7 @@ from roles.agent.slots.names import second_port_of
 from roles.app.actuator import Actuator, ReadinessPath, find_actuator
 from roles.app.built_jars import only_match
 from roles.app.documents import Document
-from roles.app.folders import checked_folder
+from roles.app.folders import checked_folder, checked_working_directory
 from roles.app.jar_properties import active_properties
 from roles.app.own_files import configuration_in, read_app_files, read_env_file
 from roles.app.paths import AppPaths
@@ -39,6 +39,9 @@ FileName = Annotated[
         pattern=r"^[A-Za-z0-9_][A-Za-z0-9._+@-]*(/[A-Za-z0-9_][A-Za-z0-9._+@-]*)*$", max_length=200
     ),
 ]
+ACCOUNT = "[A-Za-z_][A-Za-z0-9_.-]*"
+# systemd would interpret % and a backslash, and drop a space at the end.
+WORKING_DIRECTORY = r"^(/|/[^\x00-\x1f\x7f-\x9f%\\]*[^\x00-\x20\x7f-\x9f%\\])?$"
 
 
 class AppSettings(SiteSettings):
@@ -59,6 +62,9 @@ class AppSettings(SiteSettings):
     adopt_folders: dict[
         str, Annotated[str, StringConstraints(pattern=r"^(\.|[A-Za-z0-9_][A-Za-z0-9._+-]*)?$")]
     ]
+    app_user: Annotated[str, StringConstraints(pattern=f"^({ACCOUNT}(:{ACCOUNT})?)?$")]
+    app_working_directory: Annotated[str, StringConstraints(pattern=WORKING_DIRECTORY)]
+    app_umask: Annotated[str, StringConstraints(pattern=r"^(0?[0-7]{3})?$")]
     readiness_path: ReadinessPath
     readiness_port: UnprivilegedPort | None
     release_label: Label
@@ -77,6 +83,12 @@ class AppSettings(SiteSettings):
     def _check_adopted(cls, folders: dict[str, str], info: ValidationInfo) -> dict[str, str]:
         paths = AppPaths(info.data.get("app_name", ""))
         return {checked_folder(each, paths): folders[each] for each in folders}
+
+    @field_validator("app_working_directory")
+    @classmethod
+    def _check_directory(cls, directory: str, info: ValidationInfo) -> str:
+        paths = AppPaths(info.data.get("app_name", ""))
+        return directory and checked_working_directory(directory, paths)
 
     @field_validator("app_files")
     @classmethod
@@ -100,6 +112,19 @@ class AppSettings(SiteSettings):
     @property
     def paths(self) -> AppPaths:
         return AppPaths(self.app_name)
+
+    @property
+    def user(self) -> str:
+        return self.app_user.partition(":")[0] or self.app_name
+
+    @property
+    def group(self) -> str:
+        """The group that the app runs with; "" is the primary one of app_user."""
+        return self.app_user.partition(":")[2] if self.app_user else self.app_name
+
+    @property
+    def working_directory(self) -> str:
+        return (self.app_working_directory or "/") if self.app_user else self.paths.app_state
 
     @property
     def active_profiles(self) -> str:

@@ -170,7 +170,12 @@ def prepare(run: AppRun, member: Member) -> None:
 
 @step("Create the folders that the app may write to")
 def create_app_folders(run: AppRun, member: Member) -> Commands:
-    folders = {"folders": " ".join(run.settings.app_folders)}
+    settings = run.settings
+    folders = {
+        "folders": " ".join(settings.app_folders),
+        "user": settings.user,
+        "group": settings.group,
+    }
     if not run.ask(member, "app_folders", {**folders, "creates": ""}, FOLDER_SECONDS).succeeded:
         yield script_step(run, "app_folders", {**folders, "creates": "yes"}, FOLDER_SECONDS)
 

@@ -17,6 +17,7 @@ def contradiction(settings: Settings) -> str | None:
         properties_error(settings.spring_properties)
         or _owned_property(settings)
         or _duplicate_variable(settings)
+        or _other_user(settings)
         or shutdown_error(*settings.given_properties)
         or _overlapping_keys(settings)
         or external_redis_error(settings)
@@ -47,6 +48,24 @@ def _duplicate_variable(settings: Settings) -> str | None:
     for one, other in combinations(variables, 2):
         if both := sorted({*variables[one]} & {*variables[other]}):
             return f"{one} and {other} both have {both[0]}: remove it from one of them."
+    return None
+
+
+def _other_user(settings: Settings) -> str | None:
+    if not settings.app_user:
+        if settings.app_working_directory:
+            return "app_working_directory needs app_user: set that too, or remove it."
+        return None
+    if settings.user == settings.app_name:
+        return (
+            f"app_user and app_name are both {settings.app_name!r}, but the kit makes a user with "
+            "the app's name: remove app_user to run as that one, or choose another app_name."
+        )
+    if settings.adopt_folders:
+        return (
+            "adopt_folders is for an app with a user of its own, but app_user is set: remove "
+            "adopt_folders, and name the old app's folder in app_working_directory."
+        )
     return None
 
 

@@ -30,6 +30,7 @@ from session_cluster.comparison.guards import destruction_error
 from session_cluster.provision.ownership import ownership_errors
 from session_cluster.provision.preflight import needs_own_address, preflight_errors
 from session_cluster.provision.redis_moves import moved_redis
+from session_cluster.provision.surroundings import surroundings_error
 from session_cluster.run.gathering import fact_variables
 from session_cluster.run.run import Run
 
@@ -58,6 +59,7 @@ def _obstacles(run: Run, member: Member) -> list[str]:
     if run.needs_update(member):
         reasons.append(_forwarding_error((run, member)))
     if run.work != "rollback":
+        reasons.append(surroundings_error((run, member)))
         reasons.append(moved_redis(cluster, member, facts))
         reasons.append(lockout_error(run.settings, services(cluster, member), facts))
         reasons.append(run.redis.replication_error(member))

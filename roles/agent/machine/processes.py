@@ -27,9 +27,20 @@ class Processes:
         variables = self._files.text(f"/proc/{process}/environ").split("\0")
         return dict(each.split("=", 1) for each in variables if "=" in each)
 
+    def status(self, process: int, name: str) -> str:
+        """Return the first word of a line in its /proc/PID/status."""
+        text = self._files.text(f"/proc/{process}/status")
+        found = re.search(rf"^{name}:\s*(\S+)", text, re.MULTILINE)
+        return found[1] if found else ""
+
+    def parent(self, process: int) -> int:
+        return int(self.status(process, "PPid") or 0)
+
+    def ignores(self, process: int, signal: int) -> bool:
+        return bool(int(self.status(process, "SigIgn") or "0", 16) & 1 << (signal - 1))
+
     def has_ended(self, process: int) -> bool:
-        status = self._files.text(f"/proc/{process}/status")
-        return not re.search(r"^State:\s*[^Z\s]", status, re.MULTILINE)
+        return self.status(process, "State") in ("", "Z")
 
     def is_stopped(self, process: int) -> bool:
         """Return whether a signal has stopped it; a debugger doesn't count."""
@@ -42,11 +53,8 @@ class Processes:
     def has_replaced_program(self, process: int) -> bool:
         return self._files.link_target(f"/proc/{process}/exe").endswith(" (deleted)")
 
-    def open_file_in(self, process: int, *folders: str) -> str:
-        """Return a file below one of the folders that a process has open; "" if there is none."""
-        targets = self._files.link_targets(f"/proc/{process}/fd")
-        prefixes = tuple(f"{folder}/" for folder in folders)
-        return next((target for target in targets if target.startswith(prefixes)), "")
+    def open_files(self, process: int) -> list[str]:
+        return self._files.link_targets(f"/proc/{process}/fd")
 
     def send(self, process: int, signal: int) -> None:
         with suppress(ProcessLookupError):

@@ -48,9 +48,12 @@ class Systemd:
     def is_active(self, unit: str) -> bool:
         return self._commands.succeeds("systemctl", "is-active", "--quiet", unit)
 
+    def value(self, unit: str, name: str) -> str:
+        """Return a property of a unit."""
+        return self._commands.output("systemctl", "show", "-p", name, "--value", unit)
+
     def number(self, unit: str, name: str) -> int:
-        """Return a numeric property of a unit."""
-        return int(self._commands.output("systemctl", "show", "-p", name, "--value", unit) or 0)
+        return int(self.value(unit, name) or 0)
 
     def main_process(self, unit: str) -> int:
         """Return the ID of a unit's process; 0 if it doesn't run."""

@@ -28,7 +28,7 @@ from roles.agent.slots.installing import has_its_app_files
 from roles.agent.slots.kept_facts import Facts, release_facts, revision_facts
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.readiness import readiness_of
-from roles.agent.slots.slot import Slot, is_suspended, read_slots
+from roles.agent.slots.slot import Slot, is_suspended, read_slots, user_in
 
 
 class Asked(NamedTuple):
@@ -144,9 +144,16 @@ def _active(machine: Machine, slot: Slot, asked: Asked, process: int) -> Facts:
     yield "answered", readiness_of(files, slot, url, machine.network.ask(url)).status
     secrets = map(files.status, (layout.environment_file, layout.properties_file))
     yield "exposed", any(status and status.mode & 0o007 for status in secrets)
-    # Other files in the state folder than logs are an obstacle anyway.
-    log_file = machine.processes.open_file_in(process, layout.app_logs, layout.app_state)
-    yield "log_file", re.sub("[^ -~]", "?", log_file) or None
+    user = user_in(files.text(unit_file))
+    yield "running_user", user
+    opened = machine.processes.open_files(process)
+    if user in ("", layout.app_name):
+        # Other files in the state folder than logs are an obstacle anyway.
+        own = (f"{layout.app_logs}/", f"{layout.app_state}/")
+        logs = [path for path in opened if path.startswith(own)]
+    else:
+        logs = [path for path in opened if path.endswith(".log") and not path.startswith("/tmp/")]
+    yield "log_file", re.sub("[^ -~]", "?", logs[0]) if logs else None
 
 
 def _settings(environment: str) -> Facts:

@@ -20,7 +20,7 @@ from roles.agent.slots.counts import count_sessions, numbers_in, read_report, re
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import families_of
 from roles.agent.slots.saved_sessions import Outcome
-from roles.agent.slots.slot import Slot, is_suspended, read_other, read_slots, with_record
+from roles.agent.slots.slot import Slot, is_suspended, read_other, read_slots, user_in, with_record
 
 SHARED_PHASES = ("share", "leave")
 # In a slot's folder: the active revision can't take its sessions, so a restart would not help.
@@ -65,6 +65,9 @@ def offer(machine: Machine, giver: Slot) -> str:
     if read_order(files, layout).phase:
         return "the last handover has not ended"
     slots = (receiver, giver)
+    # Their shared folder can belong to only one user.
+    if len({user_in(files.text(slot.unit_file)) for slot in slots}) > 1:
+        return "the two slots run as different users"
     for slot in slots:
         if not (counts := count_sessions(machine, slot)).can_share:
             return counts.reason_to_stay or f"the app in the slot {slot.name} can't share sessions"

@@ -6,7 +6,7 @@ from os.path import dirname
 from roles.agent.machine.files import Files
 from roles.agent.slots.actuator import own_port
 from roles.agent.slots.environment import comment_in, value_in
-from roles.agent.slots.slot import Slot
+from roles.agent.slots.slot import Slot, user_in
 
 JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
 
@@ -93,7 +93,10 @@ def _install_unit(files: Files, slot: Slot, release: str) -> None:
     mounts = [f"BindPaths={each}" for each in re.findall("^# Mounts: (.*)", unit, re.MULTILINE)]
     if _has_app_files(files, slot):
         mounts.insert(0, f"BindReadOnlyPaths={slot.app_files}:{layout.app_files_folder}")
-    _write_drop_in(files, f"{slot.unit_file}.d/10-mounts.conf", mounts)
+    # The group of an existing user may have other members, such as nginx. They get no sessions.
+    is_shared_group = user_in(unit) not in ("", layout.app_name)
+    modes = ["StateDirectoryMode=0700", "CacheDirectoryMode=0700"] if is_shared_group else []
+    _write_drop_in(files, f"{slot.unit_file}.d/10-mounts.conf", mounts + modes)
 
 
 def _write_drop_in(files: Files, path: str, options: list[str]) -> None:

@@ -10,6 +10,7 @@ NAME/refused      exists if the active revision has refused its sessions
 NAME/lost         the number of sessions that ended while no run was there to report it
 """
 
+import re
 from os.path import basename, dirname
 from typing import NamedTuple
 
@@ -103,6 +104,12 @@ def with_record(files: Files, slot: Slot, record: Record) -> Slot:
     """Write a slot's record; return the slot with it."""
     files.write(f"{slot.files}/record", record.text())
     return slot._replace(record=record)
+
+
+def user_in(unit: str) -> str:
+    """Return the user that a unit's text names."""
+    found = re.search(r"^User=(.*)", unit, re.MULTILINE)
+    return found[1] if found else ""
 
 
 def is_suspended(files: Files, slot: Slot) -> bool:

@@ -4,8 +4,8 @@
 . app/scripts/parts/entering.sh
 
 create() { # create FOLDER
-    if ! create_and_enter "$1" 0750; then
-        say "app_folders has $1, which is missing and behind a link: create it for the user $app_name."
+    if ! create_and_enter "$1" 0750 "$user:$group"; then
+        say "app_folders has $1, which is missing and behind a link: create it for the user $user."
         exit 1
     fi
 }
@@ -14,10 +14,10 @@ create() { # create FOLDER
 require() { # require FOLDER
     # A folder in a home is mounted for the app, so those above it don't matter.
     case $1 in /home/* | /root/*) path=. ;; *) path=$1 ;; esac
-    ! (cd "$1" 2>/dev/null && setpriv --reuid="$app_name" --regid="$app_name" --init-groups \
+    ! (cd "$1" 2>/dev/null && setpriv --reuid="$user" --regid="${group:-$(id -g "$user")}" --init-groups \
         sh -c "[ -d $path/. ] && [ -w $path ]") || return 0
-    say "app_folders has $1 ($(stat -L -c '%A %U:%G' "$1")), but the user $app_name can't write there." \
-        "If it is only for this app, run \`sudo chown -R $app_name: $1\` on this host." \
+    say "app_folders has $1 ($(stat -L -c '%A %U:%G' "$1")), but the user $user can't write there." \
+        "If it is only for this app, run \`sudo chown -R $user: $1\` on this host." \
         "The user must also be able to enter the folders above it."
     exit 1
 }

@@ -6,7 +6,7 @@
 
 share() { # share FOLDER
     # A server that was added later starts with an empty one.
-    if ! create_and_enter "$1" 0755; then
+    if ! create_and_enter "$1" 0755 "$app_name:$app_name"; then
         say "adopt_folders has $1, which is no folder or behind a link: it leads to $(realpath -m "$1")." \
             "Name the folder itself, if the app should have it."
         exit 1
@@ -18,7 +18,11 @@ share() { # share FOLDER
         above=${above%/*}
     done
     # The folder itself comes last, so that an interrupted run is repeated. -execdir and -P follow no link.
-    find . -xdev -depth -type f -execdir setfacl -P -m "u:$app_name:rw" {} +
+    # Root's programs stay as they are, because root may run them.
+    find . -xdev -depth -type f ! \( -user root -perm /111 \) -execdir setfacl -P -m "u:$app_name:rwX" {} +
+    # New files get the app's group, so the group that can read a folder, such as nginx's, needs an entry.
+    find . -xdev -depth -type d -perm -050 -execdir \
+        sh -c 'setfacl -P -m "d:g:$(stat -c %g "$1"):rx" "$1"' sh {} \;
     find . -xdev -depth -type d -execdir setfacl -P -m "u:$app_name:rwx,d:u:$app_name:rwx,d:u:$(stat -c %u .):rwx" {} +
 }
 

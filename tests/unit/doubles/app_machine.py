@@ -89,8 +89,8 @@ class Kernel:
     def has_replaced_program(self, process):
         return False
 
-    def open_file_in(self, process, *folders):
-        return ""
+    def open_files(self, process):
+        return []
 
     def set_oom_score(self, process, score):
         for jvm in self._systemd.jvms():

@@ -6,7 +6,7 @@ enter() { # enter FOLDER: fails if a link leads there
     cd -P "$1" 2>/dev/null && [ "$(pwd -P)" = "$1" ]
 }
 
-create_and_enter() { # create_and_enter FOLDER MODE: a missing one is made for the app; fails behind a link
+create_and_enter() { # create_and_enter FOLDER MODE OWNER: makes a missing one; fails behind a link
     cd / || exit
     reached='' remaining=${1#/}/
     while [ -n "$remaining" ]; do
@@ -19,5 +19,5 @@ create_and_enter() { # create_and_enter FOLDER MODE: a missing one is made for t
         fi
         enter "$reached" || return 1
     done
-    [ -z "$is_new" ] || { chmod "$2" . && chown "$app_name:$app_name" .; } || exit
+    [ -z "$is_new" ] || { chmod "$2" . && chown "$3" .; } || exit
 }

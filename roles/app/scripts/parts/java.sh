@@ -11,7 +11,10 @@ java_of() { # java_of PACKAGE: prints nothing if it contains no Java
     done
 }
 
-# The app's user may not exist yet, so this tries as nobody. The app's unit hides some folders from it.
+# The app's user may not exist yet. And a Java may belong to app_user, whom root must not trust.
+as_nobody() { setpriv --reuid=nobody --regid=nogroup --clear-groups -- "$@"; }
+
+# The sandbox of the app's unit hides some folders from it.
 app_may_run() { # app_may_run COMMAND
     leads_to=$(readlink -f "$1")
     for folder in $hidden_folders; do
@@ -19,8 +22,7 @@ app_may_run() { # app_may_run COMMAND
         "$folder"/*) return 1 ;;
         esac
     done
-    setpriv --reuid=nobody --regid=nogroup --clear-groups -- \
-        sh -c '[ -f "$1" ] && [ -x "$1" ]' sh "$1" 2>/dev/null
+    as_nobody sh -c '[ -f "$1" ] && [ -x "$1" ]' sh "$1" 2>/dev/null
 }
 
 desired_java() { # desired_java COMMAND PACKAGE: prints nothing if it is not installed
@@ -35,8 +37,8 @@ version_of_java() { # version_of_java COMMAND: prints the major version, such as
     # Every JDK has a file with its version. If there is none, for example for a wrapper script, run the
     # command.
     leads_to=$(readlink -f "$1")
-    said=$(sed -n 's/^JAVA_VERSION="\(.*\)"$/\1/p' "${leads_to%/*}/../release" 2>/dev/null)
-    [ -n "$said" ] || said=$(timeout 10 "$1" -version 2>&1 | sed -n 's/.* version "\(.*\)".*/\1/p')
+    said=$(as_nobody timeout 10 sed -n 's/^JAVA_VERSION="\(.*\)"$/\1/p' "${leads_to%/*}/../release" 2>/dev/null)
+    [ -n "$said" ] || said=$(as_nobody timeout 10 "$1" -version 2>&1 | sed -n 's/.* version "\(.*\)".*/\1/p')
     said=${said#1.}
     echo "${said%%[!0-9]*}"
 }

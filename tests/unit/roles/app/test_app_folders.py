@@ -59,6 +59,8 @@ def script(tmp_path):
     def run(folder, creates="yes", name="app_folders"):
         variables = {
             "app_name": "shop",
+            "user": "shop",
+            "group": "shop",
             "folders": str(folder),
             "creates": creates,
             "shares": creates,

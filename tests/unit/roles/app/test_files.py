@@ -98,14 +98,15 @@ def test_unit_contains_the_sandbox() -> None:
     service = unit()["Service"]
     assert service.keys() >= RUNNING
     found = [f"{name}={value}" for name, value in service.items() if name not in RUNNING]
-    assert found == list(SANDBOX)
+    assert found == [*SANDBOX, "UMask=0077", "RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX"]
 
 
 def test_sandbox_for_unpacking_is_stricter_than_the_apps() -> None:
     paths = AppPaths("site")
     unpacking, serving = set(unpacking_sandbox(paths)), set(SANDBOX)
-    assert serving - unpacking == {"RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX"}
+    assert serving < unpacking
     assert unpacking - serving == {
+        "UMask=0077",
         "PrivateNetwork=yes",
         # No AF_UNIX: a database's socket may be a file, which can be reached without a network.
         "RestrictAddressFamilies=AF_INET AF_INET6",

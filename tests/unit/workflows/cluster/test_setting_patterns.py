@@ -29,6 +29,21 @@ PATTERNS: dict[str, tuple[str, list[str], list[str]]] = {
         ["", "-Xss1m -Da=b", "-Da='b c'", "-Da=$HOME%h\\", "-Da=그림"],
         ['-Da="b"', "-Da\n-Db", "-Da\r", "-Da\0", "-Da\t", "\x1b[0m", "\x7f", "\x85"],
     ),
+    "app_user": (
+        'the name of a user, or USER:GROUP, or "" for a user of the app\'s own',
+        ["", "root", "ubuntu:www-data", "first.last"],
+        ["1000", "-a", "a:", ":a", "a b", "%i", "a\n"],
+    ),
+    "app_working_directory": (
+        'an absolute path without % or a backslash, or ""',
+        [""],
+        ["shop", "~/shop", "/srv/%i", "/srv/a\\", "/srv/a ", "/srv/a\nUser=root"],
+    ),
+    "app_umask": (
+        'three or four octal digits in quotes, such as "0027", or ""',
+        ["", "022", "0077"],
+        ["22", "0088", "1022", "022\n"],
+    ),
     "java_package": (
         "the name of a Debian package",
         ["openjdk-21-jre-headless", "g++"],

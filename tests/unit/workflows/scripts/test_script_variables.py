@@ -30,6 +30,7 @@ from session_cluster.cluster.paths import Paths
 from session_cluster.cluster.peers import services
 from session_cluster.migrations.stored import read_list
 from session_cluster.provision import differences
+from session_cluster.provision.surroundings import surroundings_error
 from session_cluster.retire import steps as retiring
 from session_cluster.retire.settings import Retirement
 from session_cluster.visits import in_redis
@@ -100,6 +101,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
     (create,) = app.create_app_folders._inner(with_more, server)
     hosts.failing = set()
     create.function(host.state, host, *create.args)
+    surroundings_error((hosts.run(app_user="ubuntu"), server))
     package_lists.refresh(host.state, host, run)
     changes.run_step(host.state, host, run, "command", {"command": "true"})
     monkeypatch.setattr(changes, "reconnect", lambda host: None)

@@ -1,0 +1,13 @@
+# shellcheck shell=sh
+# Prints what a host lacks to run the app as app_user. That user controls the paths, so only that user looks at them.
+lacks() {
+    echo "lacks $1"
+    exit 0
+}
+
+as_user() { setpriv --reuid="$user" --regid="${group:-$(id -g "$user")}" --init-groups -- "$@" 2>/dev/null; }
+
+getent passwd "$user" >/dev/null || lacks user
+[ -z "$group" ] || getent group "$group" >/dev/null || lacks group
+as_user env -C "$directory" true || lacks directory
+[ -z "$java_command" ] || as_user test -f "$java_command" -a -x "$java_command" || lacks java
