@@ -7,15 +7,9 @@ PORT/draining    it keeps its visitors, until they have left
 PORT/stopped     the kit has stopped it
 """
 
-import re
-
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.earlier_formats import PORT_OPTION
-
-SERVICE = r"^\d*:(?:name=systemd)?:.*/system\.slice/(?:.*/)?([^/]*\.service)$"
-# The names of processes that only start the app.
-WRAPPER = r"(|ba|da|.*\.)sh|start.*|run.*"
 
 
 def recorded_ports(files: Files, adopted: str) -> list[int]:
@@ -26,16 +20,8 @@ def process_at(machine: Machine, port: int) -> int | None:
     """Return None if something else than a JAR that was started by hand has the port."""
     for process in machine.network.listeners(port)[:1]:
         arguments = machine.processes.arguments(process)
-        if "-jar" in arguments and not any(each.startswith(PORT_OPTION) for each in arguments):
+        # -jar may be in an @file.
+        may_run_jar = any(each == "-jar" or each.startswith("@") for each in arguments)
+        if may_run_jar and not any(each.startswith(PORT_OPTION) for each in arguments):
             return process
     return None
-
-
-def unit_of(machine: Machine, process: int) -> str:
-    """Return "" if the process only lives in the unit of what has started it, such as cron."""
-    found = re.search(SERVICE, machine.files.text(f"/proc/{process}/cgroup"), re.MULTILINE)
-    if not found or found[1] == "rc-local.service" or found[1].startswith("session-cluster-"):
-        return ""
-    main = machine.systemd.main_process(found[1])
-    is_own = main in (process, 0) or re.fullmatch(WRAPPER, machine.files.line(f"/proc/{main}/comm"))
-    return found[1] if is_own else ""

@@ -4,7 +4,8 @@ import re
 import signal
 from typing import NamedTuple
 
-from roles.agent.adoption.old_apps import process_at, unit_of
+from roles.agent.adoption.old_apps import process_at
+from roles.agent.adoption.own_unit import unit_of
 from roles.agent.limits import OLD_STOP_SECONDS
 from roles.agent.machine.machine import Machine
 
@@ -17,6 +18,7 @@ command, (user, group) = read("cmdline").split(bytes(1))[:-1], map(int, read("id
 lines = read("environ").split(bytes(1))
 variables = dict(each.split(b"=", 1) for each in lines if each.find(b"=") > 0)
 folder = read("cwd")[:-1]
+if os.path.exists("umask"): os.umask(int(read("umask"), 8))
 os.chdir(folder)
 os.initgroups(pwd.getpwuid(user).pw_name, group)
 os.setgid(group)
@@ -60,6 +62,7 @@ class OldApp(NamedTuple):
             texts["cwd"] = files.link_target(f"/proc/{process}/cwd") + "\n"
             status = files.text(f"/proc/{process}/status")
             texts["ids"] = "\n".join([*re.findall(r"^[UG]id:\s*(\d+)", status, re.MULTILINE), ""])
+            texts["umask"] = machine.processes.status(process, "Umask") or "0022"
         elif machine.systemd.is_enabled(unit):
             texts["enabled"] = ""
         new, folder = f"{self.adopted}/.new", f"{self.adopted}/{self.port}"
@@ -81,7 +84,8 @@ class OldApp(NamedTuple):
         self._disable()
         if self.unit:
             machine.systemd.stop(self.unit)
-        elif process := process_at(machine, self.port):
+        # A unit's own way to stop may miss the JVM.
+        if process := process_at(machine, self.port):
             machine.processes.send(process, signal.SIGTERM)
             if not machine.clock.wait_for(
                 lambda: machine.processes.has_ended(process), OLD_STOP_SECONDS

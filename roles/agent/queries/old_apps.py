@@ -2,7 +2,8 @@
 
 from typing import NamedTuple
 
-from roles.agent.adoption.old_apps import process_at, unit_of
+from roles.agent.adoption.old_apps import process_at
+from roles.agent.adoption.own_unit import unit_of
 from roles.agent.machine.machine import Machine
 
 

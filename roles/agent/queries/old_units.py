@@ -1,8 +1,8 @@
-"""Prints the unit of each Java process and the names of its options, for survey.sh."""
+"""Prints the unit of each Java process with the names of its options, or else where it lives."""
 
 import re
 
-from roles.agent.adoption.old_apps import unit_of
+from roles.agent.adoption.own_unit import service_around, unit_of
 from roles.agent.machine.machine import Machine
 
 
@@ -14,3 +14,5 @@ def main(machine: Machine) -> None:
             text = machine.commands.output("systemctl", "cat", unit)
             for option in re.findall(r"^\s*([A-Za-z]+)[ \t]*=", text, re.MULTILINE):
                 machine.say(f"{process}:unit_option {option}")
+        else:
+            machine.say(f"{process}:foreign_unit {service_around(machine, process)[1]}")
