@@ -3,39 +3,65 @@
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
+from functools import partial
 from itertools import count
-from posixpath import basename
+from typing import Any
 
 from roles.agent.slots.names import second_port_of
-from roles.app.actuator import PLACES, PORT
+from roles.app.actuator import ADDRESS, PLACES, PORT
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
+from roles.app.documents import INDEX
+from roles.app.environment import COOKIE, plain_names
+from roles.app.files import USUAL_UMASK
+from roles.app.folders import checked_working_directory
 from roles.app.passwords import SECRET_NAME
-from roles.app.settings import AppSettings
+from roles.app.settings import WORKING_DIRECTORY, AppSettings
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical, owned_property
 from session_cluster.old_site.front import Instance
-from session_cluster.old_site.places import Places, find_places
 from session_cluster.old_site.sessions import (
     REDIS_PASSWORD,
     keeps_sessions_in_redis,
     redis_login,
+    redis_notes,
     redis_obstacles,
     session_settings,
 )
-from session_cluster.old_site.started import Started, read_started
+from session_cluster.old_site.spring_files import (
+    DEFAULT_LOCATIONS,
+    LOCATION,
+    MORE_LOCATIONS,
+    SpringFiles,
+)
+from session_cluster.old_site.started import Started, configuration_of, read_started
+from session_cluster.old_site.survey import Process
 
 EXCLUDE = canonical("spring.autoconfigure.exclude")
 BOOT2_REDIS = re.compile(r"springredis(host|port|url|username|password|database|ssl)")
+FORWARDING = "server.forward-headers-strategy"
+# Canonical names of properties that the kit's checks read, or that it sets for Redis.
+READ_BY_THE_KIT = re.compile(
+    r"spring(flyway|liquibase)(?!url$|user$|password$).+|springcache(type|rediskeyprefix)"
+    r"|springjpa(hibernateddlauto|generateddl|.*hbm2ddlauto.?)|serverservletsessioncookiename"
+    r"|spring(data)?redis(connect)?timeout|springsession(data)?redisconfigureaction"
+    r"|servermaxhttpheadersize"
+)
+# Only one process can open such a file.
+DATABASE = re.compile(r".*\.(db|sqlite3?|lck|lock)")
+OPTION_WITH_PORT = re.compile(
+    r"-agentlib:jdwp|-Xrunjdwp|-Dcom\.sun\.management\.jmxremote\.port|-javaagent:[^=]*(?==.*\d{4})"
+)
 # A URL with a login, or with a password as a parameter.
 SECRET_VALUE = re.compile(r"(?i)://[^/]*:[^/]*@|(password|pwd|secret|token|key)=")
-PLAIN_OPTION = re.compile(r"[\w@%+=:,./*-]+")
+PLAIN_OPTION = re.compile(r"[\w@%+=:;,./*-]+")
 OPTIONS_FILE = "jvm.options"
+IN_OPTIONS_FILE = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n", "\r": r"\r"})
 DISTRIBUTIONS_JAVA = re.compile(r"/usr/lib/jvm/java-\d+-openjdk-\w+/bin/java")
 # What the kit's own unit does too, or has been read from the process.
 UNIT_OPTIONS = re.compile(
     r"Description|Documentation|After|Wants|WantedBy|Type|User|Group|WorkingDirectory|ExecStart"
     r"|Environment(File)?|SuccessExitStatus|Restart(Sec)?|Standard\w+|SyslogIdentifier|LimitNOFILE"
-    r"|Timeout\w*Sec|KillMode|KillSignal|PIDFile|NoNewPrivileges|Private\w+|Protect\w+"
+    r"|Timeout\w*Sec|KillMode|KillSignal|PIDFile|PrivateTmp|UMask"
 )
 
 
@@ -67,24 +93,59 @@ def free_ports(taken: Iterable[int], start: int) -> Iterator[int]:
 
 
 def carry_over(
-    instance: Instance,
-    artifact: Artifact,
-    defaults: AppSettings,
-    served: list[str],
-    ports: Iterator[int],
+    instance: Instance, artifact: Artifact, defaults: AppSettings, *more: Any
 ) -> Carried:
     """Return all that the new app needs to be configured like the old one."""
-    started, carried = read_started(instance), Carried()
-    configuration = started.configuration(artifact, defaults)
+    ports: Iterator[int] = more[-1]
+    started, carried = read_started(instance.process), Carried()
+    configure = partial(configuration_of, instance.process, artifact, defaults)
+    files = SpringFiles(instance, artifact.documents, configure)
+    configuration = configure(files.documents)
     carried.settings = {**session_settings(artifact, configuration), "app_port": next(ports)}
+    _carry_surroundings(carried, instance.process, defaults)
     _carry_redis(carried, instance, artifact, configuration)
     _carry_paths(carried, instance, configuration, ports)
-    places = find_places(instance, defaults.paths, configuration, served)
-    _carry_places(carried, places, started, configuration)
+    _carry_locations(started, configuration)
+    _carry_from_files(carried, started, files, configuration, defaults)
+    _carry_defaults(carried, configuration)
+    # Arguments become spring_properties, which variables and options would override.
+    started.remove_overridden()
     _carry_properties(carried, started)
     _carry_options(carried, started, defaults.paths.app_files_folder)
     _carry_process(carried, instance)
     return carried
+
+
+def _carry_surroundings(carried: Carried, process: Process, defaults: AppSettings) -> None:
+    if not process.user or "DynamicUser" in process.unit_options:
+        carried.to_do.append(
+            "The old app's user has no lasting account, so the new app gets its own user, and "
+            f"finds nothing in {process.folder}. Name its files in app_files and app_folders, or "
+            "set app_user and app_working_directory."
+        )
+        return
+    carried.settings["app_user"] = process.account
+    if _can_work_in(process.folder, defaults):
+        carried.settings["app_working_directory"] = process.folder
+        carried.notes.append(
+            f"The new app runs as {process.account} in {process.folder}, like the old one, so "
+            f"relative paths and ${{user.home}} ({process.home}) stay the same. Its /tmp is new."
+        )
+    else:
+        carried.to_do.append(
+            f"The new app can't work in {process.folder}. Copy what it needs from there to a "
+            "folder such as /srv/shop, and name that in app_working_directory."
+        )
+    if process.umask != USUAL_UMASK:
+        carried.settings["app_umask"] = process.umask
+
+
+def _can_work_in(folder: str, defaults: AppSettings) -> bool:
+    try:
+        checked_working_directory(folder, defaults.paths)
+    except ValueError:
+        return False
+    return bool(re.fullmatch(WORKING_DIRECTORY, folder)) and not folder.endswith(" (deleted)")
 
 
 def _carry_paths(
@@ -108,46 +169,74 @@ def _carry_redis(
     if in_redis or str(login.get("redis_port", 6379)) in instance.process.peer_ports:
         carried.settings |= login
         carried.variables |= {REDIS_PASSWORD: password} if password else {}
+        carried.notes += redis_notes(configuration)
         carried.to_do += (
             f"{each} Its sessions can't be kept: see `session-cluster docs moving-in`."
             for each in redis_obstacles(configuration)
         )
 
 
-def _carry_places(
-    carried: Carried, places: Places, started: Started, configuration: Configuration
+def _carry_locations(started: Started, configuration: Configuration) -> None:
+    """Tell Spring where its files are in the JVM's options: it reads spring_properties later."""
+    steering = {
+        name: configuration.value(name)
+        for name in (LOCATION, MORE_LOCATIONS, "spring.config.name", "spring.config.import")
+        if canonical(name) in started.names
+    }
+    started.remove(steering)
+    # The kit needs the additional location for itself. These come in the same order.
+    if more := steering.pop(MORE_LOCATIONS, ""):
+        steering[LOCATION] = f"{steering.get(LOCATION) or DEFAULT_LOCATIONS},{more}"
+    started.options += (f"-D{name}={value}" for name, value in steering.items())
+
+
+def _carry_from_files(
+    carried: Carried,
+    started: Started,
+    files: SpringFiles,
+    configuration: Configuration,
+    defaults: AppSettings,
 ) -> None:
-    """Copy the key files, and let whatever names them name the copies."""
-    carried.files |= started.files
-    for written, entry in places.files.items():
-        name = re.sub(r"^[^A-Za-z0-9_]|[^A-Za-z0-9._-]", "_", basename(written))
-        while name in carried.files:
-            name = f"_{name}"
-        carried.files[name] = places.instance.host.read(entry.path)
-        copy = f"{places.paths.app_files_folder}/{name}"
-        for key, found in configuration.entries.items():
-            if written in (value := configuration.value(key)):
-                started.replace(found.name, value.replace(written, copy))
-    if places.folders:
-        carried.settings["adopt_folders"] = places.folders
-    if places.has_database:
-        carried.settings["restarts"] = "in_place"
-        carried.notes.append("The app has a database in a file, so only one instance can run.")
-    if places.left_out:
-        folders = f"{', '.join(places.left_out)} in {places.instance.process.folder}"
+    """Copy the properties that the kit reads or would override: a deploy doesn't see the files."""
+    of_the_kit = {*plain_names(defaults, True, ()), canonical(ADDRESS)}
+    on_host = [each for each in configuration.in_order if each.source.startswith("/")]
+    copied = {}
+    for entry in on_host:
+        name = INDEX.sub("", entry.name)
+        is_needed = canonical(name) in of_the_kit or READ_BY_THE_KIT.fullmatch(canonical(name))
+        winner = configuration.entries.get(canonical(name), entry)
+        if is_needed and not _is_the_kits(name) and canonical(name) not in started.names:
+            is_list = name != entry.name or winner.text.startswith("[")
+            copied[name] = ",".join(configuration.values(name)) if is_list else winner.text
+    started.arguments |= copied
+    paths = list(dict.fromkeys(each.source for each in on_host))
+    if paths and "app_user" in carried.settings:
         carried.notes.append(
-            f"Not shared with the new app: {folders}. If it needs one, add it to adopt_folders."
+            f"The new app reads {', '.join(paths)} on the server, like the old one. Your settings "
+            "override these files, and have copies of the values that the kit needs, such as "
+            "ports, time-outs, limits and Redis's address: from now on, change those here."
         )
-    carried.to_do += (
-        f"The old app keeps data in {path}, which the kit can't share with the new one. Move the "
-        "data to a folder of its own, add that to adopt_folders, and point the app at it."
-        for path in places.unreachable
-    )
+    if files.unread:
+        carried.notes.append(
+            f"The app imports properties from {', '.join(sorted(files.unread))}, which the kit "
+            "can't read. If they have its Redis, session timeout, upload limits or paths, put "
+            "these into the settings."
+        )
+
+
+def _carry_defaults(carried: Carried, configuration: Configuration) -> None:
+    """Keep Spring's defaults where the kit has others, or say that they change."""
+    if not configuration.value(FORWARDING):
+        carried.properties[FORWARDING] = "none"
+    if not configuration.value(f"{COOKIE}.same-site"):
+        carried.notes.append(
+            "The session cookie gets SameSite=Lax. If other sites post to yours, as with SAML, "
+            f'set "{COOKIE}.same-site": "none" in spring_properties.'
+        )
 
 
 def _carry_properties(carried: Carried, started: Started) -> None:
-    overridden = set(map(canonical, started.arguments))
-    variables = {n: v for n, v in started.variables.items() if canonical(n) not in overridden}
+    variables = started.variables
     for given in (variables, started.arguments):
         for name, value in given.items():
             if canonical(name) == EXCLUDE:
@@ -169,16 +258,21 @@ def _carry_options(carried: Carried, started: Started, folder: str) -> None:
     plain, private = list[str](), list[str]()
     for option in started.options:
         name, _, value = option.removeprefix("-D").partition("=")
-        if not (option.startswith("-D") and _is_the_kits(name)):
+        if not (option.startswith("-D") and _is_the_kits(name)) or name == LOCATION:
             is_plain = PLAIN_OPTION.fullmatch(option) and not _is_secret(name, value)
             (plain if is_plain else private).append(option)
-        if not option.startswith("-D") and re.search(r"^@|[:=]/|^-agentlib:jdwp", option):
+        if with_port := OPTION_WITH_PORT.match(option):
             carried.notes.append(
-                f"Check the JVM's option {name.partition(':')[0]}: the new app may not reach its "
-                "file or its port."
+                f"The JVM's option {with_port[0]} seems to open a port, which two JVMs can't "
+                'share. If so, set restarts = "in_place".'
+            )
+        elif option.startswith("@"):
+            carried.to_do.append(
+                f"The old app was started with {option}, which can no longer be read. Replace it "
+                "by its options in app_java_opts."
             )
     if private:
-        quoted = (each.replace("\\", r"\\").replace('"', r"\"") for each in private)
+        quoted = (each.translate(IN_OPTIONS_FILE) for each in private)
         carried.files[OPTIONS_FILE] = "".join(f'"{each}"\n' for each in quoted).encode()
         plain.append(f"@{folder}/{OPTIONS_FILE}")
     if plain:
@@ -187,9 +281,10 @@ def _carry_options(carried: Carried, started: Started, folder: str) -> None:
 
 def _carry_process(carried: Carried, instance: Instance) -> None:
     process = instance.process
-    if process.java.startswith(("/home/", "/root/")):
-        carried.notes.append(f"The new app gets the distribution's Java instead of {process.java}.")
-    elif process.java.endswith("/java") and not DISTRIBUTIONS_JAVA.fullmatch(process.java):
+    if any(map(DATABASE.fullmatch, process.writes)):
+        carried.settings["restarts"] = "in_place"
+        carried.notes.append("The app has a database in a file, so only one instance can run.")
+    if process.java.endswith("/java") and not DISTRIBUTIONS_JAVA.fullmatch(process.java):
         carried.settings["java_command"] = process.java
     if others := sorted(
         {each for each in process.unit_options if not UNIT_OPTIONS.fullmatch(each)}
@@ -198,9 +293,15 @@ def _carry_process(carried: Carried, instance: Instance) -> None:
             f"Not carried over from {process.unit}: {', '.join(others)}. A drop-in can add them: "
             "docs/apps.md."
         )
-    if unnamed := [each for each in process.arguments if not each.startswith("--")]:
+    if unnamed := [each for each in process.java_command.arguments if not each.startswith("--")]:
         carried.notes.append(
             f"Not carried over: {len(unnamed)} of the app's arguments, which are no --properties."
+        )
+    if process.foreign_unit:
+        carried.notes.append(
+            f"The old app lives in {process.foreign_unit}, which may have other work. The kit ends "
+            "only the JVM, and leaves that unit alone. After the deploy, see to it that the unit "
+            "doesn't start the old app again."
         )
     if not process.unit and instance.host.survey.starts_at_boot:
         carried.notes.append(

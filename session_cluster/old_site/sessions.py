@@ -7,7 +7,7 @@ from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.dependencies import has_library, keeps_own_sessions
 from roles.app.own_values import own_settings
-from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
+from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical
 
 REDIS_PASSWORD = "ADOPTED_REDIS_PASSWORD"
 REDIS_PORT = "6379"
@@ -52,6 +52,16 @@ def redis_obstacles(configuration: Configuration) -> Iterator[str]:
         yield "The old app uses another Redis database than 0, the only one that the kit uses."
     if _redis(configuration, "sentinel.master") or _redis(configuration, "cluster.nodes"):
         yield "The old app uses Redis Sentinel or Cluster, which the kit can't use from outside."
+
+
+def redis_notes(configuration: Configuration) -> Iterator[str]:
+    for name in ("spring.data.redis.url", "spring.redis.url"):
+        entry = configuration.entries.get(canonical(name))
+        if entry and entry.source.startswith("/"):
+            yield (
+                f"{name} in {entry.source} overrides redis_address. Remove it there before you "
+                "move to another Redis."
+            )
 
 
 def session_settings(artifact: Artifact, configuration: Configuration) -> dict[str, object]:

@@ -1,39 +1,37 @@
 """Reads how the old app is configured: its variables, options, arguments and files."""
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from posixpath import basename, join, normpath, splitext
 
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
-from roles.app.documents import FILE
-from roles.app.own_files import configuration_in
+from roles.app.documents import Document
 from roles.app.settings import AppSettings
 from roles.app.spring import canonical
 from session_cluster.old_site.front import Instance
+from session_cluster.old_site.java_command import OPTION_VARIABLES
+from session_cluster.old_site.survey import Process
 
 VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 # Variables of a login, a shell or systemd.
 INCIDENTAL = re.compile(
-    r"PATH|HOME|USER|LOGNAME|SHELL|(OLD)?PWD|SHLVL|_|TERM|COLORTERM|MAIL|HOSTNAME|MOTD_SHOWN|STY"
-    r"|WINDOW|EDITOR|PAGER|INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|JAVA_HOME|JAVA_OPTS|LS_COLORS"
-    r"|DEBIAN_FRONTEND|LESS(OPEN|CLOSE)|(RUNTIME|STATE|CACHE|LOGS|CONFIGURATION)_DIRECTORY"
-    r"|(SSH|XDG|DBUS|SUDO|SYSTEMD|MEMORY_PRESSURE|LC|SDKMAN|NVM|TMUX)(_.*)?"
+    r"USER|LOGNAME|SHELL|(OLD)?PWD|SHLVL|_|TERM|COLORTERM|MAIL|HOSTNAME|MOTD_SHOWN|STY"
+    r"|WINDOW|EDITOR|PAGER|INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|JAVA_OPTS|LS_COLORS"
+    r"|DEBIAN_FRONTEND|LESS(OPEN|CLOSE)|RUNTIME_DIRECTORY|LC_TERMINAL\w*"
+    r"|(SSH|DBUS|SUDO|SYSTEMD|MEMORY_PRESSURE|SDKMAN|NVM|TMUX|XDG_(SESSION|RUNTIME))(_.*)?"
 )
-LOCATIONS = ("spring.config.location", "spring.config.additional-location")
-# What separates two documents in one file.
-SEPARATORS = {".properties": b"\n#---\n", ".yml": b"\n---\n", ".yaml": b"\n---\n"}
+# systemd gives the slots these, or they have nothing that an app runs.
+USUAL_FOLDER = re.compile(r"(/usr(/local)?)?/(s?bin|games)|/snap/bin")
 
 
 @dataclass
 class Started:
-    """The configuration of a process. `files` are Spring's, by their names in app_files."""
+    """What a process was given at its start."""
 
     variables: dict[str, str]
     options: list[str]
     arguments: dict[str, str]
-    files: dict[str, bytes]
 
     @property
     def system_properties(self) -> dict[str, str]:
@@ -45,80 +43,89 @@ class Started:
         """All properties but those of files; later ones win."""
         return self.variables | self.system_properties | self.arguments
 
-    def replace(self, name: str, value: str) -> None:
-        """Change a property in the option or variable that sets it; otherwise add an argument."""
-        if name in self.system_properties:
-            own = f"-D{name}="
-            self.options = [own + value if e.startswith(own) else e for e in self.options]
-        elif name in self.variables:
-            self.variables[name] = value
-        else:
-            self.arguments[name] = value
+    @property
+    def names(self) -> set[str]:
+        """The canonical names of these properties."""
+        return set(map(canonical, self.given))
 
-    def configuration(self, artifact: Artifact, defaults: AppSettings) -> Configuration:
-        """Return the properties that apply in the old app."""
-        documents = artifact.documents + configuration_in(self.files)
+    def remove(self, names: Iterable[str]) -> None:
+        """Remove properties in all their spellings, wherever they were given."""
+        unwanted = set(map(canonical, names))
+        self.variables = {n: v for n, v in self.variables.items() if canonical(n) not in unwanted}
+        self.arguments = {n: v for n, v in self.arguments.items() if canonical(n) not in unwanted}
+        self.options = [
+            each
+            for each in self.options
+            if not (each.startswith("-D") and canonical(each[2:].partition("=")[0]) in unwanted)
+        ]
 
-        def with_profiles(profiles: str) -> Configuration:
-            own = {"spring_profiles": profiles, "app_environment": self.given}
-            return Configuration(
-                replace(artifact, documents=documents), defaults.model_copy(update=own), {}
-            )
-
-        return with_profiles(",".join(with_profiles("").values("spring.profiles.active")))
-
-
-def read_started(instance: Instance) -> Started:
-    process = instance.process
-    named = (each[2:].partition("=") for each in process.arguments if each.startswith("--"))
-    variables = process.variables.items()
-    started = Started(
-        {
-            n: value
-            for n, value in variables
-            if VARIABLE.fullmatch(n) and not INCIDENTAL.fullmatch(n)
-        },
-        process.options,
-        {name: value for name, _, value in named},
-        {},
-    )
-    # A folder may be both a default location and a named one.
-    for name, path in reversed(dict.fromkeys(reversed([*_configuration_files(instance, started)]))):
-        earlier = started.files.get(name)
-        start = earlier + SEPARATORS[splitext(name)[1]] if earlier else b""
-        started.files[name] = start + instance.host.read(path)
-    return started
+    def remove_overridden(self) -> None:
+        """Remove the variables and options that an argument overrides."""
+        arguments = self.arguments
+        self.remove(arguments)
+        self.arguments = arguments
 
 
-def _configuration_files(instance: Instance, started: Started) -> Iterator[tuple[str, str]]:
-    """Yield the name in app_files and the path of each file that Spring reads; later ones win."""
-    given = {canonical(name): value for name, value in started.given.items()}
-    instead, more = (given.get(canonical(name), "") for name in LOCATIONS)
-    for location in filter(None, re.split("[,;]", f"{instead or './,./config/'},{more}")):
-        place = location.strip().removeprefix("optional:")
-        if place.startswith("classpath:"):
-            continue
-        path = normpath(join(instance.process.folder, re.sub("^file:(//)?", "", place)))
-        entry, kind = instance.host.entry(path), splitext(basename(path))[1]
-        if entry and entry.is_folder:
-            names = filter(FILE.fullmatch, instance.host.files_in(path))
-            yield from ((name, f"{path}/{name}") for name in names)
-        elif entry and kind in SEPARATORS:
-            yield f"application{kind}", path
+def read_started(process: Process) -> Started:
+    variables = {
+        name: value for name, value in process.variables.items() if _matters(process, name, value)
+    }
+    arguments: dict[str, str] = {}
+    for each in process.java_command.arguments:
+        name, _, value = each.removeprefix("--").partition("=")
+        if each.startswith("--"):
+            # Spring makes a list of an argument that is repeated.
+            arguments[name] = f"{arguments[name]},{value}" if name in arguments else value
+    return Started(variables, list(process.java_command.options), arguments)
+
+
+def _matters(process: Process, name: str, value: str) -> bool:
+    if name == "HOME":
+        return value != process.home
+    if name == "PATH":
+        return not all(map(USUAL_FOLDER.fullmatch, value.split(":")))
+    is_among_options = name in OPTION_VARIABLES
+    return bool(VARIABLE.fullmatch(name)) and not (INCIDENTAL.fullmatch(name) or is_among_options)
+
+
+def configuration_of(
+    process: Process, artifact: Artifact, defaults: AppSettings, documents: Sequence[Document]
+) -> Configuration:
+    """Return the properties that apply in the old app, if these are its files."""
+    of_the_jvm = {"user.home": process.home, "user.dir": process.folder, "user.name": process.user}
+    # Placeholders may name any variable.
+    variables = {n: value for n, value in process.variables.items() if n not in OPTION_VARIABLES}
+    given = variables | of_the_jvm | read_started(process).given
+
+    def with_profiles(profiles: str) -> Configuration:
+        own = {"spring_profiles": profiles, "app_environment": given}
+        return Configuration(
+            replace(artifact, documents=tuple(documents)), defaults.model_copy(update=own), {}
+        )
+
+    return with_profiles(",".join(with_profiles("").values("spring.profiles.active")))
 
 
 def differences(instances: Sequence[Instance]) -> Iterator[str]:
     """Yield the names of what differs between the JVMs of a site, without the values."""
     first, *others = instances
-    model = read_started(first)
+    model = _compared(first)
     for each in others:
-        own = read_started(each)
-        names = {n for n in own.given | model.given if own.given.get(n) != model.given.get(n)}
-        names |= {n for n in own.files | model.files if own.files.get(n) != model.files.get(n)}
-        if each.host.checksum(each.process.jar) != first.host.checksum(first.process.jar):
-            names.add("the JAR")
+        own = _compared(each)
+        names = {name for name in own | model if own.get(name) != model.get(name)}
         if names := {n for n in names if not re.fullmatch("(?i)server[._](port|address)", n)}:
             yield (
                 f"{each.endpoint} differs from {first.endpoint}, whose settings all servers get: "
                 f"{', '.join(sorted(names))}."
             )
+
+
+def _compared(instance: Instance) -> dict[str, str]:
+    process = instance.process
+    return {
+        **read_started(process).given,
+        "the JAR": instance.host.checksum(process.jar),
+        "the user": process.account,
+        "the working directory": process.folder,
+        "the umask": process.umask,
+    }

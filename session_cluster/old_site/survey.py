@@ -1,14 +1,17 @@
 """Reads what runs on a host, as root."""
 
+import shlex
 from base64 import b64decode
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from posixpath import basename, join, normpath
 from typing import Any
 
+from roles.app.limits import CONFIGURATION_SIZE
 from roles.engine.errors import RefusedError
 from roles.engine.facts import Found, all_of, fact, facts, facts_in, flag, read_facts, text
 from roles.engine.member import Member
+from session_cluster.old_site.java_command import JavaCommand, parse_command
 from session_cluster.verify.target import Target
 
 SUDO_PASSWORD = "SUDO_PASSWORD"
@@ -24,39 +27,48 @@ def _words() -> Any:
 
 @dataclass(frozen=True)
 class Process:
-    """A running JVM. `writes` are the files that it has open for writing."""
+    """A running JVM. `writes` are the files that it has open for writing.
+
+    `user` is "" if it has no account, and `group` if that is the user's primary one. A
+    `foreign_unit` has only started it. `option_files` has the name and the text of each @file.
+    """
 
     id: str = text("")
     command: tuple[str, ...] = _words()
     environment: tuple[str, ...] = _words()
     is_in_container: bool = flag()
     folder: str = text("/")
-    subfolders: tuple[str, ...] = all_of("subfolder")
+    option_files: tuple[tuple[str, str], ...] = fact(lambda _: ())
     java: str = text("")
     user: str = text("")
+    group: str = text("")
+    home: str = text("")
+    user_id: str = text("")
+    group_id: str = text("")
+    further_group_ids: tuple[str, ...] = all_of("further_group_id")
+    umask: str = text("0022")
     parent: str = text("")
     unit: str = text("")
+    foreign_unit: str = text("")
     unit_options: tuple[str, ...] = all_of("unit_option")
     ports: tuple[int, ...] = all_of("port", int)
     peer_ports: tuple[str, ...] = all_of("peer_port")
     writes: tuple[str, ...] = all_of()
 
     @property
-    def _jar_at(self) -> int:
-        return self.command.index("-jar") + 1 if "-jar" in self.command[:-1] else 0
+    def java_command(self) -> JavaCommand:
+        return parse_command(self.command, self.variables, dict(self.option_files).get)
 
     @property
     def jar(self) -> str:
         """The path of its JAR; "" if it was started in another way."""
-        return normpath(join(self.folder, self.command[self._jar_at])) if self._jar_at else ""
+        written = self.java_command.jar
+        return normpath(join(self.folder, written)) if written else ""
 
     @property
-    def options(self) -> list[str]:
-        return [each for each in self.command[1 : self._jar_at - 1] if not each.endswith("/java")]
-
-    @property
-    def arguments(self) -> tuple[str, ...]:
-        return self.command[self._jar_at + 1 :]
+    def account(self) -> str:
+        """Its user and group, as in app_user."""
+        return f"{self.user}:{self.group}" if self.group else self.user
 
     @property
     def variables(self) -> dict[str, str]:
@@ -86,16 +98,6 @@ class Survey:
     processes: tuple[Process, ...] = facts(_processes)
 
 
-@dataclass(frozen=True)
-class Entry:
-    """A file or a folder, at its real path."""
-
-    path: str
-    is_folder: bool
-    owner: str
-    size: int
-
-
 class OldHost:
     """A host of the site; raises RefusedError if root can't read it."""
 
@@ -107,6 +109,27 @@ class OldHost:
                 f"{self.name}: the SSH user can't run commands as root. If sudo asks for a "
                 f"password, put it into the variable {SUDO_PASSWORD}, and run this again."
             )
+        processes = tuple(map(self._with_option_files, self.survey.processes))
+        self.survey = replace(self.survey, processes=processes)
+
+    def _with_option_files(self, process: Process) -> Process:
+        texts: dict[str, str] = {}
+
+        def read(name: str) -> str | None:
+            if (content := self.read_as(process, join(process.folder, name))) is not None:
+                texts[name] = content.decode(errors="replace")
+            return texts.get(name)
+
+        if not process.is_in_container:
+            parse_command(process.command, process.variables, read)
+        return replace(process, option_files=tuple(texts.items()))
+
+    def _run_as(self, process: Process, *command: str) -> Any:
+        """The app's user controls the app's paths, and could lead root to any file."""
+        groups = ",".join([process.group_id, *process.further_group_ids])
+        ids = (f"--reuid={process.user_id}", f"--regid={process.group_id}", f"--groups={groups}")
+        # A file may be a pipe that nobody writes to.
+        return self._shell.run(shlex.join(["setpriv", *ids, "timeout", "30", *command]))
 
     def _lines(self, command: str, *arguments: str) -> list[str]:
         output: bytes = self._shell.run(command, *arguments).stdout_bytes
@@ -121,15 +144,16 @@ class OldHost:
     def checksum(self, path: str) -> str:
         return "".join(self._lines("sha256sum <%s", path))[:64]
 
-    def entry(self, path: str) -> Entry | None:
-        command = 'find "$(realpath -e -- %s)" -maxdepth 0 -printf %s'
-        for line in self._lines(command, path, r"%y %u %s %p\n"):
-            kind, owner, size, real = line.split(" ", 3)
-            return Entry(real, kind == "d", owner, int(size)) if kind in "df" else None
-        return None
+    def read_as(self, process: Process, path: str) -> bytes | None:
+        """Return a file of its configuration; None if the process could not read it."""
+        result = self._run_as(process, "head", f"--bytes={CONFIGURATION_SIZE + 1}", "--", path)
+        return bytes(result.stdout_bytes) if result.succeeded else None
 
-    def files_in(self, folder: str) -> list[str]:
-        return sorted(self._lines("find -L %s -maxdepth 1 -type f -printf %s", folder, r"%f\n"))
+    def files_of(self, process: Process, folder: str, least: int, most: int) -> list[str]:
+        """Return the paths of the files that a process finds between two depths of a folder."""
+        depths = ("-mindepth", str(least), "-maxdepth", str(most))
+        found = self._run_as(process, "find", "-L", folder, *depths, "-type", "f", "-print0")
+        return sorted(found.stdout_bytes.decode(errors="replace").split("\0")[:-1])
 
     def address_of(self, name: str) -> str:
         """Return the address of a host name as this host resolves it; "" if there is none."""

@@ -38,7 +38,7 @@ class Move:
     def of(cls, rig, folder):
         return cls(rig, InstalledKit(BIN / "session-cluster", folder))
 
-    def _login(self):
+    def login(self):
         hosts = [
             f"--host={name}=admin@{self.rig.address(name)}" for name in self.rig.members("app")
         ]
@@ -46,12 +46,12 @@ class Move:
         return [*hosts, key, "--add-host-keys"]
 
     def init(self, *options, exit_code=0):
-        return self.kit.run("init", *self._login(), *options, exit_code=exit_code)
+        return self.kit.run("init", *self.login(), *options, exit_code=exit_code)
 
     def init_in_terminal(self, options, agrees_to):
         """Answer one question with yes and all others with their defaults; return the output."""
         keyboard, terminal = pty.openpty()
-        command, output = [self.kit.command, "init", *self._login(), *options], ""
+        command, output = [self.kit.command, "init", *self.login(), *options], ""
         with subprocess.Popen(
             command, cwd=self.kit.folder, stdin=terminal, stdout=subprocess.PIPE
         ) as init:
@@ -133,4 +133,4 @@ class Move:
         return bool(self.rig.run(host, "ss -Hltn 'sport = :8080'"))
 
     def runs_slots(self, host="app1"):
-        return bool(self.rig.run(host, f"pgrep -u {APP} java 2>/dev/null || true"))
+        return bool(self.rig.run(host, "pgrep -f [-]Dsession-cluster.port= || true"))

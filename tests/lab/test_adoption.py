@@ -10,16 +10,23 @@ from tests.lab.rig import JAR_BOOT4, WORKER, Rig
 
 PASSWORD = "only-for-redis"
 COMMAND = (
-    "/usr/bin/java -XX:TieredStopAtLevel=1 -Dshop.token=only-an-option -jar shop.jar"
-    " --spring.profiles.active=prod"
+    "/usr/bin/java -XX:TieredStopAtLevel=1 -jar -Dshop.token=only-an-option shop.jar"
+    " --spring.profiles.active=prod --spring.config.additional-location=/etc/shop.yml"
 )
-# Spring reads it from the working directory. The namespace decides whether sessions are kept.
-CONFIGURATION = f"""
-spring.data.redis.password: {PASSWORD}
-spring.session.data.redis.namespace: shop
+# Spring finds the first one in the working directory.
+FILES = {
+    f"{HOME}/config/application-prod.yml": """
+spring.config.import: secrets.properties,file:${user.home}/.shop[.yml]
 spring.servlet.multipart.max-file-size: 3MB
-shop.key: {HOME}/shop.pem
-"""
+""",
+    # The namespace decides whether sessions are kept.
+    f"{HOME}/config/secrets.properties": f"""
+spring.data.redis.password={PASSWORD}
+spring.session.data.redis.namespace=shop
+""",
+    "/home/admin/.shop": "server.server-header: ${shop.key} ${user.name} ${user.dir}",
+    "/etc/shop.yml": "shop.key: only-in-a-file",
+}
 PATIENT = ("readiness_timeout = 300", "smoke_timeout = 60", "session_gate_timeout = 60")
 
 
@@ -35,8 +42,8 @@ def move(tmp_path_factory):
             "app1",
             f"echo requirepass {PASSWORD} >>/etc/redis/redis.conf; systemctl restart redis-server",
         )
-        put(rig, "app1", f"{HOME}/config/application-prod.yml", CONFIGURATION)
-        put(rig, "app1", f"{HOME}/shop.pem", "only-in-the-key-file")
+        for path, text in FILES.items():
+            put(rig, "app1", path, text)
         start_app(rig, "app1", PROJECT / JAR_BOOT4, COMMAND)
         start_nginx(rig, "app1")
         yield Move.of(rig, tmp_path_factory.mktemp("site"))
@@ -78,10 +85,11 @@ def test_visitors_keep_their_sessions_on_the_way_in_and_back(move, reader):
         assert "Watch the release" in output and " 0 failed" in output and ", 0 ended." in output
         assert move.answers() == answers and not move.runs_old_app()
         assert move.rig.run("app1", "systemctl is-enabled shop || true") == "disabled\n"
-        process = move.rig.slots("app1", APP)["active"]["process"]
-        inside = f"cat /proc/{process}/environ /proc/{process}/root/etc/{APP}/files/shop.pem"
-        assert "SHOP_MAIL_KEY=only-in-the-unit" in move.rig.run("app1", inside)
-        assert "only-in-the-key-file" in move.rig.run("app1", inside)
+        slot = move.rig.slots("app1", APP)["active"]
+        variables = move.rig.run("app1", f"cat /proc/{slot['process']}/environ")
+        assert "SHOP_MAIL_KEY=only-in-the-unit" in variables
+        headers = move.rig.run("app1", f"curl -sI {move.rig.address('app1')}:{slot['port']}/")
+        assert f"Server: only-in-a-file admin {HOME}" in headers
         assert "contains exactly what the visitor sent" in output
         assert "Nothing was changed" in move.run("deploy")
         visitors.join()

@@ -23,8 +23,9 @@ SERVERS = ("app1", "app2")
 def move(tmp_path_factory):
     two = Topology(f"session-adoption-two{WORKER}", "bookworm", {"app": 2}, light=True)
     with Rig(two).running() as rig:
-        for host, by in zip(SERVERS, ("systemd", "nohup"), strict=True):
-            start_app(rig, host, light_jar(two), COMMAND, by)
+        # The unit's main process is only a wrapper.
+        start_app(rig, "app1", light_jar(two), f"/bin/sh -c '{COMMAND} 2>&1 | tee shop.out'")
+        start_app(rig, "app2", light_jar(two), COMMAND, by="nohup")
         # Not in the inventory's order, which ip_hash depends on.
         start_nginx(rig, "app1", (f"{rig.address('app2')}:8080", "127.0.0.1:8080"))
         yield Move.of(rig, tmp_path_factory.mktemp("site"))
@@ -110,10 +111,9 @@ def test_sessions_in_memory_drain_through_further_releases_and_the_switch(move):
         move.run("verify", "session_profile=clustered")
     for host in SERVERS:
         process = rig.slots(host, APP)["active"]["process"]
-        rig.run(
-            host, f"nsenter -t {process} -m runuser -u {APP} -- touch /var/lib/{APP}/uploads/new"
+        assert rig.run(host, f"stat -c %U /proc/{process}; readlink /proc/{process}/cwd") == (
+            f"admin\n{HOME}\n"
         )
-        rig.run(host, f"echo more >>{HOME}/uploads/new", user="admin")
 
 
 def test_drain_stops_the_old_apps_and_the_way_back_starts_them(move):

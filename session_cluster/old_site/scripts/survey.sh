@@ -12,12 +12,18 @@ print_process() {
     echo "environment $(encoded <environ)"
     echo "folder $(readlink cwd)"
     echo "java $(readlink exe)"
-    echo "user $(stat -c %U .)"
+    awk '/^Uid:/ { print "user_id", $3 } /^Gid:/ { print "group_id", $3 } /^Umask:/ { print "umask", $2 }
+        /^Groups:/ { for (i = 2; i <= NF; i++) print "further_group_id", $i }' status
+    group=$(awk '/^Gid:/ { print $3 }' status)
+    getent passwd "$(awk '/^Uid:/ { print $3 }' status)" | {
+        IFS=: read -r user _ _ primary _ home _
+        printf 'user %s\nhome %s\n' "$user" "$home"
+        [ "$group" = "$primary" ] || echo "group $(getent group "$group" | cut -d: -f1)"
+    }
     echo "parent $(cat "/proc/$(awk '/^PPid:/ { print $2 }' status)/comm")"
     ss -Hltnp | awk -v process="pid=$1," 'index($0, process) { sub(/.*:/, "", $4); print "port", $4 }'
     ss -Htnp state established | awk -v process="pid=$1," 'index($0, process) { sub(/.*:/, "", $4); print "peer_port", $4 }'
     find fd -lname '/*' ! -lname '/dev/*' -perm -u+w -printf 'writes %l\n'
-    find cwd/ -mindepth 1 -maxdepth 1 -type d ! -name '.*' -printf 'subfolder %f\n'
 } 2>/dev/null
 
 echo "user $(id -un)"

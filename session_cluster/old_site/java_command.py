@@ -1,0 +1,98 @@
+"""Reads a command line as Java's launcher does."""
+
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+# The first two come before the command's options, and the last one overrides them.
+OPTION_VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
+# -jar makes Java ignore these.
+CLASS_PATH = ("-cp", "-classpath", "--class-path")
+# Their value may be the next word.
+WITH_VALUE = (
+    *CLASS_PATH,
+    "-p",
+    "--module-path",
+    "--upgrade-module-path",
+    "--add-modules",
+    "--limit-modules",
+    "--add-exports",
+    "--add-opens",
+    "--add-reads",
+    "--patch-module",
+    "--enable-native-access",
+)
+# In a file, # begins a comment, and a quote ends with its line, unless a backslash continues that.
+QUOTED_IN_FILE = r"""(["'])((?:\\\r?\n|\\.|(?!\1)[^\\\r\n])*)\1?"""
+PART_IN_FILE = re.compile(rf"""{QUOTED_IN_FILE}|([^\s"'#]+)|#.*|\s+""")
+PART_IN_VARIABLE = re.compile(r"""(["'])(.*?)\1|([^\s"']+)|\s+""", re.DOTALL)
+ESCAPES = {"n": "\n", "r": "\r", "t": "\t", "f": "\f"}
+# Returns a file's text; None if it can't be read.
+Read = Callable[[str], str | None]
+
+
+@dataclass(frozen=True)
+class JavaCommand:
+    """Each option is one word. `jar` is as it was written; "" if Java runs something else."""
+
+    options: tuple[str, ...]
+    jar: str
+    arguments: tuple[str, ...]
+
+
+def parse_command(command: Sequence[str], variables: Mapping[str, str], read: Read) -> JavaCommand:
+    """Return what a JVM was started with. An @file that can't be read stays among the options."""
+    tool, launcher, last = (
+        list(_words(PART_IN_VARIABLE, variables.get(name, ""))) for name in OPTION_VARIABLES
+    )
+    given = list(command[1:])
+    # The command of a `java` that is a script begins with its interpreter.
+    if given and re.fullmatch("/.*/java", given[0]):
+        del given[0]
+    remaining, from_file = [*launcher, *given], list[str]()
+    options, runs_jar, expands = list[str](), False, True
+    while from_file or remaining:
+        is_from_file = bool(from_file)
+        word = (from_file or remaining).pop(0)
+        if expands and not is_from_file and word.startswith("@"):
+            if word.startswith("@@"):
+                from_file = [word[1:]]
+            elif (text := read(word[1:])) is None:
+                options.append(word)
+            else:
+                from_file = list(_words(PART_IN_FILE, text))
+        elif options and options[-1] in WITH_VALUE:
+            name = options.pop()
+            options.append(f"{'--module-path' if name == '-p' else name}={word}")
+        elif word == "-jar":
+            runs_jar = True
+        elif word == "--disable-@files":
+            expands = False
+        elif word.startswith("-"):
+            options.append(word)
+        else:
+            used = (each for each in options if each.partition("=")[0] not in CLASS_PATH)
+            jar = word if runs_jar else ""
+            return JavaCommand((*tool, *used, *last), jar, (*from_file, *remaining))
+    return JavaCommand((), "", ())
+
+
+def _words(parts: re.Pattern[str], text: str) -> Iterator[str]:
+    """Yield the words of a text; quotes may be around any part of one."""
+    word: list[str] = []
+    for part in parts.finditer(f"{text}\n"):
+        quote, quoted, plain = part.groups()
+        if quote:
+            word.append(_unescaped(quoted) if parts is PART_IN_FILE else quoted)
+        elif plain:
+            word.append(plain)
+        elif word:
+            yield "".join(word)
+            word = []
+
+
+def _unescaped(text: str) -> str:
+    def meaning(found: re.Match[str]) -> str:
+        return ESCAPES.get(found[1], found[1]) if found[1] else ""
+
+    return re.sub(r"\\(?:\r?\n\s*|(.))", meaning, text)
