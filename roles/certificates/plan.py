@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 from roles.certificates.certificate import Certificate, certificate_error, covers, read_certificate
 from roles.certificates.facts import CertificateFacts
 from roles.certificates.pem import public_key
-from roles.certificates.settings import CertificateSettings, Tls
+from roles.certificates.settings import KNOWN_TO_NGINX, CertificateSettings, Tls
 
 # Status reports a certificate with less time left: its renewal should have happened by then.
 ENDS_SOON = timedelta(days=14)
@@ -36,9 +36,9 @@ def certificate_on_host_error(
     settings: CertificateSettings, facts: CertificateFacts, now: datetime
 ) -> str | None:
     """Report what is wrong with a certificate that the operator has put on a load balancer."""
-    if not settings.has_certificate_on_hosts:
-        return None
     file = settings.tls_certificate
+    if not settings.has_certificate_on_hosts or file == KNOWN_TO_NGINX:
+        return None
     if facts.certificate is None:
         return f"tls_certificate is {file!r}, but that file does not exist there: create it."
     key = public_key(facts.certificate_key) if facts.certificate_key else None

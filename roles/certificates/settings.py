@@ -14,6 +14,8 @@ _LABEL = r"[a-z0-9]([a-z0-9-]*[a-z0-9])?"
 Tls = Literal["off", "self_signed", "files", "acme"]
 # The prefix of files that exist on the load balancers.
 ON_THE_HOST = "host:"
+# In place of a path, if nginx_site gets its certificate from another file or through a variable.
+KNOWN_TO_NGINX = ON_THE_HOST
 # The default of `acme_directory`.
 LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory"
 
@@ -73,7 +75,10 @@ class CertificateSettings(RoleSettings):
         return self.acme_directory or LETS_ENCRYPT
 
     def certificate_files(self, kit_file: str) -> tuple[str, str]:
-        """Return the paths of nginx's certificate and key; `kit_file` has both."""
+        """Return the paths of nginx's certificate and key; `kit_file` has both.
+
+        They are "" if only nginx knows them.
+        """
         if not self.has_certificate_on_hosts:
             return kit_file, kit_file
         certificate, key = self.tls_certificate, self.tls_key

@@ -8,19 +8,36 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
+from roles.certificates.settings import KNOWN_TO_NGINX
 from roles.engine.templates import render
 from roles.lb.editing import Edit, adding, edited, replacing
+from roles.lb.inherited import BEFORE_ALL_MAPS
+from roles.lb.own_headers import forwarded_headers, origin, stated_headers
+from roles.lb.own_pages import own_pages
 from roles.lb.own_routes import moved_prefix
-from roles.lb.own_settings import needs_certificate
-from roles.lb.own_site import TIMEOUTS, OwnSite, Pass
-from roles.lb.syntax import Directive, parse
-from roles.lb.upstream import INNER
+from roles.lb.own_settings import needs_certificate, offers_tls
+from roles.lb.own_site import TIMEOUTS, OwnSite, Pass, other_backends_in, streams_bodies
+from roles.lb.settings import LbSettings
+from roles.lb.syntax import Directive, parse, word
+from roles.lb.upstream import INNER, variable_name
 
-# The kit's block sets these for the app.
-STANDARD = re.compile(r"(?i)host|connection|upgrade|x-real-ip|x-forwarded-(for|host|port|proto)")
-# Values that say less than the kit's own, which know the port and trusted_proxies.
-USUAL = re.compile(r"(?i)\$(host(:\$server_port)?|scheme|server_port|proxy_host)|.*\$\{?http_.*")
-BUFFERS = ("proxy_buffer_size", "proxy_buffers", "proxy_busy_buffers_size")
+# The kit sets these in each location, with the operator's values where it can.
+KITS_HEADERS = re.compile(
+    r"(?i)host|connection|forwarded|x-real-ip|x-forwarded-(for|host|port|proto|prefix|ssl)"
+)
+# The kit's block takes care of these. The values are nginx's defaults.
+REPLACED = {
+    **dict.fromkeys(TIMEOUTS, "60s"),
+    "proxy_next_upstream": "error timeout",
+    "proxy_http_version": "1.0",
+}
+# nginx refuses sizes that don't fit each other.
+BUFFERS = (
+    "proxy_buffer_size",
+    "proxy_buffers",
+    "proxy_busy_buffers_size",
+    "proxy_temp_file_write_size",
+)
 
 
 @dataclass(frozen=True)
@@ -39,7 +56,7 @@ class Completed:
         return re.sub(rf"{re.escape(installed)}:(\d+)", place, message)
 
 
-def complete(own: OwnSite, values: Mapping[str, object]) -> Completed:
+def complete(own: OwnSite, settings: LbSettings, values: Mapping[str, object]) -> Completed:
     """Return the completed file; `values` are those of the site's templates."""
 
     def rendered(name: str, **more: object) -> str:
@@ -50,70 +67,111 @@ def complete(own: OwnSite, values: Mapping[str, object]) -> Completed:
         return adding(own.text, block, lines and ["# Added by the deploy:", *lines, "# Yours:"])
 
     edits = [Edit(0, 0, rendered("start")), Edit(len(own.text), len(own.text), rendered("end"))]
+    edits += [replacing(each) for each in own.tree.named(*BEFORE_ALL_MAPS) if not each.file]
+    passes = {each.location: each for each in own.passes}
+    pages = own_pages(own, settings)
     for server in own.servers:
-        has_include = bool(server.named("include"))
         text = rendered(
-            "server",
-            needs_certificate=needs_certificate(server),
-            has_include=has_include,
-            has_real_ip=bool(server.inherited("set_real_ip_from", "real_ip_header")),
-            has_challenges=any("acme-challenge" in "".join(e.values) for e in server.children),
+            "server", **_server_values(server, settings), own_pages=pages.of_server(server)
         )
         edits.append(added(server, _without(text, server)))
-    for each in {each.location: each for each in own.passes}.values():
-        edits.append(added(each.location, rendered("location", **_location_values(own, each))))
-        edits += map(replacing, each.location.named(*TIMEOUTS, "proxy_next_upstream"))
-    edits += [_to_socket(own, each) for each in own.passes]
+    for location, each in passes.items():
+        location_values = _location_values(each, settings)
+        text = rendered("location", **location_values, own_pages=pages.of_location(each))
+        edits += [added(location, text), *_without_replaced(location)]
+        for nested in other_backends_in(location, passes):
+            edits.append(added(nested, "\n".join(_as_inherited(nested))))
+    edits += [_to_socket(own, each, settings) for each in own.passes]
     return Completed(*edited(own.text, edits))
+
+
+def _server_values(server: Directive, settings: LbSettings) -> dict[str, object]:
+    if settings.has_certificate_on_hosts:
+        is_known = settings.tls_certificate != KNOWN_TO_NGINX
+        gets_certificate = is_known and needs_certificate(server)
+    else:
+        gets_certificate = offers_tls(server) and not _states(server, "ssl_certificate")
+    return {
+        "needs_certificate": gets_certificate,
+        "has_include": bool(server.named("include")),
+        "has_real_ip": _states(server, "set_real_ip_from", "real_ip_header"),
+        "has_challenges": any("acme-challenge" in "".join(e.values) for e in server.children),
+    }
+
+
+def _states(server: Directive, *names: str) -> bool:
+    """Return whether the file sets a directive for a server. A setting wins over other files."""
+    return any(each.parent is server or not each.file for each in server.inherited(*names))
 
 
 def _without(text: str, server: Directive) -> str:
     """Remove the TLS options that the operator has set too, since nginx accepts each only once."""
-    own = [each for each in parse(text).children if each.name.startswith("ssl_")]
-    return edited(text, [replacing(each) for each in own if server.inherited(each.name)])[0]
+    kits = [each for each in parse(text).children if each.name.startswith("ssl_")]
+    return edited(text, [replacing(each) for each in kits if _states(server, each.name)])[0]
 
 
-def _to_socket(own: OwnSite, each: Pass) -> Edit:
+def _to_socket(own: OwnSite, each: Pass, settings: LbSettings) -> Edit:
+    """A variable chooses a persistent connection where that is safe, unless it changes the path."""
     url = f"http://{own.app_name}"
     start = own.text.index(url, each.directive.start)
-    return Edit(start, start + len(url), url + INNER)
+    has_plain_path = each.path and "$" not in each.path
+    if has_plain_path or any(e.value == "default" for e in each.location.named("proxy_redirect")):
+        return Edit(start, start + len(url), url + INNER)
+    return Edit(start, start + len(url), f"http://${{{variable_name(settings)}_inner}}")
 
 
-def _location_values(own: OwnSite, each: Pass) -> dict[str, object]:
-    location = each.location
-    headers = list(_headers(location))
-    values = {header.value.lower(): "".join(header.values[1:2]) for header in headers}
-    has_host = "host" in values or any(map(_includes_headers, location.outward()))
+def _is_replaced(directive: Directive) -> bool:
+    is_header = directive.name == "proxy_set_header" and KITS_HEADERS.fullmatch(directive.value)
+    return bool(is_header) or directive.name in REPLACED
+
+
+def _without_replaced(location: Directive) -> Iterator[Edit]:
+    """Remove what the kit sets. The rest of an included file takes the place of its `include`."""
+    for each in (each for each in location.children if not each.file):
+        included = [other for other in location.children if other.include is each]
+        if _is_replaced(each):
+            yield replacing(each)
+        elif any(map(_is_replaced, included)):
+            rest = (e for e in included if not _is_replaced(e) and e.name != "include")
+            yield replacing(each, " ".join(other.written for other in rest))
+
+
+def _as_inherited(nested: Directive) -> Iterator[str]:
+    """Yield what a location for another backend would have inherited without the kit's lines."""
+    for name, default in {"proxy_set_header": "Host $proxy_host", **REPLACED}.items():
+        if not nested.named(name):
+            yield from [each.written for each in nested.inherited(name)] or [f"{name} {default};"]
+
+
+def _location_values(each: Pass, settings: LbSettings) -> dict[str, object]:
+    location, variable = each.location, f"${variable_name(settings)}"
+    stated = stated_headers(location)
+    headers = {
+        **{f"SessionCluster{name}": value for name, value in origin(stated, variable).items()},
+        "SessionClusterId": "stated" if "x-request-id" in stated else "",
+        "SessionClusterBody": "streamed" if streams_bodies(location) else "",
+        **forwarded_headers(stated, variable, bool(settings.trusted_proxies)),
+    }
     return {
+        "headers": {name: word(value) for name, value in headers.items()},
         # A block that sets one header inherits none.
         "inherited_headers": [
-            own.text[header.start : header.end]
-            for header in headers
-            if header.parent is not location and not STANDARD.fullmatch(header.value)
+            header.written
+            for header in location.inherited("proxy_set_header")
+            if header.parent is not location and not _is_replaced(header)
         ],
-        "given": {
-            name: value.replace('"', r"\"")
-            for name, value in values.items()
-            if value and not USUAL.fullmatch(value)
-        },
-        "has_upgrade": any(h.parent is location and h.value.lower() == "upgrade" for h in headers),
-        "has_version": bool(location.named("proxy_http_version")),
+        "has_upgrade": "upgrade" in stated,
         "has_body_limit": bool(location.inherited("client_max_body_size")),
         "has_buffers": bool(location.inherited(*BUFFERS)),
         "has_buffering": bool(location.inherited("proxy_buffering", "proxy_cache", "proxy_store")),
-        "prefixes": None
-        if has_host or location.inherited("proxy_redirect")
-        else moved_prefix(each),
+        "prefixes": None if "host" in stated else _redirected_prefix(each),
     }
 
 
-def _includes_headers(block: Directive) -> bool:
-    """Return whether a block includes Debian's file with the standard headers."""
-    return any(each.value.endswith("proxy_params") for each in block.named("include"))
-
-
-def _headers(location: Directive) -> Iterator[Directive]:
-    for block in location.outward():
-        yield from block.named("proxy_set_header")
-        if block.named("proxy_set_header") or _includes_headers(block):
-            return
+def _redirected_prefix(each: Pass) -> tuple[str, str] | None:
+    """Return the prefixes that redirects must swap, unless that would run two words together."""
+    prefixes = moved_prefix(each)
+    if not prefixes or each.location.inherited("proxy_redirect"):
+        return None
+    outer, inner = prefixes
+    return prefixes if outer.endswith("/") == inner.endswith("/") else None

@@ -4,6 +4,9 @@ from collections.abc import Iterator
 
 from roles.lb.existing_sites import NginxSite
 from roles.lb.facts import LbFacts
+from roles.lb.old_files import adopted_files, remaining_files, removed_files, unread_files
+from roles.lb.own_settings import certificate_error
+from roles.lb.own_site import among_files
 from roles.lb.ownership import own_files
 from roles.lb.paths import LbPaths, nginx_default_file
 from roles.lb.settings import LbSettings
@@ -15,22 +18,25 @@ def nginx_clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
     if settings.own_site:
         for ours in settings.own_site.sites:
             yield from _clashes_of_own(settings, facts, ours)
+        own_site = among_files(settings.own_site, remaining_files(settings, facts))
+        yield from filter(None, [certificate_error(settings, own_site)])
     else:
         for port, tls in settings.listen_ports.items():
             for site in _others(settings, facts, port):
                 yield from _clashes_at(settings, site, port, tls)
-    own = {*own_files(settings.paths, facts.entries), *replaced_files(settings, facts)}
+    own = {*own_files(settings.paths, facts.entries), *removed_files(settings, facts)}
     for upstream in facts.nginx_upstreams:
         if upstream.file not in own and is_upstream(settings.app_name, upstream.name):
             yield (
                 f"{upstream.file} has an nginx upstream {upstream.name}, which the app's files "
                 "define too: choose another app_name."
             )
-
-
-def replaced_files(settings: LbSettings, facts: LbFacts) -> list[str]:
-    """Return the files of the old site that an adoption disables. It does so only once."""
-    return [] if facts.adoption == "done" else settings.adopt_nginx
+    if not adopted_files(settings, facts) and (missing := unread_files(settings, facts)):
+        lines = " ".join(f"include {pattern};" for pattern in missing)
+        yield (
+            f"nginx would not read the site's files: add `{lines}` at the end of the http block in "
+            f"{LbPaths.nginx_conf}."
+        )
 
 
 def added_tls_error(settings: LbSettings, facts: LbFacts) -> str | None:
@@ -83,7 +89,7 @@ def unused_defaults(settings: LbSettings, facts: LbFacts) -> list[str]:
 def _others(settings: LbSettings, facts: LbFacts, port: int) -> list[NginxSite]:
     """Return the sites on a port that are neither the app's nor the kit's default server."""
     own = {*own_files(settings.paths, facts.entries), nginx_default_file(port)}
-    own.update(replaced_files(settings, facts))
+    own.update(adopted_files(settings, facts))
     if facts.debians_site:
         own.add(LbPaths.default_site_link)
     return [site for site in facts.nginx_sites if site.file not in own and port in site.ports]

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from os import R_OK, access
 from os.path import isfile
 
-from roles.certificates.settings import ON_THE_HOST
+from roles.certificates.settings import KNOWN_TO_NGINX, ON_THE_HOST
 from roles.lb.settings import LbSettings
 from roles.lb.upstream import variable_name
 
@@ -88,6 +88,8 @@ def _files(settings: LbSettings) -> Iterator[str]:
     if settings.tls != "files":
         for name in supplied:
             yield f'{name} is set and tls is "{settings.tls}": it needs tls = "files".'
+        return
+    if settings.nginx_site and set(files.values()) == {KNOWN_TO_NGINX}:
         return
     for name, file in files.items():
         if not file:

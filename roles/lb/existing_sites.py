@@ -73,10 +73,12 @@ def http_blocks(file: Directive, *names: str) -> list[Directive]:
 
 def listens_of(server: Directive) -> list[Listen]:
     found = []
+    # Before 1.25.1, this switches all ports of the block to TLS.
+    implied = ["ssl" for each in server.inherited("ssl") if each.value == "on"]
     for place, *options in filter(None, [d.values for d in server.named("listen")] or [["*"]]):
         if parts := PLACE.fullmatch(place):
             port = int(parts["port"] or parts["at"] or PORT)
-            found.append(Listen(parts["address"] or "", port, frozenset(options)))
+            found.append(Listen(parts["address"] or "", port, frozenset(options + implied)))
     return found
 
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from roles.certificates.facts import CertificateFacts
-from roles.engine.facts import all_of, fact, facts, flag, number, text
+from roles.engine.facts import all_of, content, fact, facts, flag, number, text
 from roles.lb.backends import Backend
 from roles.lb.existing_sites import NginxSite, NginxUpstream, read_nginx
 from roles.lb.syntax import files_in
@@ -49,10 +49,14 @@ class LbFacts(SystemFacts, CertificateFacts):
     worker_rlimit_nofile: int | None = number()
     nginx_sites: tuple[NginxSite, ...] = _in_nginx(NginxSite)
     nginx_upstreams: tuple[NginxUpstream, ...] = _in_nginx(NginxUpstream)
-    # The text of each file that nginx reads.
+    # The text of each file that nginx reads, or that nginx_site includes.
     nginx_files: dict[str, str] = facts(
-        lambda found: files_in(_printed(found.get("nginx_files", ())))
+        lambda found: files_in(
+            _printed(found.get("nginx_includes", ())) + _printed(found.get("nginx_files", ()))
+        )
     )
+    # The output of `nginx -T`, for files that are written back in whatever encoding they have.
+    nginx_output: bytes | None = content("nginx_files")
     debians_site: bool = flag()
 
     # The checksums of the current files, and of those that nginx last loaded.

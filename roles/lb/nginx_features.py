@@ -1,8 +1,9 @@
 """nginx's features and limits on a host, derived from its facts."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from roles.lb.facts import LbFacts
+from roles.lb.includes import NginxFiles
 
 # Earlier versions may end a worker at a reload before its responses are complete (ticket #2367).
 FIRST_TO_FINISH_ANSWERS = (1, 23, 1)
@@ -23,7 +24,8 @@ class HostNginx:
     """nginx's properties that differ between hosts.
 
     `buffers_answers` tells whether buffering responses is safe, `says_http2` whether HTTP/2 has its
-    own directive. `connections` and `open_files` are the limits of each worker.
+    own directive. `connections` and `open_files` are the limits of each worker. `files` are
+    those next to nginx_site, which may inherit from them or include them.
     """
 
     ipv6: bool
@@ -31,6 +33,7 @@ class HostNginx:
     says_http2: bool
     connections: int
     open_files: int
+    files: NginxFiles = field(default=(), repr=False)
 
 
 def host_nginx(facts: LbFacts) -> HostNginx:

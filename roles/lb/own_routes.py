@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator
 from contextlib import suppress
+from functools import cache, partial
 
 from roles.lb.own_site import OwnSite, Pass
 from roles.lb.syntax import Directive
@@ -15,13 +16,11 @@ REPLACED = re.compile(r"([\w/.-]*)\$1")
 def visitors_path(own: OwnSite, path: str) -> str | None:
     """Return where visitors request a path of the app; None if no location is known to pass it."""
     server = own.app_servers[0]
+    location_of = cache(partial(_location, server))
     for each in (each for each in own.passes if each.server is server):
         for outer, inner in _prefixes(each):
             public = outer + path.removeprefix(inner)
-            if (
-                path.startswith(inner)
-                and _location(server, public.partition("?")[0]) is each.location
-            ):
+            if path.startswith(inner) and location_of(public.partition("?")[0]) is each.location:
                 return public
     return None
 

@@ -6,7 +6,7 @@ from posixpath import dirname, join
 
 from pydantic import TypeAdapter, ValidationError
 
-from roles.certificates.settings import ON_THE_HOST, ServerName
+from roles.certificates.settings import KNOWN_TO_NGINX, ON_THE_HOST, ServerName
 from roles.engine.errors import RefusedError
 from roles.lb.existing_sites import Listen, http_blocks, names_of
 from roles.lb.own_site import OwnSite, has_tls, public_listens
@@ -53,9 +53,13 @@ def _host_names(server: Directive) -> Iterator[str]:
             yield NAME.validate_python(name.removeprefix("."))
 
 
-def needs_certificate(server: Directive) -> bool:
+def offers_tls(server: Directive) -> bool:
     is_closed = any(each.value == "on" for each in server.inherited("ssl_reject_handshake"))
-    return has_tls(server) and not is_closed and not server.inherited("ssl_certificate")
+    return has_tls(server) and not is_closed
+
+
+def needs_certificate(server: Directive) -> bool:
+    return offers_tls(server) and not server.inherited("ssl_certificate")
 
 
 def _certificate(server: Directive) -> dict[str, str]:
@@ -64,8 +68,22 @@ def _certificate(server: Directive) -> dict[str, str]:
         setting: ON_THE_HOST + join(dirname(LbPaths.nginx_conf), each.value)
         for setting, name in names.items()
         for each in server.inherited(name)[:1]
+        if "$" not in each.value
     }
+    if len(paths) < len(names):
+        paths = dict.fromkeys(names, KNOWN_TO_NGINX)
     return {"tls": "files", **paths}
+
+
+def certificate_error(settings: LbSettings, own: OwnSite) -> str | None:
+    """Report a block for the app with HTTPS and no certificate; `own` knows its host's files."""
+    main = own.app_servers[0]
+    if settings.tls_certificate != KNOWN_TO_NGINX or not needs_certificate(main):
+        return None
+    return (
+        f"{own.place(main)}: this server block has HTTPS but no ssl_certificate, nor have the "
+        'files that it includes on this host: add one, or set tls, such as "acme", for the kit\'s.'
+    )
 
 
 def _mistakes(settings: LbSettings, own: OwnSite) -> Iterator[str]:
@@ -96,11 +114,6 @@ def _tls_mistakes(settings: LbSettings, own: OwnSite, main: Directive) -> Iterat
         yield (
             f'tls is "{settings.tls}", but the server block at {own.place(main)} has no HTTPS: add '
             "`listen 443 ssl;`, and the kit adds its certificate."
-        )
-    if not settings.uses_tls and needs_certificate(main):
-        yield (
-            f"{own.place(main)}: this server block has HTTPS but no ssl_certificate: add one, or "
-            'set tls, such as "acme", for the kit\'s.'
         )
     if settings.uses_tls and files and settings.certificate_files("")[0] not in files:
         yield (

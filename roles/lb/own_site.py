@@ -4,14 +4,16 @@ visitors -> the operator's server block -> a Unix socket -> the kit's server blo
 """
 
 import re
-from dataclasses import dataclass
+from collections.abc import Collection
+from dataclasses import dataclass, replace
 from functools import cache, cached_property
 from pathlib import Path
 
 from roles.engine.errors import RefusedError
 from roles.engine.text_files import read_text
 from roles.lb.existing_sites import Listen, NginxSite, http_blocks, listens_of, site_of
-from roles.lb.syntax import Directive, line_at, parse, seconds_in
+from roles.lb.includes import NginxFiles, in_configuration
+from roles.lb.syntax import Directive, kilobytes_in, line_at, seconds_in
 
 MOST_BYTES = 2**20
 TIMEOUTS = ("proxy_read_timeout", "proxy_send_timeout")
@@ -29,19 +31,23 @@ class Pass:
 
 @dataclass(frozen=True)
 class OwnSite:
-    """The text of the file at `path`, in which the app is the upstream `app_name`."""
+    """The text of the file at `path`, in which the app is the upstream `app_name`.
+
+    With the other `files` of a load balancer, its blocks also have what they include and inherit.
+    """
 
     path: str
     text: str
     app_name: str
+    files: NginxFiles = ()
 
     @cached_property
     def tree(self) -> Directive:
-        return parse(self.text)
+        return in_configuration(self.text, self.files)
 
     @cached_property
     def servers(self) -> list[Directive]:
-        return http_blocks(self.tree, "server")
+        return [each for each in http_blocks(self.tree, "server") if not each.file]
 
     @cached_property
     def passes(self) -> list[Pass]:
@@ -50,7 +56,8 @@ class OwnSite:
             Pass(directive, location, server, found[1])
             for server in self.servers
             for directive in server.below("proxy_pass")
-            if (found := to_app.fullmatch(directive.value))
+            if not directive.file
+            and (found := to_app.fullmatch(directive.value))
             and (location := directive.around("location"))
         ]
 
@@ -74,11 +81,21 @@ class OwnSite:
     def sites(self) -> list[NginxSite]:
         return [site_of(self.path, server) for server in self.servers]
 
-    @property
+    @cached_property
     def longest_timeout(self) -> int:
         """The file's longest proxy timeout for the app, in seconds; 0 if it sets none."""
         found = (each.location.inherited(name) for each in self.passes for name in TIMEOUTS)
         return max((seconds_in(each.value) for limits in found for each in limits), default=0)
+
+    @cached_property
+    def header_buffers(self) -> tuple[int, int]:
+        """How many buffers a request's header may fill, and the size of the largest, in KB."""
+        # nginx may take those of the port's default server.
+        limits = [each.values for each in self.tree.below("large_client_header_buffers")]
+        counts = [int(each[0]) for each in limits if each and each[0].isdecimal()]
+        sizes = [each[-1] for each in limits if each]
+        sizes += [each.value for each in self.tree.below("proxy_buffer_size")]
+        return max(counts, default=0), max(map(kilobytes_in, sizes), default=0)
 
     def place(self, directive: Directive) -> str:
         return f"{self.path}:{line_at(self.text, directive.start)}"
@@ -88,8 +105,24 @@ def public_listens(server: Directive) -> list[Listen]:
     return [each for each in listens_of(server) if not each.is_local and "quic" not in each.options]
 
 
+def streams_bodies(location: Directive) -> bool:
+    return any(each.value == "off" for each in location.inherited("proxy_request_buffering"))
+
+
+def other_backends_in(location: Directive, of_app: Collection[Directive]) -> list[Directive]:
+    """Return the locations in one for the app that pass requests elsewhere, and inherit from it."""
+    nested = (each for each in location.named("location") if not each.file and each not in of_app)
+    return [each for each in nested if any(each.below("proxy_pass"))]
+
+
 def has_tls(server: Directive) -> bool:
     return any("ssl" in each.options for each in listens_of(server))
+
+
+@cache
+def among_files(own: OwnSite, files: NginxFiles) -> OwnSite:
+    """Return the site as a load balancer with these other files reads it."""
+    return replace(own, files=files)
 
 
 @cache

@@ -34,7 +34,7 @@ AssetPath = Annotated[
 AssetPaths = Annotated[list[AssetPath], AfterValidator(lambda paths: list(dict.fromkeys(paths)))]
 Endpoint = Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9-]+(/[A-Za-z0-9-]+)*$")]
 HostPath = Annotated[
-    str, StringConstraints(pattern=r"^/etc/nginx(/[A-Za-z0-9_@+-][A-Za-z0-9._@+-]*){2,}$")
+    str, StringConstraints(pattern=r"^/etc/nginx(/[A-Za-z0-9_@+-][A-Za-z0-9._@+-]*)+$")
 ]
 # The statuses for which the kit has error pages.
 PageStatus = Literal["413", "429", "502", "503"]

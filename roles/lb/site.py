@@ -12,9 +12,11 @@ from roles.engine.member import Member
 from roles.engine.templates import TEMPLATES, render
 from roles.engine.text_files import decoded
 from roles.lb.completing import Completed, complete
+from roles.lb.inherited import resets
 from roles.lb.nginx_features import HostNginx
+from roles.lb.own_site import OwnSite, among_files, streams_bodies
 from roles.lb.settings import LbSettings, PageStatus
-from roles.lb.upstream import INNER, variable_name
+from roles.lb.upstream import INNER, KEPT, variable_name
 from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS
 
 # The Retry-After header of error pages.
@@ -104,25 +106,40 @@ def render_own_site(
     settings: LbSettings, peers: Sequence[Member], nginx: HostNginx, state: SiteState
 ) -> Completed | None:
     """Return the operator's server blocks, as a load balancer gets them; None if there are none."""
-    own = settings.own_site
-    return complete(own, _values(settings, peers, nginx, state)) if own else None
+    own = _own_site(settings, nginx)
+    return complete(own, settings, _values(settings, peers, nginx, state)) if own else None
+
+
+def _own_site(settings: LbSettings, nginx: HostNginx) -> OwnSite | None:
+    return settings.own_site and among_files(settings.own_site, nginx.files)
+
+
+def _inner_values(own: OwnSite) -> dict[str, object]:
+    """Return what the kit's block needs to let through all that the operator's blocks accept."""
+    count, size_kb = own.header_buffers
+    return {
+        "resets": resets(own),
+        "http_directives": {each.name for each in own.tree.children},
+        "streams_bodies": any(streams_bodies(each.location) for each in own.passes),
+        # The kit adds a few headers.
+        "header_buffers": max(HEADER_BUFFERS, count + 1),
+        "header_buffer_kb": max(HEADER_BUFFER_KB, size_kb + 1),
+    }
 
 
 def _asked(settings: LbSettings) -> dict[str, str]:
     """Return the variables by which the kit's server block knows what a visitor has asked for."""
     variable = f"${variable_name(settings)}"
     if settings.nginx_site:
-        names = ("peer", "scheme", "host", "prefix")
-        given = {name: f"$http_sessioncluster{name}" for name in names}
-        return {**given, "port": f"{variable}_given_port"}
+        return {name: f"$http_sessioncluster{name}" for name in ("peer", "scheme", "host")}
     own = {name: f"{variable}_{name}" for name in ("scheme", "host", "port")}
-    return {**own, "peer": "$realip_remote_addr", "prefix": '""'}
+    return {**own, "peer": "$realip_remote_addr"}
 
 
 def _values(
     settings: LbSettings, peers: Sequence[Member], nginx: HostNginx, state: SiteState
 ) -> dict[str, object]:
-    paths, own = settings.paths, settings.own_site
+    paths, own = settings.paths, _own_site(settings, nginx)
     own_timeout = own.longest_timeout if own else 0
     certificate, key = settings.certificate_files(paths.certificate_file)
     others = [peer.url_address for peer in peers]
@@ -131,10 +148,11 @@ def _values(
     def site_listens(port: int, tls: bool) -> list[str]:
         return listens(settings, nginx, port, is_default=not settings.server_names, tls=tls)
 
-    return dict(
+    values = dict(
         **paths.variables,
         is_inner=bool(own),
         inner=INNER,
+        kept=KEPT,
         asked=_asked(settings),
         read_timeout=max(settings.read_timeout, own_timeout),
         stream_timeout=f"{own_timeout}s" if own_timeout > STREAM_SECONDS else "1h",
@@ -158,10 +176,12 @@ def _values(
         tls_ciphers=TLS_CIPHERS,
         header_buffers=HEADER_BUFFERS,
         header_buffer_kb=HEADER_BUFFER_KB,
+        streams_bodies=False,
         body_limit_mb=settings.upload_limit_mb + 2 * FORM_ALLOWANCE_MB,
         retry_after=RETRY_AFTER_SECONDS,
         actuators=_spellings(state.actuators, settings.public_endpoints),
     )
+    return values | _inner_values(own) if own else values
 
 
 def _host_pattern(names: Collection[str]) -> str:

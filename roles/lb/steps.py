@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 from hashlib import sha256
 from posixpath import dirname
 
+from roles.agent.adoption.nginx_files import rewritten_mark
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.certificates.paths import CertificatePaths
 from roles.certificates.plan import shows_another
@@ -17,11 +18,12 @@ from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import change
 from roles.engine.steps.run import RoleRun
 from roles.lb.backends import Backend
-from roles.lb.conflicts import ports_without_default, replaced_files, unused_defaults
+from roles.lb.conflicts import ports_without_default, unused_defaults
 from roles.lb.facts import LbFacts
 from roles.lb.files import lb_files, lb_fingerprint
 from roles.lb.masking import masked_site
-from roles.lb.nginx_features import host_nginx
+from roles.lb.nginx_features import HostNginx, host_nginx
+from roles.lb.old_files import keeps_debians_site, remaining_files, removed_files, rewritten_files
 from roles.lb.paths import LbPaths
 from roles.lb.settings import LbSettings
 from roles.lb.site import SiteState, render_own_site
@@ -99,11 +101,16 @@ def _peers(member: Member, routing: Routing) -> list[Member]:
     return [lb for lb in routing.lbs if lb != member]
 
 
+def _nginx(run: LbRun, member: Member) -> HostNginx:
+    facts = run.facts(member)
+    return replace(host_nginx(facts), files=remaining_files(run.settings, facts))
+
+
 def _texts(run: LbRun, member: Member, routing: Routing) -> dict[str, str | None]:
     site, peers = _site_state(run, member, routing), _peers(member, routing)
     upstream = render_upstream(run.settings, routing.backends, routing.app)
     defaults = ports_without_default(run.settings, run.facts(member))
-    return lb_files(run.settings, peers, host_nginx(run.facts(member)), upstream, site, defaults)
+    return lb_files(run.settings, peers, _nginx(run, member), upstream, site, defaults)
 
 
 def installed_files(run: LbRun, member: Member, routing: Routing) -> list[InstalledFile]:
@@ -153,9 +160,22 @@ def _file_lines(run: LbRun, member: Member, routing: Routing) -> list[str]:
     ]
 
 
+def _old_site(run: LbRun, member: Member) -> dict[str, str]:
+    """Return the script variables with which an adoption takes the old site out of nginx."""
+    settings, facts = run.settings, run.facts(member)
+    rewritten = rewritten_files(settings, facts).items()
+    return {
+        "removed_files": " ".join(removed_files(settings, facts)),
+        "rewritten_lines": "".join(
+            f"{path} {b64encode(text).decode()}\n" for path, text in rewritten
+        ),
+        "keeps_debians_site": "yes" if keeps_debians_site(settings, facts) else "",
+    }
+
+
 def _located(run: LbRun, member: Member, routing: Routing, result: ScriptResult) -> ScriptResult:
     """Return a result in which nginx's messages name the operator's own file and line."""
-    settings, nginx = run.settings, host_nginx(run.facts(member))
+    settings, nginx = run.settings, _nginx(run, member)
     state = _site_state(run, member, routing)
     own = render_own_site(settings, _peers(member, routing), nginx, state)
     if own is None:
@@ -175,8 +195,7 @@ def try_files(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
     """Have nginx test the new files in a copy of its configuration."""
     inside = f" {dirname(LbPaths.nginx_conf)}/"
     lines = "".join(line for line in _file_lines(run, member, routing) if inside in line)
-    replaced = " ".join(replaced_files(run.settings, run.facts(member)))
-    variables = {"file_lines": lines, "replaced_files": replaced}
+    variables = {"file_lines": lines, **_old_site(run, member)}
     result = run.ask(member, "try_nginx", variables, LOAD_TIMEOUT)
     return _located(run, member, routing, result)
 
@@ -186,7 +205,8 @@ def load(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
     drain_timeout = run.settings.drain_timeout if routing.drains else 0
     variables = {
         "file_lines": "".join(_file_lines(run, member, routing)),
-        "replaced_files": " ".join(run.settings.adopt_nginx),
+        **_old_site(run, member),
+        "rewritten_mark": rewritten_mark(run.settings.paths.adopted),
         **worker_sizes(run, member),
         "fingerprint": fingerprint(run, member, routing),
         "reload_timeout": str(RELOAD_TIMEOUT),

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from functools import cached_property
 
 # Blanks, comments, quoted texts, punctuation, words.
 TOKEN = re.compile(
@@ -11,6 +12,7 @@ TOKEN = re.compile(
 )
 # The line before each file in the output of `nginx -T`.
 FILE = re.compile(r"^# configuration file (\S+):$", re.MULTILINE)
+SIZES = {"": 1, "k": 2**10, "m": 2**20}
 UNITS = {"ms": 0, "s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 604_800, "": 1}
 
 
@@ -19,6 +21,8 @@ class Directive:
     """A directive from `start` to `end` in the text. A block's content begins at `inside`.
 
     The whole file is a block without words. A block that is never closed has no `end`.
+    `source` is that text. includes.py adds the directives of other files, which name their `file`,
+    and the `include` that has brought them.
     """
 
     words: list[str]
@@ -27,6 +31,9 @@ class Directive:
     inside: int = 0
     parent: "Directive | None" = field(default=None, repr=False)
     children: list["Directive"] = field(default_factory=list)
+    source: str = field(default="", repr=False)
+    file: str = ""
+    include: "Directive | None" = field(default=None, repr=False)
 
     @property
     def name(self) -> str:
@@ -40,9 +47,22 @@ class Directive:
     def value(self) -> str:
         return "".join(self.words[1:2])
 
+    @property
+    def written(self) -> str:
+        return self.source[self.start : self.end]
+
+    @cached_property
+    def _places(self) -> dict[str, list[int]]:
+        """Each of a thousand locations asks its server block for several names."""
+        places: dict[str, list[int]] = {}
+        for place, child in enumerate(self.children):
+            places.setdefault(child.name, []).append(place)
+        return places
+
     def named(self, *names: str) -> list["Directive"]:
         """Return those of a block's own directives that have one of the names."""
-        return [child for child in self.children if child.name in names]
+        places = sorted(place for name in names for place in self._places.get(name, ()))
+        return [self.children[place] for place in places]
 
     def below(self, *names: str) -> Iterator["Directive"]:
         """Do the same at any depth, in the order of the text."""
@@ -68,25 +88,34 @@ class Directive:
         return next(filter(None, (each.named(*names) for each in self.outward())), [])
 
 
-def parse(text: str) -> Directive:
+def parse(text: str, file: str = "") -> Directive:
     """Return a file's directives. Mistakes are left for nginx to report."""
-    block = file = Directive([], end=len(text))
+    block = top = Directive([], end=len(text), source=text, file=file)
     words, start = list[str](), 0
     for token in TOKEN.finditer(text):
         sign = token[3]
         if sign is None:
             start = start if words else token.start()
-            words += [word for word in (token[1], token[2], token[4]) if word is not None]
+            words += [each for each in (token[1], token[2], token[4]) if each is not None]
             continue
-        if sign == "{":
-            block.children.append(Directive(words, start, inside=token.end(), parent=block))
-            block = block.children[-1]
-        elif sign == ";":
-            block.children.append(Directive(words, start, token.end(), parent=block))
+        if sign != "}":
+            directive = Directive(words, start, parent=block, source=text, file=file)
+            block.children.append(directive)
+            if sign == "{":
+                directive.inside, block = token.end(), directive
+            else:
+                directive.end = token.end()
         elif block.parent:
             block.end, block = token.end(), block.parent
         words = []
-    return file
+    return top
+
+
+def word(text: str) -> str:
+    """Return a value of a directive, in quotes if nginx would not read it as one word."""
+    if re.fullmatch(r"""[^\s;{}"'#]+""", text):
+        return text
+    return '"' + re.sub(r'\\.|"', lambda part: r"\"" if part[0] == '"' else part[0], text) + '"'
 
 
 def files_in(printed: str) -> dict[str, str]:
@@ -103,3 +132,9 @@ def seconds_in(time: str) -> int:
     """Return the whole seconds of a time such as 1h30m."""
     parts = re.findall(r"(\d{1,9})(ms|[smhdw]?)", time)
     return sum(int(number) * UNITS[unit] for number, unit in parts)
+
+
+def kilobytes_in(size: str) -> int:
+    """Return a size such as 128k in kilobytes, rounded up; 0 if it is none."""
+    found = re.fullmatch(r"(\d{1,9})([km]?)", size.lower())
+    return -(-int(found[1]) * SIZES[found[2]] // 1024) if found else 0

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from roles.agent.hold.backends import STANDBY
 from roles.engine.templates import render
 from roles.lb.backends import ADOPTED, ID_LENGTH, Backend, balancing_of
+from roles.lb.inherited import map_sizes
 from roles.lb.settings import LbSettings
 
 # The default name in the Servlet specification (7.1.1).
@@ -17,6 +18,8 @@ SPRING_COOKIE = "SESSION"
 ONCE = "-once"
 # With nginx_site, the upstream that leads to the kit's server block.
 INNER = "-inner"
+# The suffix of its twin with keepalive connections.
+KEPT = "-kept"
 
 
 @dataclass(frozen=True)
@@ -37,7 +40,7 @@ class ProxiedApp:
 
 def is_upstream(app_name: str, name: str) -> bool:
     of_slot = "-(at|without|besides)-[0-9a-f]+"
-    own = rf"{re.escape(app_name)}({of_slot}|-by-address|-servers|{INNER})?({ONCE})?"
+    own = rf"{re.escape(app_name)}({of_slot}|-by-address|-servers|{INNER}({KEPT})?)?({ONCE})?"
     return bool(re.fullmatch(rf"{own}|{re.escape(app_name)}-acme", name))
 
 
@@ -66,6 +69,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         pool=settings.app_name + "-servers" * bool(settings.nginx_site),
         variable=variable_name(settings),
         once=ONCE,
+        map_sizes=map_sizes(settings.own_site),
         escape=re.escape,
         balancing=balancing_of(backends, settings.sticky_by),
         backends=backends,

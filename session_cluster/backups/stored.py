@@ -61,7 +61,7 @@ def certificate_paths(settings: Settings, paths: Paths) -> list[str]:
         paths.renewal_file,
     ]
     own = settings.certificate_files(paths.certificate_file)
-    return [*dict.fromkeys(own), *(certbots if settings.tls == "acme" else ())]
+    return [*filter(None, dict.fromkeys(own)), *(certbots if settings.tls == "acme" else ())]
 
 
 def second_redis(settings: Settings, purpose: str) -> dict[str, str]:

@@ -14,6 +14,8 @@ from roles.certificates.pem import missing_issuer
 from roles.certificates.supplied import supplied_certificate
 from roles.engine.errors import RefusedError
 from roles.lb.conflicts import displaced_defaults
+from roles.lb.differences import known_differences
+from roles.lb.old_files import adopted_files, rewritten_files
 from roles.lb.own_routes import visitors_path
 from session_cluster.cluster.database import bypass_errors
 from session_cluster.cluster.jar_checks import other_profiles
@@ -55,6 +57,7 @@ def announced_doubts(run: Run) -> list[str]:
         *_kernel(run),
         *filter(None, [newer_build_warning(artifact.path)]),
         *_other_sites(run),
+        *_adopted_nginx(run),
         *_unrouted_steps(settings),
     ]
 
@@ -158,6 +161,16 @@ def _other_sites(run: Run) -> list[str]:
         for lb in run.cluster.lb
         for warning in displaced_defaults(run.settings, run.facts(lb))
     ]
+
+
+def _adopted_nginx(run: Run) -> Iterator[str]:
+    settings = run.settings
+    adopting = [lb for lb in run.cluster.lb if adopted_files(settings, run.facts(lb))]
+    for lb in adopting:
+        for path in rewritten_files(settings, run.facts(lb)):
+            yield f"Edits {path} on {lb.name}, and keeps the original for the way back."
+    if adopting:
+        yield from known_differences(settings.public_endpoints, bool(settings.trusted_proxies))
 
 
 def _unrouted_steps(settings: Settings) -> list[str]:

@@ -7,6 +7,7 @@ from roles.engine.member import Member
 from roles.engine.ssh.advice import ADVICE
 from roles.engine.steps.run import Hosts
 from roles.lb.files import lb_paths
+from roles.lb.includes import included_patterns
 from roles.virtual_ip.paths import VirtualIpPaths, keepalived_file
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.cluster.facts import HostFacts, parse_facts
@@ -108,7 +109,7 @@ def _app_variables(cluster: Cluster, member: Member, desired_release: str) -> di
 
 def _lb_variables(cluster: Cluster, member: Member) -> dict[str, str]:
     settings, is_lb = cluster.settings, member in cluster.lb
-    serves_tls = is_lb and settings.uses_tls
+    serves_tls, own = is_lb and settings.uses_tls, settings.own_site
     certificate, key = settings.certificate_files(settings.paths.certificate_file)
     virtual_ip = settings.virtual_ip if is_lb else ""
     keepalived = (
@@ -119,6 +120,7 @@ def _lb_variables(cluster: Cluster, member: Member) -> dict[str, str]:
     )
     return {
         "lb_files": " ".join(lb_paths(settings)),
+        "own_includes": "\n".join(included_patterns(own.tree)) if own and is_lb else "",
         "certificate": certificate if serves_tls else "",
         "certificate_key": key if serves_tls else "",
         # With the PROXY protocol, a plain TLS client can't read nginx's certificate.

@@ -2,6 +2,7 @@
 
 from typing import NamedTuple
 
+from roles.agent.adoption.nginx_files import put_back
 from roles.agent.adoption.old_apps import recorded_ports
 from roles.agent.adoption.old_changes import OldApp
 from roles.agent.deploy_lock import changing_nginx
@@ -20,6 +21,7 @@ class Adoption(NamedTuple):
     guard_unit: str
     nginx_state: str
     own_site_link: str
+    edited_files: str
     drain_timeout: int
     readiness_timeout: int
 
@@ -42,24 +44,12 @@ def start_old_apps(machine: Machine, layout: Layout, adoption: Adoption) -> None
 
 
 def restore_nginx(machine: Machine, layout: Layout, adoption: Adoption) -> None:
-    """The kit's own server block stays, for requests that are under way; no new ones reach it."""
+    """The kit's own server block stays for requests under way, if the old files include it."""
     files, kept, link = machine.files, f"{adoption.adopted}/nginx", adoption.own_site_link
     if not files.exists(kept) and not files.exists(link):
         return
     with changing_nginx(machine, adoption.nginx_state):
-        target = files.link_target(link)
-        files.remove(link)
-        paths = machine.commands.output("find", kept, "!", "-type", "d", "-printf", r"/%P\0")
-        missing = [each for each in paths.split("\0")[:-1] if not files.status(each, False)]
-        for path in missing:
-            machine.commands.require("cp", "-pP", f"{kept}{path}", path)
-        tested = machine.commands.run("nginx", "-tq")
-        if tested.code:
-            files.remove(*missing)
-            if target:
-                files.link(link, target)
-            report = tested.errors.decode(errors="replace").strip()
-            raise FailedError(f"nginx rejects the old site's files, so the kit's stay: {report}")
+        put_back(machine, adoption.adopted, link, adoption.edited_files)
         files.remove(f"{layout.state}/lb")
         machine.commands.require("systemctl", "reload-or-restart", "nginx")
         files.remove(kept)

@@ -36,21 +36,30 @@ give_up() { # give_up ERROR DETAILS
 }
 
 # The old site's files give way in the same reload. The copies are for the way back.
+set_aside() { # set_aside PATH
+    keep "$1"
+    mkdir -p "$adopted/nginx${1%/*}"
+    cp -pP --remove-destination "$1" "$adopted/nginx$1"
+    sync -f "$adopted"
+}
+
 disable_old_site() {
-    ! is_debians_site "$default_site_link" || replaced_files="$replaced_files $default_site_link"
-    for path in $replaced_files; do
+    for path in $removed_files; do
         [ -e "$path" ] || continue
-        [ "$path" = "$default_site_link" ] || keep "$path"
-        mkdir -p "$adopted/nginx${path%/*}"
-        cp -pP --remove-destination "$path" "$adopted/nginx$path"
-        sync -f "$adopted"
+        set_aside "$path"
         rm "$path"
     done
+    while read -r path text; do
+        ! grep -qF "$rewritten_mark" "$path" || continue
+        set_aside "$path"
+        place_decoded "$path" "$(stat -L -c %a "$path")" "$text"
+    done <"$work/rewritten_lines"
 }
 
 # The host brings it back by itself if a run is silent for too long.
 refuse_next_to_old_site() {
-    for path in $replaced_files; do
+    in_use=$(while read -r path _; do grep -LF "$rewritten_mark" "$path" || true; done <"$work/rewritten_lines")
+    for path in $removed_files $in_use; do
         [ ! -e "$path" ] || { say "the old site's $path is still, or again, in use" && exit 1; }
     done
 }
@@ -77,18 +86,18 @@ wait_for_workers() {
 wait_for_other_runs "$state" "$busy_timeout"
 lock_nginx "$busy_timeout"
 printf '%s' "$file_lines" >"$work/file_lines"
+printf '%s' "$rewritten_lines" >"$work/rewritten_lines"
 while read -r _ path _; do keep "$path"; done <"$work/file_lines"
 keep "$(readlink -f "$nginx_conf")" "$site_link" "$own_site_link" "$default_site_link" "$nginx_shutdown_file" "$nginx_names_file"
 trap 'go_back; rm -rf "$work"' EXIT
 hold_before=$(cat "$hold_unit_file" "$hold_script" 2>/dev/null || true)
-size_workers "$nginx_conf" "$connections" "$open_files"
 for path in $(edited_by_hand); do place_input "$edited_files/${path##*/}" 0600 <"$path"; done
 case "$(cat "$adopted/state" 2>/dev/null || true)" in
 trial*) disable_old_site ;;
 "") refuse_next_to_old_site ;;
 esac
-# A modified default site stays.
-! is_debians_site "$default_site_link" || rm -f "$default_site_link"
+! drops_debians_site || rm -f "$default_site_link"
+size_workers "$nginx_conf" "$connections" "$open_files"
 install_site
 chmod 0755 "$error_pages" "$(dirname "$error_pages")"
 limit_shutdown "$nginx_shutdown_file" "$nginx_conf" "$(dirname "$site_link")"

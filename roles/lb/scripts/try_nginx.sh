@@ -9,8 +9,9 @@ to_copy() { printf '%s\n' "$1" | sed "s|$real/|$copy/|"; }
 
 # Links become files, so that nothing leads back to the real ones. A link without a target is left out.
 cp -rL "$real" "$copy" 2>/dev/null || true
-! is_debians_site "$default_site_link" || rm "$(to_copy "$default_site_link")"
-for path in $replaced_files; do rm -f "$(to_copy "$path")"; done
+! drops_debians_site || rm "$(to_copy "$default_site_link")"
+for path in $removed_files; do rm -f "$(to_copy "$path")"; done
+printf '%s' "$rewritten_lines" | while read -r path text; do place_decoded "$(to_copy "$path")" 0600 "$text"; done
 file_lines=$(to_copy "$file_lines")"
 "
 site_file=$(to_copy "$site_file") site_link=$(to_copy "$site_link")

@@ -32,6 +32,8 @@ class EdgeApp(ThreadingHTTPServer):
         self.begun = Counter[str]()
         self.let_go = Event()
         self.held_up = Event()
+        # It has got the header of a request, and perhaps not yet its body.
+        self.asked = Event()
 
     def handle_error(self, request: object, client_address: object) -> None:
         """Ignore clients that don't wait for the response."""
@@ -45,6 +47,7 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _answer(self) -> None:
         path, _, query = self.path.partition("?")
+        self.server.asked.set()
         body = self.rfile.read(int(self.headers["Content-Length"] or 0))
         self.server.begun[f"{self.command} {path}"] += 1
         if path == "/vanish":

@@ -119,6 +119,7 @@ class FolderHost:
             **Paths("site").variables,
             **self.paths,
             "lb_files": " ".join(f"{self.folder}/{file}" for file in lb_files),
+            "own_includes": "",
             "ports": "1",
             "certificate": f"{self.folder}/certificate.pem",
             "certificate_key": f"{self.folder}/{certificate_key}",

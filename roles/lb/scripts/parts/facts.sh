@@ -21,6 +21,7 @@ print_nginx() {
         echo "nginx_files $(printf '%s\n' "$nginx_reads" |
             awk '/^# configuration file /{ shown = !/mime\.types:$/ } shown' | base64 -w 0)"
     fi
+    [ -z "$own_includes" ] || ask_agent queries.nginx_includes
     if [ -e "$upstream_file" ] && ! has_gone_back; then
         loaded=$({
             # shellcheck disable=SC2086

@@ -31,6 +31,9 @@ is_debians_site() { # is_debians_site LINK
     [ -z "$(find "$folder" -mindepth 1 ! -name index.nginx-debian.html -print -quit 2>/dev/null)" ]
 }
 
+# A modified default site stays.
+drops_debians_site() { [ -z "$keeps_debians_site" ] && is_debians_site "$default_site_link"; }
+
 # Writes the files in `file_lines`, enables the site, and adapts the files that all sites share.
 install_site() {
     printf '%s' "$file_lines" | while read -r mode path text; do
@@ -40,6 +43,7 @@ install_site() {
             rm -f "$path"
         fi
     done
+    mkdir -p "${site_link%/*}"
     ln -sfn "$site_file" "$site_link"
     if [ -e "$own_site_file" ]; then ln -sfn "$own_site_file" "$own_site_link"; else rm -f "$own_site_link"; fi
     fit_names "$nginx_names_file" "$nginx_conf" "$(dirname "$site_link")"
@@ -86,7 +90,7 @@ fit_names() { # fit_names FILE NGINX_CONF SITES
         awk 'length > longest { longest = length } END { print longest + 0 }')
     others=$(find "$2" "$(dirname "$1")" -name '*.conf' ! -path "$1" 2>/dev/null || true)
     # shellcheck disable=SC2086
-    if [ "$longest" -le 46 ] || grep -qsE '^[^#]*server_names_hash_bucket_size' $others; then
+    if [ "$longest" -le 46 ] || grep -qsE '^[^#]*server_names_hash_bucket_size' $others "$3"/*; then
         rm -f "$1"
     else
         place "$1" 0644 "# Made by the deploy: a site here has a name of $longest characters.

@@ -4,9 +4,10 @@ import socket
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 
+import httpx
 import pytest
 
-from tests.unit.doubles.loopback_nginx import reload_nginx
+from tests.unit.doubles.loopback_nginx import reload_nginx, wait_until
 from tests.unit.doubles.loopback_site import edge, visitor
 from tests.unit.roles.lb.test_own_site_needs import APP, server, write
 from tests.unit.roles.lb.test_who_is_asking import FORGED, PROXY, UNTRUSTED, VISITOR, received
@@ -29,10 +30,12 @@ PASSED_ON = "".join(
     "own",
     [
         PLAIN,
-        server(f"location / {{ {PASSED_ON} {APP} }}"),
-        server(PASSED_ON, f"location / {{ if ($request_method = GET) {{ {APP} }} }}"),
         server(
-            "proxy_set_header Host $host;", "location / { proxy_pass http://image-studio$uri; }"
+            f"location / {{ {APP} proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for; }}"
+        ),
+        server(
+            "proxy_set_header Host $http_host;",
+            "location / { proxy_pass http://image-studio$uri; }",
         ),
     ],
 )
@@ -45,6 +48,48 @@ def test_app_gets_the_visitors_address_whatever_the_visitor_claims(tmp_path, own
     assert found["Host"] == found["X-Forwarded-Host"] == "shop.example:8000"
     assert (found["X-Forwarded-Proto"], found["X-Forwarded-Port"]) == ("http", "8000")
     assert not {"X-Forwarded-Prefix", "Forwarded", *KITS_OWN} & found.keys()
+
+
+@pytest.mark.parametrize(
+    "own",
+    [
+        server(f"location / {{ {PASSED_ON} {APP} }}"),
+        server(PASSED_ON, f"location / {{ if ($request_method = GET) {{ {APP} }} }}"),
+    ],
+)
+def test_headers_that_the_operator_passes_on_count_only_from_trusted_proxies(tmp_path, own):
+    with edge(tmp_path / "alone", own=own) as site:
+        found = received(site, FORGED)
+    assert not {f"X-Forwarded-{name}" for name in ("For", "Proto", "Host", "Prefix")} & found.keys()
+    with edge(tmp_path / "behind", own=own, trusted_proxies=[f"{PROXY}/32"]) as site:
+        proxied, direct = received(site, FORGED, PROXY), received(site, FORGED)
+    assert (proxied["X-Forwarded-For"], proxied["X-Forwarded-Proto"]) == (VISITOR, "https")
+    assert (direct["X-Forwarded-For"], direct["X-Forwarded-Proto"]) == (UNTRUSTED, "http")
+
+
+def test_request_from_a_worker_of_the_released_kit_gets_the_same_headers(tmp_path):
+    headers = {**FORGED, **KITS_OWN, "Host": "image-studio-inner"}
+    with edge(tmp_path, own=PLAIN):
+        transport = httpx.HTTPTransport(uds=str(tmp_path / "inner"))
+        with httpx.Client(transport=transport) as worker:
+            found = worker.post("http://localhost/", headers=headers, content=b"a").json()
+    names = ("For", "Host", "Port", "Proto", "Prefix")
+    expected = [[VISITOR], ["evil.example"], ["4443"], ["https"], ["/evil"]]
+    assert [found[f"X-Forwarded-{name}"] for name in names] == expected
+    assert (found["Host"], found["body"]) == (["evil.example"], 1) and "Forwarded" not in found
+
+
+def test_streamed_body_reaches_the_app_before_its_end_and_fails_over(tmp_path):
+    own = server(f"location / {{ proxy_request_buffering off; {APP} }}")
+    with edge(tmp_path, own=own) as site, visitor(site) as client:
+        with socket.create_connection(("127.0.0.1", site.port), 10) as connection:
+            connection.sendall(b"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\na")
+            wait_until(lambda: any(app.asked.is_set() for app in site.apps))
+            connection.sendall(b"b")
+            assert connection.recv(12) == b"HTTP/1.1 200"
+        site.stop(0)
+        answers = [client.post("/", content=bytes(10**5)).json() for _ in range(2)]
+    assert [(each["server"], each["body"]) for each in answers] == [("app2", 10**5)] * 2
 
 
 def test_location_that_the_kit_could_not_complete_does_not_reach_the_app(tmp_path):
@@ -84,6 +129,7 @@ def test_request_fails_over_and_never_runs_twice(tmp_path):
     own = server(f"location / {{ proxy_next_upstream error http_502 non_idempotent; {APP} }}")
     with edge(tmp_path, own=own) as site, visitor(site) as client:
         assert client.post("/vanish").status_code == 502 and site.begun("POST /vanish") == 1
+        assert client.get("/vanish").status_code == 502 and site.begun("GET /vanish") == 1
         site.stop(0)
         assert [client.post("/", content=b"a").json()["server"] for _ in range(2)] == ["app2"] * 2
 
@@ -134,11 +180,13 @@ def test_burst_of_connections_passes_the_socket_between_the_blocks(tmp_path):
         assert {each.recv(12) for each in burst} == {b"HTTP/1.1 503"}
 
 
-def test_no_request_fails_while_both_blocks_reload(tmp_path):
+@pytest.mark.parametrize("method", ["GET", "POST"])
+def test_no_request_fails_while_both_blocks_reload(tmp_path, method):
     def visit(_):
         with visitor(site) as client:
             return {
-                client.post("/", headers={"Connection": "close"}).status_code for _ in range(40)
+                client.request(method, "/", headers={"Connection": "close"}).status_code
+                for _ in range(40)
             }
 
     with edge(tmp_path, own=PLAIN) as site, ThreadPoolExecutor(6) as pool:

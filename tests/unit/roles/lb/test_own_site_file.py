@@ -81,7 +81,6 @@ def test_kits_certificate_is_added_to_blocks_without_one_and_covers_their_names(
             ":2: remove the upstream",
         ),
         (f"server {{ {ROOT} }}", {"tls": "acme"}, "add `listen 443 ssl;`"),
-        (f"server {{ listen 443 ssl; {ROOT} }}", {}, "has HTTPS but no ssl_certificate"),
         (CERTBOT, {"tls": "acme"}, "has its own ssl_certificate"),
     ],
 )
@@ -89,6 +88,33 @@ def test_unusable_file_is_refused(settings, text, changes, error):
     with pytest.raises(RefusedError) as refused:
         settings(text, **changes)
     assert error in str(refused.value)
+
+
+CERTIFICATE = "ssl_certificate a.pem; ssl_certificate_key a.key;"
+
+
+@pytest.mark.parametrize(
+    ("files", "is_refused"),
+    [
+        ({}, True),
+        ({"/etc/nginx/snippets/shop.conf": "ssl_protocols TLSv1.3;"}, True),
+        ({"/etc/nginx/snippets/shop.conf": CERTIFICATE}, False),
+        ({"/etc/nginx/nginx.conf": f"http {{ include */*; {CERTIFICATE} }}"}, False),
+    ],
+)
+def test_certificate_may_be_anywhere_in_the_hosts_configuration(settings, files, is_refused):
+    found = settings(
+        f"server {{ listen 443 ssl; server_name a.example; include snippets/*.conf; {ROOT} }}"
+    )
+    assert found.uses_tls and edge_contradiction(found) is None
+    errors = "".join(nginx_clashes(found, role_facts(LbFacts, nginx_files=files)))
+    assert ("has HTTPS but no ssl_certificate" in errors) == is_refused
+    assert "ssl_certificate" not in completed(found).text
+
+
+def test_ssl_on_means_https(settings):
+    text = f"server {{ listen 8443; ssl on; server_name a.example; {CERTIFICATE} {ROOT} }}"
+    assert (settings(text).scheme, settings(text).visitor_port) == ("https", 8443)
 
 
 def test_missing_file_is_refused():

@@ -1,0 +1,110 @@
+"""Decides what becomes of nginx's files when an adoption takes the old site out.
+
+A file that a wildcard includes is removed. Any other, such as nginx.conf, must go on existing, and
+only loses its server blocks.
+"""
+
+from posixpath import dirname
+
+from roles.agent.adoption.nginx_files import rewritten_mark
+from roles.lb.editing import INDENT, Edit, edited, replacing
+from roles.lb.existing_sites import http_blocks
+from roles.lb.facts import LbFacts
+from roles.lb.includes import NginxFiles, http_block, matches, pattern_of
+from roles.lb.paths import LbPaths
+from roles.lb.settings import LbSettings
+from roles.lb.syntax import files_in, parse
+
+# Reads any bytes, and writes them back unchanged.
+ANY_ENCODING = "latin-1"
+
+
+def adopted_files(settings: LbSettings, facts: LbFacts) -> list[str]:
+    """Return the files of the old site, unless its adoption is over or this host has none."""
+    has_old_site = any(site.file in settings.adopt_nginx for site in facts.nginx_sites)
+    is_pending = facts.adoption != "done" and (facts.adoption or has_old_site)
+    return settings.adopt_nginx if is_pending else []
+
+
+def keeps_debians_site(settings: LbSettings, facts: LbFacts) -> bool:
+    """Next to an adopted site, it goes on answering for unknown host names."""
+    return bool(settings.nginx_site and (facts.adoption or adopted_files(settings, facts)))
+
+
+def must_exist(path: str, files: NginxFiles) -> bool:
+    return path == LbPaths.nginx_conf or path in _http_includes(files)
+
+
+def _http_includes(files: NginxFiles) -> list[str]:
+    return [pattern_of(each) for each in http_block(files).named("include")]
+
+
+def _files(facts: LbFacts) -> NginxFiles:
+    return tuple(facts.nginx_files.items())
+
+
+def removed_files(settings: LbSettings, facts: LbFacts) -> list[str]:
+    return [path for path in adopted_files(settings, facts) if not must_exist(path, _files(facts))]
+
+
+def remaining_files(settings: LbSettings, facts: LbFacts) -> NginxFiles:
+    """Return the files that nginx will read next to nginx_site."""
+    if not settings.nginx_site:
+        return ()
+    paths = settings.paths
+    kits = (paths.own_site_link, paths.site_link, paths.upstream_file)
+    gone = {*kits, *removed_files(settings, facts)}
+    return tuple((path, text) for path, text in _files(facts) if path not in gone)
+
+
+def unread_files(settings: LbSettings, facts: LbFacts) -> list[str]:
+    """Return patterns for the kit's files that the http block doesn't include.
+
+    They match no other file, such as a site that was never enabled. And nginx accepts that a
+    pattern matches nothing, as after `retire`.
+    """
+    paths, patterns = settings.paths, _http_includes(_files(facts))
+    if not http_block(_files(facts)).children:
+        return []
+    own = (paths.upstream_file, paths.site_link, paths.own_site_link)
+    needed = {
+        paths.nginx_names_file: f"{dirname(paths.nginx_names_file)}/session-cluster-*.conf",
+        **{path: f"{path[:-1]}[{path[-1]}]" for path in own},
+    }
+    if not settings.nginx_site:
+        del needed[paths.own_site_link]
+    # The first is needed only for long or unknown host names, so it alone is no reason.
+    unread = [
+        path
+        for path in needed
+        if path not in facts.nginx_files and not any(matches(each, path) for each in patterns)
+    ]
+    return [needed[path] for path in unread] if set(unread) & set(own) else []
+
+
+def rewritten_files(settings: LbSettings, facts: LbFacts) -> dict[str, bytes]:
+    """Return the new content of the files that an adoption changes."""
+    if not (adopted := adopted_files(settings, facts)):
+        return {}
+    mark, rewritten = rewritten_mark(settings.paths.adopted), {}
+    for path, text in files_in((facts.nginx_output or b"").decode(ANY_ENCODING)).items():
+        if mark in text:
+            rewritten[path] = text
+        elif edits := _edits(settings, facts, path, text, path in adopted):
+            rewritten[path] = f"{mark}\n{edited(text, edits)[0]}"
+    return {
+        path: text.rstrip("\n").encode(ANY_ENCODING) + b"\n" for path, text in rewritten.items()
+    }
+
+
+def _edits(
+    settings: LbSettings, facts: LbFacts, path: str, text: str, is_adopted: bool
+) -> list[Edit]:
+    edits: list[Edit] = []
+    if is_adopted and must_exist(path, _files(facts)):
+        edits += map(replacing, http_blocks(parse(text), "server"))
+    if path == LbPaths.nginx_conf and (patterns := unread_files(settings, facts)):
+        includes = "".join(f"{INDENT}include {pattern};\n" for pattern in patterns)
+        # Last, so that the default servers stay, and the formats of logs are known.
+        edits += (Edit(each.end - 1, each.end - 1, includes) for each in parse(text).named("http"))
+    return edits
