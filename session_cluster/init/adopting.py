@@ -14,9 +14,10 @@ import click
 
 from roles.app.artifact import Artifact, read_artifact
 from roles.engine.errors import RefusedError
+from roles.lb.differences import known_differences
 from session_cluster.cluster.cluster import GROUPS
 from session_cluster.init.answers import Answers, ask_artifact, ask_journey, ask_name
-from session_cluster.init.app import description, public_endpoints, suggested_name
+from session_cluster.init.app import description, suggested_name
 from session_cluster.init.files import Site, write_draft
 from session_cluster.old_site.carrying import carry_over, free_ports
 from session_cluster.old_site.files import SiteFiles
@@ -26,6 +27,9 @@ from session_cluster.old_site.started import differences
 from session_cluster.old_site.survey import SUDO_PASSWORD, OldHost
 from session_cluster.verify.host_keys import compare
 from session_cluster.verify.target import Target, open_target
+
+# Monitors and front ends ask for these. They stay closed if the app or nginx has closed them.
+PUBLIC_ENDPOINTS = ["health", "info"]
 
 
 @contextmanager
@@ -63,15 +67,15 @@ def read_site(answers: Answers, draft: Site, inventory: Path, adds_keys: bool) -
     files = SiteFiles(inventory)
     with _logged_in(replace(draft, more=sudo), inventory, adds_keys) as target:
         hosts = [OldHost(target, member) for member in target.cluster.members]
-        old = find_site(hosts, draft.domains)
+        old = find_site(hosts, draft.domains, answers.given("old_app"))
         click.echo("\n".join(old.sentences()))
         first = old.instances[0]
         artifact, jar = _artifact(answers, first, files)
         click.echo(description(artifact))
-        name = _ask_free_name(answers, artifact, hosts)
+        name = _ask_free_name(answers, artifact, hosts, old)
         defaults = target.cluster.settings.model_copy(update={"app_name": name})
         ports = free_ports([port for host in hosts for port in host.survey.ports], first.port)
-        carried = carry_over(first, artifact, defaults, old.served_folders(), ports)
+        carried = carry_over(first, artifact, defaults, ports)
         notes = [*carried.notes, *old.nginx_notes(), *differences(old.instances)]
         if artifact.sha256 != first.host.checksum(first.process.jar):
             notes.append(
@@ -89,6 +93,9 @@ def read_site(answers: Answers, draft: Site, inventory: Path, adds_keys: bool) -
             **carried.settings,
             **files.add_secrets(carried),
             **files.add_nginx(old, name),
+            # The old site has no limits but those of its own nginx file.
+            "connections_per_address": 0,
+            "uploads_per_address": 0,
             **sudo,
         },
     )
@@ -96,8 +103,9 @@ def read_site(answers: Answers, draft: Site, inventory: Path, adds_keys: bool) -
     notes += [
         f"{each} runs neither nginx nor the app, and stays out of the inventory." for each in unused
     ]
-    site = replace(site, public_endpoints=public_endpoints(artifact))
-    return Adopted(site, files, notes, carried.to_do)
+    site = replace(site, public_endpoints=PUBLIC_ENDPOINTS)
+    notes += known_differences(PUBLIC_ENDPOINTS, has_proxies=False)
+    return Adopted(site, files, notes, [*carried.to_do, *old.nginx_to_do()])
 
 
 def _artifact(answers: Answers, running: Instance, files: SiteFiles) -> tuple[Artifact, str]:
@@ -111,19 +119,22 @@ def _artifact(answers: Answers, running: Instance, files: SiteFiles) -> tuple[Ar
         return read_artifact(Path(folder, name)), files.add_jar(name, content)
 
 
-def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost]) -> str:
+def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost], old: OldSite) -> str:
     """Ask for a name that is free: the old service keeps its own, for the way back."""
 
+    def is_taken(name: str) -> bool:
+        is_upstream = any(name in front.upstream_names() for front in old.routes)
+        return is_upstream or any(host.has_name(name) for host in hosts)
+
     def refuse_taken(name: str) -> None:
-        if any(host.has_name(name) for host in hosts):
+        if is_taken(name):
             raise RefusedError(
                 f"The old site has the name {name}, and keeps it: choose another one, such as "
                 f"{name[:26]}-site."
             )
 
     own = suggested_name(artifact)
-    is_taken = any(host.has_name(own) for host in hosts)
-    return ask_name(answers, f"{own[:26]}-site" if is_taken else own, refuse_taken)
+    return ask_name(answers, f"{own[:26]}-site" if is_taken(own) else own, refuse_taken)
 
 
 def _with_roles(site: Site, old: OldSite) -> Site:

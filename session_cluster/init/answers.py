@@ -36,6 +36,10 @@ class Answers:
     def is_given(self, name: str) -> bool:
         return self._typed.get(name) is not None
 
+    def given(self, name: str) -> str:
+        """Return an option that has no question; "" if it is missing."""
+        return (self._typed.get(name) or "").strip()
+
     def ask(
         self,
         name: str,

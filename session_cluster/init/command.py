@@ -23,6 +23,9 @@ list_option = partial(
 @click.option(
     "--adopt", is_flag=True, help="Take the settings from the site that runs on the hosts."
 )
+@click.option(
+    "--old-app", help="With --adopt, the port or address of the app, if nginx serves several."
+)
 @list_option(
     "--host",
     help="Hosts as for ssh: ubuntu@203.0.113.10, host:2222, or an alias. All run the app, the "
@@ -50,6 +53,8 @@ def init(inventory: str, add_host_keys: bool, adopt: bool, **typed: str | None) 
 
     Asks for everything that has no option. Exits with 0 if the site can be deployed.
     """
+    if typed["old_app"] and not adopt:
+        raise click.UsageError("--old-app chooses the app for --adopt: add that option.")
     with showing_refusals():
         from session_cluster.init.writing import write_site
 

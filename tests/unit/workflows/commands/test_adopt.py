@@ -6,7 +6,6 @@ from zipfile import ZipFile
 import pytest
 
 from roles.app.artifact import read_artifact
-from roles.engine.errors import RefusedError
 from session_cluster.old_site.carrying import carry_over, free_ports
 from session_cluster.old_site.finding import find_site
 from session_cluster.old_site.spring_files import DEFAULT_LOCATIONS
@@ -65,11 +64,6 @@ def carry(tmp_path):
         return carry_over(instance, artifact, settings, free_ports([8080, 18081], 8080))
 
     return carried
-
-
-def own_file(*hosts, domains=()):
-    site = find_site(hosts, domains)
-    return site.front.own_file(site.routes[site.front], "new")
 
 
 def test_secrets_leave_the_settings(carry):
@@ -223,57 +217,3 @@ def test_app_keeps_its_surroundings(carry):
 def test_surroundings_that_cannot_be_kept_are_named(carry, differences, unset, to_do):
     carried = carry(java(**differences))
     assert unset not in carried.settings and to_do in carried.to_do[0]
-
-
-def test_nginx_file_keeps_all_but_the_apps_upstream():
-    nginx = {
-        "/etc/nginx/conf.d/pool.conf": "upstream pool "
-        "{ ip_hash; server 10.0.0.2:8080; server localhost:8080; }",
-        SITE: """server { server_name shop.example;  # ours
-            location /api/ { include snippets/app.conf; }
-            location /blog/ { include proxy_params; proxy_pass http://127.0.0.1:2368; } }""",
-        "/etc/nginx/snippets/app.conf": "proxy_read_timeout 5m; proxy_pass http://pool/;",
-        "/etc/nginx/sites-enabled/redirect": "server { server_name shop.example; return 301 /; }",
-        "/etc/nginx/sites-enabled/other": "server { server_name other.example; }",
-    }
-    hosts = Host(java(), nginx=nginx), Host(java(), nginx={}, name="second", address="10.0.0.2")
-    text = own_file(*hosts)
-    for kept in ("# ours", "5m; proxy_pass http://new/;", "proxy_params;", ":2368", "return 301"):
-        assert kept in text
-    assert "upstream" not in text and "other.example" not in text
-    assert [e.endpoint for e in find_site(hosts, ()).instances] == [
-        "10.0.0.2:8080",
-        "127.0.0.1:8080",
-    ]
-    with pytest.raises(RefusedError, match=r"also sends visitors to 10\.0\.0\.2:8080"):
-        own_file(hosts[0])
-
-
-def test_one_of_two_apps_is_chosen_by_its_name():
-    wiki = "server { server_name wiki.example; location / { proxy_pass http://127.0.0.1:9000; } }"
-    host = Host(java(), java("-jar wiki.jar", 9000), nginx={**NGINX, f"{SITE}2": wiki})
-    with pytest.raises(RefusedError, match="Choose one with --domain"):
-        own_file(host)
-    assert "shop.example" not in own_file(host, domains=["wiki.example"])
-
-
-@pytest.mark.parametrize(
-    ("host", "error"),
-    [
-        (Host(), "No Java app that was set up by hand runs on vm"),
-        (Host(java(port=9000)), "no nginx on vm has a proxy_pass to it"),
-        (
-            Host(java(port=0, is_in_container=True)),
-            "runs in a container.*stop the old app yourself",
-        ),
-        (Host(java("-cp . Main")), "was not started with `java -jar`"),
-        (Host(java(parent="supervisord")), "kept running by supervisord"),
-        (
-            Host(java(), nginx={"/etc/nginx/nginx.conf": NGINX[SITE]}),
-            "Move its server and upstream",
-        ),
-    ],
-)
-def test_site_that_cannot_be_adopted_gets_advice(host, error):
-    with pytest.raises(RefusedError, match=error):
-        own_file(host)

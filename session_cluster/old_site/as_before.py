@@ -1,0 +1,74 @@
+"""Spells out nginx's defaults in the locations of an adopted app, where the kit has others."""
+
+from collections.abc import Collection, Iterator
+
+from roles.lb.editing import Edit, adding, replacing
+from roles.lb.own_headers import stated_headers
+from roles.lb.own_site import other_backends_in
+from roles.lb.syntax import Directive, word
+
+# nginx passes on the visitor's, unless a location sets them. The kit would add its own.
+ADDED_BY_THE_KIT = (
+    "X-Real-IP",
+    "X-Forwarded-For",
+    "X-Forwarded-Host",
+    "X-Forwarded-Port",
+    "X-Forwarded-Proto",
+    "X-Request-ID",
+)
+EXPLANATION = "# As before. Without these lines, the kit would use its own defaults."
+
+
+def as_before(proxy_pass: Directive, host: str, of_app: Collection[Directive]) -> Iterator[Edit]:
+    """Yield the edits of a location whose proxy_pass led to `host`; `of_app` are all of those."""
+    location = proxy_pass.around("location")
+    if not location:
+        return
+    host = host.removesuffix(":80")
+    lines = [*_headers(location, host), *_redirect(proxy_pass, location)]
+    if not location.inherited("client_max_body_size"):
+        lines.append("client_max_body_size 1m;")
+    if lines:
+        yield adding(location.source, location, [EXPLANATION, *lines])
+    for each in location.named("proxy_set_header"):
+        if not each.file and "$proxy_host" in each.written:
+            yield replacing(each, each.written.replace("$proxy_host", host))
+    for each in location.named("proxy_redirect"):
+        if not each.file and each.value == "default":
+            yield replacing(each, _default_redirect(proxy_pass, location))
+    for nested in other_backends_in(location, of_app):
+        if not nested.named("proxy_set_header"):
+            inherited = [each.written for each in nested.inherited("proxy_set_header")]
+            yield adding(nested.source, nested, inherited or ["proxy_set_header Host $proxy_host;"])
+
+
+def _headers(location: Directive, host: str) -> list[str]:
+    stated = stated_headers(location)
+    defaults = {name: f"$http_{name.lower().replace('-', '_')}" for name in ADDED_BY_THE_KIT}
+    missing = [
+        f"proxy_set_header {name} {value};"
+        for name, value in {"Host": host, **defaults}.items()
+        if name.lower() not in stated
+    ]
+    if location.named("proxy_set_header"):
+        return missing
+    # A block that sets one header inherits none.
+    inherited = [each.written for each in location.inherited("proxy_set_header")]
+    if not missing and not any("$proxy_host" in each for each in inherited):
+        return []
+    return [*(each.replace("$proxy_host", host) for each in inherited), *missing]
+
+
+def _redirect(proxy_pass: Directive, location: Directive) -> list[str]:
+    """nginx has no default with a variable, and a nested location inherits the one around it."""
+    passes_around = (block.named("proxy_pass") for block in [*location.outward()][1:])
+    if "$" in proxy_pass.value or location.inherited("proxy_redirect") or any(passes_around):
+        return []
+    return [_default_redirect(proxy_pass, location)]
+
+
+def _default_redirect(proxy_pass: Directive, location: Directive) -> str:
+    url = proxy_pass.value
+    if "/" in url.removeprefix("http://"):
+        return f"proxy_redirect {word(url)} {word(location.values[-1].lstrip('=^~'))};"
+    return f"proxy_redirect {url}/ /;"

@@ -1,0 +1,127 @@
+"""The app that `init --adopt` finds behind nginx, and the nginx file that it writes."""
+
+import pytest
+
+from roles.engine.errors import RefusedError
+from session_cluster.old_site.finding import find_site
+from tests.unit.workflows.commands.test_adopt import NGINX, SITE, Host, java
+
+
+def own_file(*hosts, domains=(), old_app=""):
+    site = find_site(hosts, domains, old_app)
+    return site.front.own_file(site.routes[site.front], "new")
+
+
+def passing(locations, *processes, top=""):
+    nginx = {SITE: f"{top} server {{ server_name shop.example; {locations} }}"}
+    return Host(*processes or [java()], nginx=nginx)
+
+
+def test_nginx_file_keeps_all_but_the_apps_upstream():
+    nginx = {
+        "/etc/nginx/conf.d/pool.conf": "upstream pool "
+        "{ ip_hash; server 10.0.0.2:8080; server localhost:8080; }",
+        SITE: """server { server_name shop.example;  # ours
+            location /api/ { include snippets/app.conf; }
+            location /blog/ { include proxy_params; proxy_pass http://127.0.0.1:2368; } }""",
+        "/etc/nginx/snippets/app.conf": "proxy_read_timeout 5m; proxy_pass http://pool/;",
+        "/etc/nginx/sites-enabled/redirect": "server { server_name shop.example; return 301 /; }",
+        "/etc/nginx/sites-enabled/other": "server { server_name other.example; }",
+    }
+    hosts = Host(java(), nginx=nginx), Host(java(), nginx={}, name="second", address="10.0.0.2")
+    text = own_file(*hosts)
+    for kept in ("# ours", "5m; proxy_pass http://new/;", "proxy_params;", ":2368", "return 301"):
+        assert kept in text
+    assert "upstream" not in text and "other.example" not in text
+    assert [e.endpoint for e in find_site(hosts, ()).instances] == [
+        "10.0.0.2:8080",
+        "127.0.0.1:8080",
+    ]
+    with pytest.raises(RefusedError, match=r"also sends visitors to 10\.0\.0\.2:8080"):
+        own_file(hosts[0])
+
+
+def test_one_of_two_apps_is_chosen_by_its_name():
+    wiki = "server { server_name wiki.example; location / { proxy_pass http://127.0.0.1:9000; } }"
+    host = Host(java(), java("-jar wiki.jar", 9000), nginx={**NGINX, f"{SITE}2": wiki})
+    with pytest.raises(RefusedError, match="Choose one with --old-app"):
+        own_file(host)
+    assert "shop.example" not in own_file(host, domains=["wiki.example"])
+
+
+def test_one_of_two_apps_under_one_name_is_chosen_by_its_port():
+    host = passing(
+        "location /a/ { proxy_pass http://127.0.0.1:8080; }"
+        " location /b/ { proxy_pass http://127.0.0.1:9000; }",
+        java(),
+        java(port=9000),
+    )
+    with pytest.raises(RefusedError, match=r"shop.jar at 127.0.0.1:8080 .*, shop.jar at .*:9000"):
+        own_file(host)
+    with pytest.raises(RefusedError, match="no app at 9001, but: "):
+        own_file(host, old_app="9001")
+    for choice in ("9000", "127.0.0.1:9000"):
+        first, second = own_file(host, old_app=choice).split("location /b/")
+        assert "proxy_pass http://127.0.0.1:8080;" in first and "proxy_pass http://new;" in second
+
+
+def test_actuators_port_is_no_second_instance():
+    host = passing(
+        "location /actuator/ { proxy_pass http://127.0.0.1:8000; }"
+        " location /api/ { proxy_pass http://127.0.0.1:8080; }",
+        java(ports=(8000, 8080)),
+    )
+    site = find_site([host], ())
+    assert [each.port for each in site.instances] == [8080]
+    assert "`proxy_pass http://127.0.0.1:8000` in" in "".join(site.nginx_to_do())
+    assert [each.port for each in find_site([host], (), "8000").instances] == [8000]
+
+
+def test_variable_for_another_backend_stays_and_that_of_the_app_is_named():
+    host = passing(
+        "set $live 127.0.0.1:8080; set $cdn cdn.example;"
+        " location / { proxy_pass http://$live; } location /a { proxy_pass https://$cdn; }"
+    )
+    assert "proxy_pass http://new;" in own_file(host) and "https://$cdn;" in own_file(host)
+    assert "changes its variable has no effect" in "".join(find_site([host], ()).nginx_notes())
+
+
+@pytest.mark.parametrize(
+    ("host", "error"),
+    [
+        (Host(), "No Java app that was set up by hand runs on vm"),
+        (Host(java(port=9000)), "no nginx on vm has a proxy_pass to it"),
+        (
+            Host(java(port=0, is_in_container=True)),
+            "runs in a container.*docs containers",
+        ),
+        (Host(java("-cp . Main")), "was not started with `java -jar`"),
+        (Host(java(parent="supervisord")), "kept running by supervisord"),
+        (
+            Host(java(), nginx={"/opt/shop/nginx.conf": NGINX[SITE]}),
+            "Move its server and upstream",
+        ),
+        (
+            passing("location / { proxy_pass https://127.0.0.1:8080/a/; }"),
+            "`proxy_pass https://127.0.0.1:8080/a/` in .*shop reaches the app over HTTPS.*"
+            "write `proxy_pass http://127.0.0.1:8080/a/;`",
+        ),
+        (
+            passing(
+                "location / { proxy_pass http://127.0.0.1:8080; }"
+                " location /a { proxy_pass http://$to; }",
+                top="map $cookie_a $to { default 127.0.0.1:2368; 1 127.0.0.1:8080; }",
+            ),
+            r"`proxy_pass http://\$to` in .* may lead to the app.*http://127.0.0.1:8080;",
+        ),
+        (
+            passing("location /a/ { set $to 127.0.0.1:8080; proxy_pass http://$to/b/; }"),
+            "can't follow its variables",
+        ),
+        (passing("location / { proxy_pass $by_lua; }"), r"can't tell where `proxy_pass \$by_lua`"),
+        (passing("location / { proxy_pass http://unix:/run/a; }"), "write its address and port"),
+    ],
+)
+def test_site_that_cannot_be_adopted_gets_advice(host, error):
+    with pytest.raises(RefusedError, match=error):
+        own_file(host)
