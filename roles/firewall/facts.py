@@ -3,8 +3,9 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from roles.engine.facts import all_of, by_name, flag, number, part, text
+from roles.engine.facts import all_of, by_name, facts, flag, number, part, text
 from roles.firewall.sockets import Socket, read_socket
+from roles.system.containers import published_ports
 
 
 @dataclass(frozen=True)
@@ -16,7 +17,7 @@ class FoundFirewall:
     reboot. `another` is a command that shows a firewall that isn't the kit's. `sockets` and
     `tunnels`, by their protocol, are read only before the host has the kit's firewall. `other_apps`
     tells for each other app whether it uses the firewall ("asks"), has rules only ("allows") or
-    neither ("unknown").
+    neither ("unknown"). `published` are the ports of containers, which bypass the firewall.
     """
 
     rules: tuple[str, ...] = all_of("firewall_rule")
@@ -25,6 +26,7 @@ class FoundFirewall:
     another: str | None = text(name="other_firewall")
     sockets: tuple[Socket, ...] = all_of("socket", read_socket)
     tunnels: Mapping[str, str] = by_name("tunnel")
+    published: tuple[str, ...] = facts(published_ports)
     other_apps: Mapping[str, str] = by_name("other_app")
     ssh_ports: tuple[int, ...] = all_of("ssh_port", int)
     # The port of the app's active slot, which an earlier setting may have chosen.

@@ -55,8 +55,14 @@ def blocked_services(
     return [
         f"{process} at {as_written(port)}"
         for port, process in {**listening, **found.tunnels}.items()
-        if port not in allowed
+        if port not in allowed and port not in found.published
     ]
+
+
+def bypassing_ports(settings: FirewallSettings, facts: FirewallFacts) -> list[str]:
+    """Return the ports of containers that the settings don't open to everyone."""
+    public = {port for port, sources in settings.firewall_open.items() if not sources}
+    return [as_written(port) for port in facts.firewall.published if port not in public]
 
 
 def no_firewall_reason(
@@ -72,6 +78,12 @@ def no_firewall_reason(
         )
     if blocked := blocked_services(settings, services, facts):
         return f"it would block {' and '.join(blocked)}: add what is needed to firewall_open"
+    if ports := bypassing_ports(settings, facts):
+        # It would still cut those connections that go through docker-proxy, such as over IPv6.
+        return (
+            f"it can't close the ports that containers publish ({', '.join(ports)}): publish them "
+            "on 127.0.0.1 only, or open them to everyone in firewall_open"
+        )
     unknown = [app for app, word in found.other_apps.items() if word == "unknown"]
     if unknown:
         return (

@@ -24,6 +24,7 @@ from roles.firewall.plan import (
     Service,
     asks_for_firewall,
     blocked_services,
+    bypassing_ports,
     has_firewall,
     no_firewall_reason,
 )
@@ -49,6 +50,11 @@ def announced_firewall(run: FirewallRun, hosts: Mapping[Member, Sequence[Service
                 f"The firewall will block {service} on {member.name}: to allow it, add it to "
                 "firewall_open."
                 for service in blocked_services(settings, services, facts)
+            ]
+            blocked += [
+                f"The firewall can't close port {port} on {member.name}, because a container "
+                "publishes it: to close it, publish it on 127.0.0.1 only."
+                for port in bypassing_ports(settings, facts)
             ]
     ssh = " and ".join(settings.ssh_allow) or "anywhere"
     enabled = (

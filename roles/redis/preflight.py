@@ -12,7 +12,11 @@ from roles.redis.tls_plan import redis_tls_error
 # How many clients of an existing Redis a message names.
 NAMED = 5
 ADMINISTRATOR = "default"
-ELSEWHERE = 'Use another Redis host, or session_profile = "sticky".'
+AS_EXTERNAL = "keep its sessions: leave the group redis empty, and set redis_address to use it"
+ELSEWHERE = (
+    f"If it is this app's, {AS_EXTERNAL}. "
+    'Otherwise use another Redis host, or session_profile = "sticky".'
+)
 
 
 def redis_errors(group: RedisGroup, member: Member, facts: RedisFacts) -> list[str]:

@@ -3,11 +3,14 @@
 from dataclasses import dataclass
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
-from roles.engine.facts import all_of, by_name, fact, facts, flag, number, text
+from roles.engine.facts import Found, all_of, by_name, fact, facts, flag, number, text
+from roles.system.containers import is_container, published_ports
 from roles.system.entries import Entries, read_entries
 
 # How dpkg describes a package that is completely installed.
 INSTALLED = " installed"
+# In place of a command, at a port that a NAT rule forwards.
+CONTAINER = "a container"
 
 
 @dataclass(frozen=True)
@@ -31,6 +34,10 @@ class Listener:
     unit: str
     command: str
 
+    @property
+    def is_container(self) -> bool:
+        return self.command == CONTAINER or is_container(self.unit, self.command)
+
 
 @dataclass(frozen=True)
 class Neighbour:
@@ -44,6 +51,13 @@ class Neighbour:
 def _listener(value: str) -> Listener:
     port, unit, command = value.split(" ", 2)
     return Listener(int(port), unit, command)
+
+
+def _listeners(found: Found) -> tuple[Listener, ...]:
+    """A container may have its port by a NAT rule alone, which no socket shows."""
+    ports = (each.partition("/") for each in published_ports(found))
+    forwarded = (Listener(int(port), "-", CONTAINER) for port, _, kind in ports if kind == "tcp")
+    return (*map(_listener, found.get("listener", ())), *forwarded)
 
 
 def _neighbour(value: str) -> Neighbour:
@@ -74,7 +88,7 @@ class SystemFacts:
         ),
         "package",
     )
-    listeners: tuple[Listener, ...] = all_of("listener", _listener)
+    listeners: tuple[Listener, ...] = facts(_listeners)
     neighbours: tuple[Neighbour, ...] = all_of("neighbour", _neighbour)
     # What exists at the paths that are named after the app.
     entries: Entries = facts(read_entries)

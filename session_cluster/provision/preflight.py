@@ -8,8 +8,9 @@ from roles.app.ownership import has_foreign_unit
 from roles.certificates.plan import certificate_on_host_error
 from roles.engine.member import Member
 from roles.lb.conflicts import nginx_clashes
-from roles.redis.preflight import redis_errors
+from roles.redis.preflight import AS_EXTERNAL, redis_errors
 from roles.system.addresses import address_error
+from roles.system.facts import CONTAINER, Listener
 from roles.system.preflight import disk_error, not_root, too_few_sessions, wrong_system
 from roles.virtual_ip.plan import virtual_address_error
 from session_cluster.cluster.cluster import Cluster
@@ -20,6 +21,8 @@ from session_cluster.provision.ownership import ownership_errors
 OUTDATED = ("ubuntu", "22.04")
 # All sites of an nginx can share these.
 SHARED_PORTS = {"http_port", "https_port"}
+REDIS_PORTS = {"redis_port", "redis_tls_port"}
+REDIS_COMMANDS = {"redis-server", "valkey-server"}
 # A release needs space for the upload, its layers, and a copy of them or the class archive.
 RELEASE_FACTOR = 3
 RELEASE_FREE_MB = 150
@@ -63,10 +66,7 @@ def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[s
             and listener.unit != "nginx.service"
             and listener.port in {e.port for e in own.listens}
         ):
-            yield (
-                f"port {listener.port} is in use by {listener.command} ({listener.unit}): choose "
-                f"another one in {own.path}."
-            )
+            yield _port_in_use(listener, "http_port", f"choose another one in {own.path}")
     yield certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
     yield virtual_address_error(cluster.settings.virtual_ip, member, facts)
 
@@ -137,15 +137,29 @@ def _ports_in_use(cluster: Cluster, member: Member, facts: HostFacts) -> PortErr
     }
     owners = _needed_ports(cluster, member)
     is_foreign = has_foreign_unit(paths, facts.entries)
+    if (own := cluster.settings.own_site) and member in cluster.lb:
+        # _lb_errors checks these, and names the file.
+        for listen in own.listens:
+            owners.pop(listen.port, None)
     for listener in facts.listeners:
         setting = owners.get(listener.port)
         unit = paths.unit if listener.unit in paths.app_units else listener.unit
         if setting and (unit != units[setting] or (is_foreign and listener.unit == paths.unit)):
-            error = (
-                f"port {listener.port} is in use by {listener.command} ({listener.unit}): choose "
-                f"another {setting}."
-            )
-            yield listener.port, error
+            yield listener.port, _port_in_use(listener, setting, f"choose another {setting}")
+
+
+def _port_in_use(listener: Listener, setting: str, advice: str) -> str:
+    """Another port is the wrong advice if the user's own site has this one."""
+    holder = CONTAINER if listener.is_container else f"{listener.command} ({listener.unit})"
+    problem = f"port {listener.port} is in use by {holder}"
+    if setting in REDIS_PORTS and (listener.is_container or listener.command in REDIS_COMMANDS):
+        return f"{problem}. If that is the app's Redis, {AS_EXTERNAL}. Otherwise {advice}."
+    if setting in SHARED_PORTS and listener.is_container:
+        return (
+            f"{problem}. If that serves this site, deploy at another port first, and then hand "
+            f"this one over: `session-cluster docs containers`. Otherwise {advice}."
+        )
+    return f"{problem}: {advice}."
 
 
 def lacks_role(cluster: Cluster, member: Member, facts: HostFacts) -> bool:

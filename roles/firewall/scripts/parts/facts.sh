@@ -56,6 +56,7 @@ print_sockets() {
     {
         print_listeners "$counts"
         [ -z "$counts" ] || print_tunnels
+        print_container_rules
         # With socket activation, systemd listens instead of sshd.
         print_ssh
     } | sort -u -V

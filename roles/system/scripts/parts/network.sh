@@ -23,3 +23,8 @@ print_addresses() {
     # Temporary IPv6 addresses change every day.
     ip -o address show scope global | awk '!/ temporary / { print "address", $2, $4 }'
 }
+
+# The rules by which Docker, Podman and Kubernetes publish ports. Unlike iptables, this loads no module.
+print_container_rules() {
+    iptables-save 2>/dev/null | sed -n -E '/ -j DNAT /s/^-A (DOCKER|CNI-DN-|NETAVARK-DN-)[^ ]*/container_rule/p'
+}

@@ -122,3 +122,11 @@ def test_ssh_allow_that_would_lock_out_operator_is_refused(
     host = found(ssh_from=origin)
     assert bool(lockout_error(settings(ssh_allow=allowed), [], host)) is is_refused
     assert lockout_error(settings(ssh_allow=allowed, firewall="off"), [], host) is None
+
+
+def test_auto_enables_no_firewall_that_a_container_would_bypass() -> None:
+    host = found(published=("5432/tcp",))
+    for restricted in ({}, {"5432": ["10.0.0.5"]}):
+        message = reason(host, firewall_open=restricted) or ""
+        assert message.startswith("it can't close the ports that containers publish (5432): ")
+    assert reason(host, firewall_open={"5432": []}) is None

@@ -104,3 +104,10 @@ def test_plan_lists_hosts_with_and_without_new_firewall() -> None:
     _, blocked = announced_firewall(deploy(service, firewall="on"), HOSTS)
     assert blocked.startswith("The firewall will block node_exporter at 9100 on app1: ")
     assert announced_firewall(deploy(service, firewall="off"), HOSTS) == []
+
+
+def test_plan_says_that_the_firewall_cannot_close_a_published_port() -> None:
+    proxy = "socket tcp LISTEN *:5432 32768-60999 old docker.service docker-proxy"
+    rule = "container_rule ! -i br-1 -p tcp -m tcp --dport 5432 -j DNAT --to 172.18.0.2:5432"
+    _, bypassed = announced_firewall(deploy(proxy, rule, firewall="on"), HOSTS)
+    assert bypassed.startswith("The firewall can't close port 5432 on app1, because a container")

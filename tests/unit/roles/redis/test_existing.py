@@ -20,7 +20,9 @@ def reason(found: FoundRedis | None, host: Member = REDIS1, **settings: Any) -> 
 def test_redis_in_use_is_refused_unless_adopted() -> None:
     assert reason(IN_USE) == (
         "it has a Redis that the kit has not set up, with 12 keys and clients from 10.0.0.5, "
-        '127.0.0.1. Use another Redis host, or session_profile = "sticky". Only if no running app '
+        "127.0.0.1. If it is this app's, keep its sessions: leave the group redis empty, and set "
+        "redis_address to use it. "
+        'Otherwise use another Redis host, or session_profile = "sticky". Only if no running app '
         "needs it, set adopt_redis=true: it gets the kit's settings, and locks out all clients "
         "without the password in "
         f"{RedisPaths.redis_admin_password_file} there."
@@ -31,11 +33,11 @@ def test_redis_in_use_is_refused_unless_adopted() -> None:
 @pytest.mark.parametrize(
     ("found", "message"),
     [
-        (FoundRedis("runs", 0, (), has_traffic=True), "which clients have used. Use"),
-        (FoundRedis("runs", 0, (), has_jvm=True), "which a Java app there may need. Use"),
-        (FoundRedis("runs", 1, ()), "with 1 key. Use"),
-        (FoundRedis("runs", 0, ("10.0.0.5",)), "with 0 keys and clients from 10.0.0.5. Use"),
-        (FoundRedis("runs", 0, tuple("abcdefg")), "from a, b, c, d, e and 2 more. Use"),
+        (FoundRedis("runs", 0, (), has_traffic=True), "which clients have used. If it"),
+        (FoundRedis("runs", 0, (), has_jvm=True), "which a Java app there may need. If it"),
+        (FoundRedis("runs", 1, ()), "with 1 key. If it"),
+        (FoundRedis("runs", 0, ("10.0.0.5",)), "with 0 keys and clients from 10.0.0.5. If it"),
+        (FoundRedis("runs", 0, tuple("abcdefg")), "from a, b, c, d, e and 2 more. If it"),
     ],
 )
 def test_redis_with_keys_or_clients_is_in_use(found: FoundRedis, message: str) -> None:

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from roles.app.artifact import Artifact
-from roles.system.facts import Listener, Neighbour
+from roles.system.facts import CONTAINER, Listener, Neighbour
 from roles.system.preflight import untested
 from session_cluster.cluster.cluster import Cluster
 from tests.unit.doubles.examples import cluster, facts, preflight_error
@@ -131,3 +131,32 @@ def test_redis_port_may_be_in_use_if_redis_is_not_deployed() -> None:
     site = cluster(session_profile="sticky")
     listener = Listener(site.settings.redis_port, "other.service", "python3")
     assert reason(REDIS, site=site, listeners=(listener,)) is None
+
+
+@pytest.mark.parametrize(
+    ("unit", "command"),
+    [
+        ("docker.service", "docker-proxy"),
+        ("docker.service", "dockerd"),
+        (f"docker-{'0a' * 32}.scope", "it"),
+        ("-", CONTAINER),
+    ],
+)
+@pytest.mark.parametrize(
+    ("host", "port", "advice"),
+    [
+        (LB, 80, "hand this one over: `session-cluster docs containers`"),
+        (SERVER, 8080, ": choose another app_port."),
+        (REDIS, 6379, "leave the group redis empty, and set redis_address"),
+    ],
+)
+def test_port_of_container_gets_advice_that_keeps_the_site(
+    host: str, port: int, advice: str, unit: str, command: str
+) -> None:
+    message = reason(host, listeners=(Listener(port, unit, command),)) or ""
+    assert message.startswith(f"port {port} is in use by a container") and advice in message
+
+
+def test_redis_that_was_started_by_hand_can_be_an_external_one() -> None:
+    listener = Listener(6379, "session-3.scope", "redis-server")
+    assert "set redis_address" in (reason(REDIS, listeners=(listener,)) or "")

@@ -169,3 +169,27 @@ def test_firewall_use_of_other_apps_is_reported(host: FolderHost) -> None:
     others = host.facts().firewall.other_apps
     assert others["asking"] == "asks" and others["allowing"] == "allows"
     assert others["unknown"] == "unknown" and "nginx" not in others
+
+
+# Output of iptables-save: Docker's ports, one of Kubernetes, and a rule that is the host's own.
+PUBLISHED = """\
+-A PREROUTING -p tcp -m tcp --dport 25 -j DNAT --to-destination 192.0.2.11:2525
+-A DOCKER -d 172.18.0.4/32 ! -i br-1 -o br-1 -p tcp -m tcp --dport 3000 -j ACCEPT
+-A DOCKER -i br-1 -j RETURN
+-A DOCKER ! -i br-1 -p tcp -m tcp --dport 5432 -j DNAT --to-destination 172.18.0.2:5432
+-A DOCKER -d 127.0.0.1/32 ! -i br-1 -p tcp -m tcp --dport 6379 -j DNAT --to-destination 172.18.0.3:1
+-A DOCKER -d 192.0.2.11/32 -p udp -m udp --dport 514 -j DNAT --to-destination 172.18.0.5:514
+-A CNI-DN-0a1b -p tcp -m tcp --dport 80 -j DNAT --to-destination 10.42.0.5:8000
+"""
+
+
+def test_published_ports_are_in_use_but_not_said_to_be_blocked(host: FolderHost) -> None:
+    fake_output(host, "iptables-save", PUBLISHED)
+    sockets = """\
+tcp LISTEN 0 9 0.0.0.0:5432 0.0.0.0:* users:(("docker-proxy",pid=4,fd=4))
+tcp LISTEN 0 9 0.0.0.0:9100 0.0.0.0:* users:(("node_exporter",pid=5,fd=4))
+"""
+    assert blocked(host, sockets) == {"node_exporter at 9100"}
+    facts = host.facts()
+    assert set(facts.firewall.published) == {"5432/tcp", "514/udp", "80/tcp"}
+    assert {each.port for each in facts.listeners if each.is_container} == {80, 5432}

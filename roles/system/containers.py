@@ -1,0 +1,32 @@
+"""Recognizes the ports that a host's containers have."""
+
+import re
+from ipaddress import ip_interface
+
+from roles.engine.facts import Found
+
+# The processes that hold a port for a container of Docker or Podman.
+PROXIES = ("docker-proxy", "dockerd", "rootlesskit", "conmon", "rootlessport", "slirp4netns")
+# The unit of a container that uses the host's network.
+SCOPE = re.compile(r"(docker|libpod)-[0-9a-f]{64}\.scope")
+PUBLISHED = re.compile(
+    r"(-d (?P<address>\S+) )?(! -i \S+ )?-p (?P<protocol>tcp|udp) .*--dport (?P<port>\d+) "
+)
+
+
+def is_container(unit: str, command: str) -> bool:
+    return command in PROXIES or bool(SCOPE.fullmatch(unit))
+
+
+def published_ports(found: Found) -> tuple[str, ...]:
+    """Return the ports, such as 80/tcp, that NAT rules forward from other machines to containers.
+
+    Their packets reach neither a process on the host, nor its firewall's rules for input.
+    """
+    rules = filter(None, map(PUBLISHED.search, found.get("container_rule", ())))
+    ports = (
+        f"{rule['port']}/{rule['protocol']}"
+        for rule in rules
+        if not (rule["address"] and ip_interface(rule["address"]).ip.is_loopback)
+    )
+    return tuple(dict.fromkeys(ports))
