@@ -96,5 +96,7 @@ def test_way_back_restores_the_surroundings_and_retire_leaves_them(move):
     move.run("rollback", "release=original")
     assert surroundings(move, "$(pgrep -f [s]hop.jar$)") == AS_BEFORE
     rig.run("app1", "systemctl stop nginx")
-    assert "Removed " in move.kit.run("retire", "-y", "production.py")
+    login = ("--ssh-user=admin", f"--ssh-key={rig.topology.state}/id_ed25519", "--sudo")
+    data = (f"--data=app_name={APP}", "--data=ssh_known_hosts_file=known_hosts")
+    assert "Removed " in move.kit.run("retire", "-y", rig.address("app1"), *login, *data)
     assert rig.run("app1", OLD_FILES) == before and move.runs_old_app()

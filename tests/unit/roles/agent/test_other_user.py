@@ -1,0 +1,32 @@
+"""Slots whose revisions run as an existing user (app_user)."""
+
+from roles.agent.slots.handover import offer
+from roles.agent.slots.slot import read_slot
+from tests.unit.doubles.lone_server import LoneServer
+
+
+def run_as(server, name, user):
+    slot = read_slot(server.files, server.layout, name)
+    server.files.write(slot.unit_file, f"User={user}\n{server.files.text(slot.unit_file)}")
+    return slot
+
+
+def test_slots_of_different_users_share_no_sessions():
+    server = LoneServer()
+    server.release("blue", "old")
+    server.release("green", "new")
+    giver = run_as(server, "blue", "ubuntu")
+    run_as(server, "green", "root")
+    assert offer(server.machine, giver) == "the two slots run as different users"
+    run_as(server, "green", "ubuntu")
+    assert offer(server.machine, giver) == ""
+
+
+def test_log_file_is_noticed_wherever_the_app_has_it(monkeypatch):
+    server = LoneServer()
+    server.release("blue", "old")
+    opened = ["/tmp/own.log", "/home/ubuntu/shop/key.pem", "/home/ubuntu/shop/shop.log"]
+    monkeypatch.setattr(server.machine.processes, "open_files", lambda process: opened)
+    assert server.facts().log_file == ""
+    run_as(server, "blue", "ubuntu")
+    assert (server.facts().log_file, server.facts().running_user) == (opened[-1], "ubuntu")
