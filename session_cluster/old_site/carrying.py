@@ -5,7 +5,6 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import count
-from typing import Any
 
 from roles.agent.slots.names import second_port_of
 from roles.app.actuator import ADDRESS, PLACES, PORT
@@ -93,10 +92,9 @@ def free_ports(taken: Iterable[int], start: int) -> Iterator[int]:
 
 
 def carry_over(
-    instance: Instance, artifact: Artifact, defaults: AppSettings, *more: Any
+    instance: Instance, artifact: Artifact, defaults: AppSettings, ports: Iterator[int]
 ) -> Carried:
     """Return all that the new app needs to be configured like the old one."""
-    ports: Iterator[int] = more[-1]
     started, carried = read_started(instance.process), Carried()
     configure = partial(configuration_of, instance.process, artifact, defaults)
     files = SpringFiles(instance, artifact.documents, configure)
