@@ -18,6 +18,9 @@ ASSIGNMENT = re.compile(r'^(\w+)=(?:"((?:[^"\\]|\\[\s\S])*)"|(.*))$', re.MULTILI
 IN_UNIT = {
     "Java": r"^ExecStart=(\S+)",
     "app_heap_percent": r"MaxRAMPercentage=(\d+)",
+    "the user": r"^(?:User|Group)=(.*)",
+    "the working directory": r"^WorkingDirectory=(.*)",
+    "the umask": r"^UMask=(.*)",
     "the writable folders": r"^RequiresMountsFor=(.*)",
 }
 

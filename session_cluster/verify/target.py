@@ -23,6 +23,7 @@ from roles.engine.without_python import answered
 from session_cluster.cluster.cluster import Cluster, build_cluster
 from session_cluster.cluster.paths import Paths
 from session_cluster.verify.root import SshWithPassword
+from session_cluster.visits.site import PROXY_PROTOCOL
 
 
 @dataclass(frozen=True)
@@ -92,13 +93,25 @@ class Target:
             file, _ = settings.certificate_files(self.paths.certificate_file)
             certificates = shlex.quote("/^-----BEGIN CERT/,/^-----END CERT/p")
             command = f"sed -n {certificates} {shlex.quote(file)}"
-            pem = self.host(lb).run(command).stdout
+            pem = self.host(lb).run(command).stdout if file else self._shown_certificate(lb)
             if not pem:
+                place = file or f"port {settings.https_port}"
                 raise RefusedError(
-                    f"{lb.name} has no certificate at {file}: deploy with the same settings first."
+                    f"{lb.name} has no certificate at {place}: deploy with the same settings first."
                 )
             self._certificates[lb.name] = f"{pem.strip()}\n".encode()
         return self._certificates[lb.name]
+
+    def _shown_certificate(self, lb: Member) -> str:
+        """If nginx_site inherits or includes its certificate, only nginx knows the path."""
+        settings = self.cluster.settings
+        variables = {
+            "https_port": str(settings.https_port),
+            "shown_name": settings.site_host or "",
+            "proxy_header": PROXY_PROTOCOL.decode() if settings.proxy_protocol else "",
+        }
+        printed = "\n".join(self.ask(lb, "shown_certificate", variables))
+        return printed if printed.startswith("-----BEGIN CERT") else ""
 
     @cached_property
     def _certificates(self) -> dict[str, bytes]:

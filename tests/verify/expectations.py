@@ -75,7 +75,9 @@ def files(cluster: Cluster, member: Member) -> list[FileRule]:
         found += [FileRule(paths.upstream_file, "root", 0o644)]
         if cluster.settings.uses_tls:
             _, key = cluster.settings.certificate_files(paths.certificate_file)
-            found += [FileRule(key, "root", 0o640), FileRule(Paths.ticket_key, "root", 0o600)]
+            # If nginx_site inherits or includes its certificate, only nginx knows the path.
+            found += [FileRule(key, "root", 0o640)] if key else []
+            found += [FileRule(Paths.ticket_key, "root", 0o600)]
     if member in cluster.app:
         found += [FileRule(paths.environment_file, "root", 0o640)]
         found += [FileRule(paths.properties_file, root_and_app, 0o640)]
@@ -84,7 +86,9 @@ def files(cluster: Cluster, member: Member) -> list[FileRule]:
         found += [FileRule(paths.unit_file, "root", 0o644)]
         found += [FileRule(f"{paths.current}/SHA256SUMS", "root", 0o644)]
         app = f"{cluster.settings.app_name}:{cluster.settings.app_name}"
-        own = (paths.app_state, paths.app_logs, paths.app_cache)
+        # An app that runs as an existing user keeps its own folders.
+        folders = (paths.app_state, paths.app_logs, paths.app_cache)
+        own = () if cluster.settings.app_user else folders
         found += [FileRule(folder, app, 0o750) for folder in own]
     if cluster.redis_group.deploys(member):
         found += [FileRule(paths.redis_password_file, "root", 0o600)]

@@ -72,7 +72,8 @@ def test_other_releases_run_only_for_their_visitors(
     supervised = host.check_output(f"systemctl show -p MainPID --value {units}").split()
     # Format 2 has a second JVM in the app's own unit.
     supervised += host.run(f"sed -n s/^old_process=//p {paths.state}/old-instance").stdout.split()
-    running = host.run(f"pgrep -u {paths.app_name} -f -- -Dsession-cluster.port=").stdout.split()
+    # Not by its user, who may run several apps.
+    running = host.run(f"pgrep -f -- '[-]Dsession-cluster.port=.* @{paths.home}/'").stdout.split()
     unfinished = host.run(f"ls -d {paths.slots}/*/candidate").stdout.split()
     check(
         server.name,
