@@ -16,7 +16,7 @@ REPLACED = re.compile(r"([\w/.-]*)\$1")
 def visitors_path(own: OwnSite, path: str) -> str | None:
     """Return where visitors request a path of the app; None if no location is known to pass it."""
     server = own.app_servers[0]
-    location_of = cache(partial(_location, server))
+    location_of = cache(partial(location_for, server))
     for each in (each for each in own.passes if each.server is server):
         for outer, inner in _prefixes(each):
             public = outer + path.removeprefix(inner)
@@ -43,26 +43,26 @@ def _prefixes(each: Pass) -> Iterator[tuple[str, str]]:
     yield moved_prefix(each) or ("", "")
 
 
-def _location(block: Directive, path: str) -> Directive | None:
+def location_for(block: Directive, path: str) -> Directive | None:
     """Choose as nginx does: an exact match, else a regular expression, else the longest prefix."""
-    kinds = [(*_kind(each), each) for each in block.named("location") if each.values]
+    kinds = [(*kind_of(each), each) for each in block.named("location") if each.values]
     for modifier, text, each in kinds:
         if modifier == "=" and text == path:
             return each
     prefixes = [kind for kind in kinds if kind[0] in ("", "^~") and path.startswith(kind[1])]
     modifier, _, longest = max(prefixes, key=lambda kind: len(kind[1]), default=("", "", None))
-    nested = _location(longest, path) if longest else None
-    if modifier == "^~" or (nested and _kind(nested)[0] not in ("", "^~")):
+    nested = location_for(longest, path) if longest else None
+    if modifier == "^~" or (nested and kind_of(nested)[0] not in ("", "^~")):
         return nested or longest
     for modifier, text, each in kinds:
         # Python doesn't know all of PCRE.
         with suppress(re.error):
             if modifier.startswith("~") and re.search(text, path, re.I if "*" in modifier else 0):
-                return _location(each, path) or each
+                return location_for(each, path) or each
     return nested or longest
 
 
-def _kind(location: Directive) -> tuple[str, str]:
+def kind_of(location: Directive) -> tuple[str, str]:
     """Return a location's modifier and its text, which need no space between them."""
     written = "".join(location.values)
     modifier = next((sign for sign in ("=", "^~", "~*", "~") if written.startswith(sign)), "")

@@ -1,8 +1,8 @@
 """Renders nginx's files for each stage of a run, and loads them."""
 
 from base64 import b64encode
-from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from posixpath import dirname
 
@@ -43,6 +43,7 @@ class Routing:
     With `drains`, a reload waits until open requests have ended. `is_final` means that all servers
     have their desired revision. With `holds_long`, requests wait for several starts in a row.
     `static` is the version of static_folder to serve; "" keeps the current one.
+    `restored` has earlier texts of files, which replace those that the settings give.
     """
 
     lbs: Sequence[Member]
@@ -52,6 +53,7 @@ class Routing:
     is_final: bool = False
     holds_long: bool = False
     static: str = ""
+    restored: Mapping[str, str | None] = field(default_factory=dict)
 
 
 def _in_maintenance(run: LbRun, routing: Routing) -> bool:
@@ -110,7 +112,8 @@ def _texts(run: LbRun, member: Member, routing: Routing) -> dict[str, str | None
     site, peers = _site_state(run, member, routing), _peers(member, routing)
     upstream = render_upstream(run.settings, routing.backends, routing.app)
     defaults = ports_without_default(run.settings, run.facts(member))
-    return lb_files(run.settings, peers, _nginx(run, member), upstream, site, defaults)
+    texts = lb_files(run.settings, peers, _nginx(run, member), upstream, site, defaults)
+    return {**texts, **routing.restored}
 
 
 def installed_files(run: LbRun, member: Member, routing: Routing) -> list[InstalledFile]:
@@ -150,6 +153,7 @@ def _file_line(mode: str, path: str, content: bytes) -> str:
 def _file_lines(run: LbRun, member: Member, routing: Routing) -> list[str]:
     texts = _texts(run, member, routing)
     texts |= dict.fromkeys(unused_defaults(run.settings, run.facts(member)))
+    texts |= routing.restored
     files = {path: (text or "").encode() for path, text in texts.items()}
     secrets = lb_secrets(run, routing.lbs)
     # The operator's file may have a password for another backend.

@@ -46,6 +46,8 @@ class HostFacts(
     log_end: str = text("0 0")
     # When it last loaded its configuration, by its own clock.
     last_cutover: int = number(0)
+    # Its record of the start pages that have worked (roles/agent/entrance/start_pages.py).
+    start_pages: str = text("")
     # The apps from before an adoption, by port: those that run, drain, or have been stopped and
     # had that many MB.
     old_apps: dict[int, FoundApp] = facts(found_apps)

@@ -9,6 +9,7 @@ SENTENCES = {
         "writes the kit's again"
     ),
     "request": "a request through nginx gets {0}",
+    "start_page": "the start page {0} gets {rest}",
     "errors": "{0} of the last {1} requests have failed",
     "page": "the last {0} requests for {1} {2} have failed",
     "refuses": (
@@ -67,4 +68,5 @@ class Symptom:
     def parse(cls, value: str) -> "Symptom":
         degree, role, name, *details = value.split()
         shown = ("no answer" if each == "000" else each for each in details)
-        return cls(role, degree == "down", SENTENCES[name].format(*shown))
+        sentence = SENTENCES[name].format(*shown, rest=" ".join(details[1:]))
+        return cls(role, degree == "down", sentence)

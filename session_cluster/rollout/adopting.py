@@ -3,9 +3,10 @@
 It is on trial until its watch has ended. If the run dies, the hosts bring the old site back.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
+from time import monotonic
+from typing import TYPE_CHECKING, TypeVar
 
 from gevent.pool import Group
 from pyinfra import logger
@@ -21,10 +22,14 @@ from session_cluster.rollout.old_site import UNSEEN, Switch, lost_by_adoption
 from session_cluster.rollout.problems import Problem, StepError
 from session_cluster.rollout.runner import Runner
 from session_cluster.rollout.site import Plan, Step
+from session_cluster.rollout.visiting import problems_with
 from session_cluster.startup.invocation import command_for
 
 if TYPE_CHECKING:
+    from session_cluster.proof.comparison import Comparison
     from session_cluster.visits.visitor import Visitor
+
+Result = TypeVar("Result")
 
 
 @dataclass(eq=False)
@@ -32,6 +37,7 @@ class AdoptingRunner(Runner):
     """A rollout during which the old site serves, until all servers have passed their checks."""
 
     switch: Switch
+    make_comparisons: Callable[[], list["Comparison"]]
     _has_cut_over: bool = False
     _probe: "Visitor | None" = None
 
@@ -52,12 +58,8 @@ class AdoptingRunner(Runner):
         plan = super()._plan()
         plan.losses |= dict.fromkeys(lost_by_adoption(self._cluster.settings, self.old_site))
         # An interrupted run may have left slots that need no change, and have had no watch.
-        slots = {
-            s.server: s for server in self.site.servers for s in server.slots if s.state == "active"
-        }
-        slots |= {slot.server: slot for slot in plan.slots("accept")}
         if self.goal.watches and not plan.slots("watch"):
-            plan.steps.append(Step("watch", tuple(slots.values())))
+            plan.steps.append(Step("watch", self.final_slots(plan)))
         return plan
 
     def changes(self, member: Member) -> bool:
@@ -74,8 +76,10 @@ class AdoptingRunner(Runner):
     def roll_out(self) -> None:
         """Carry out the rollout on trial, and confirm it; raises StepError."""
         last = self.plan.steps[-1]
+        self._comparisons = self.make_comparisons()
         try:
             self.switch.act("begin", self._hosts)
+            self._on_each(lambda comparison: comparison.ask_old_site(), "Ask the old site")
             self._write_probe()
             self.carry_out()
             self.switch.confirm(self._hosts)
@@ -99,7 +103,42 @@ class AdoptingRunner(Runner):
         if step.action == "route":
             self._has_cut_over = self.progress.record.has_visitors = True
         problems = super()._carry_out(step)
+        if step.is_final and self._comparisons and not problems:
+            self._compare()
         return problems or (self._unread_session(step) if step.action == "check" else [])
+
+    def _on_each(self, work: Callable[["Comparison"], Result], title: str) -> list[Result]:
+        """Work on all load balancers at once; raises RefusedError."""
+
+        def on(comparison: "Comparison") -> Result | RefusedError:
+            try:
+                return work(comparison)
+            except RefusedError as error:
+                return error
+
+        self.progress.phase_begins(title)
+        results = []
+        for result in Group().map(on, self._comparisons):
+            if isinstance(result, RefusedError):
+                raise result
+            results.append(result)
+        return results
+
+    def _compare(self) -> None:
+        """Raise StepError if the new site differs from the old one."""
+        began, title = monotonic(), "Compare the new site with the old one"
+        differences = self._on_each(lambda comparison: comparison.differences(), title)
+        found = {each.lb: own for each, own in zip(self._comparisons, differences, strict=True)}
+        problems = problems_with(found, self._cluster.settings.accept_differences.split(","))
+        for each in self._comparisons:
+            has_passed = each.lb.name not in (problem.host for problem in problems)
+            self.progress.record.note_check(each.lb.name, "comparison", began, has_passed)
+        if problems:
+            self.progress.step_failed()
+            raise StepError(Step("visit"), problems)
+        for each in self._comparisons:
+            self.progress.say(each.lb.name, each.summary(accepted=len(found[each.lb])))
+        self._comparisons = []
 
     def _make_room(self, start: Step) -> list[Problem]:
         """Stop old apps that leave no room for these slots; hold the requests if none is left."""

@@ -34,9 +34,9 @@ class LoadBalancers:
         return [each for each, has in loaded if has != lb.fingerprint(self.role, each, routing)]
 
     def load(self, routing: lb.Routing) -> list[Problem]:
-        return problems_of(lambda member: self._load(member, routing), self.outdated(routing))
+        return problems_of(lambda member: self.load_on(member, routing), self.outdated(routing))
 
-    def _load(self, member: Member, routing: lb.Routing) -> Problem | None:
+    def load_on(self, member: Member, routing: lb.Routing) -> Problem | None:
         result = lb.load(self.role, member, routing)
         if not result.succeeded:
             return Problem(member.name, "".join(result.lines[:1]), tuple(result.lines[1:]))

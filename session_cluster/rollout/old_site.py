@@ -55,6 +55,10 @@ def announced_adoption(settings: Settings, old: OldSite) -> Iterator[str]:
             )
         else:
             yield f"Stops {name} when the new app has passed its checks and its watch."
+    yield (
+        "Compares the new site with the old one: the status, redirect and content type for each "
+        "host name and location. A difference that this plan doesn't name is a failure."
+    )
     yield "If anything fails, the old site comes back."
 
 

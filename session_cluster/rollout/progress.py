@@ -13,7 +13,7 @@ from roles.engine.steps.run import FAILED, PHASE
 from session_cluster.migrations.log import outcomes
 from session_cluster.reports.record import Check, Record
 from session_cluster.rollout.site import Plan, Slot, Step
-from session_cluster.rollout.titles import phase_title, step_title
+from session_cluster.rollout.titles import STEP, phase_title, step_title
 
 
 def count_lost_sessions(
@@ -70,6 +70,11 @@ class Progress:
         phase = phase_title(step, plan)
         self.record.begin_phase(phase)
         logger.info(step_title(step), extra={PHASE: phase})
+
+    def phase_begins(self, title: str) -> None:
+        """Begin a phase that is no step of the plan."""
+        self.record.begin_phase(title)
+        logger.info(f"{STEP}{title}", extra={PHASE: title})
 
     def step_failed(self) -> None:
         logger.info("That step has failed.", extra={PHASE: FAILED})

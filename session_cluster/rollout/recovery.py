@@ -42,20 +42,21 @@ class Recovery:
     def recover(self, failed: Goal, error: StepError) -> Iterator[str]:
         """Return to a state that serves visitors, and describe it."""
         action, stays = error.step.action, error.problems[0].stays
-        goes_back = action == "watch" or (
+        has_had_visitors = action in ("watch", "visit")
+        goes_back = has_had_visitors or (
             action != "route" and self.settings.rollback_on_failure == "fleet"
         )
         has_cut_over = bool(self.record.releases)
         if has_cut_over:
             stays = stays or reason_to_stay(self.settings, self.changes)
         elif (
-            action == "watch"
+            has_had_visitors
             and self._has_migrated_earlier
             and not proves_sessions(self.settings.journey)
         ):
             stays = stays or WEAK_JOURNEY
         try:
-            with self.fresh_caches() if self.record.started or action == "watch" else nullcontext():
+            with self.fresh_caches() if self.record.started or has_had_visitors else nullcontext():
                 yield self._restore(failed, goes_back, stays)
             if self._has_migrated:
                 yield from _migrations(self.record.migrations)

@@ -15,7 +15,7 @@ from session_cluster.rollout.problems import Problem, StepError
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.routing import Router
 from session_cluster.rollout.servers import Servers, may_decline
-from session_cluster.rollout.site import Goal, Plan, Step
+from session_cluster.rollout.site import Goal, Plan, Slot, Step
 from session_cluster.rollout.titles import listed
 
 OLD_APP_HAS_VISITORS = (
@@ -106,6 +106,11 @@ class Runner:
 
     def routing(self, step: Step) -> Routing:
         return self.router.routing(step, self.old_site.backends, self._is_breaking)
+
+    def final_slots(self, plan: Plan) -> tuple[Slot, ...]:
+        """Return each server's active slot after a plan."""
+        slots = [*(s for each in self.site.servers for s in each.slots), *plan.slots("accept")]
+        return tuple({slot.server: slot for slot in slots if slot.state == "active"}.values())
 
     def changes(self, member: Member) -> bool:
         return any(

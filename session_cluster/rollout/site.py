@@ -9,9 +9,10 @@ from roles.lb.backends import Backend
 
 # A time that is set when its step runs, because the steps before it may take minutes.
 AFTER_LINGER = -1
+# No plan has "visit": it stands for the requests to the site that follow the cutover.
 Action = Literal[
     "route", "probe", "suspend", "start", "check", "accept", "recheck", "revert", "drain", "stop",
-    "watch", "share",
+    "watch", "share", "visit",
 ]  # fmt: skip
 
 

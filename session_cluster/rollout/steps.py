@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Sequence
 from contextlib import nullcontext
 from functools import cache, partial
+from posixpath import dirname
 
 from pyinfra import logger
 from pyinfra.api import FunctionCommand, Host
@@ -25,12 +26,20 @@ from session_cluster.provision.accidents import announced_old_revision, announce
 from session_cluster.provision.differences import show_differences
 from session_cluster.provision.firewall import announced_firewall
 from session_cluster.provision.redis_moves import replaced_at_once
+from session_cluster.provision.surroundings import announced_surroundings
 from session_cluster.provision.warnings import announced_doubts, announced_edits
 from session_cluster.rollout.adopting import AdoptingRunner
 from session_cluster.rollout.old_site import announced_adoption
 from session_cluster.rollout.problems import StepError
 from session_cluster.rollout.runner import Runner
-from session_cluster.rollout.wiring import announcer_of, goal_of, recovery_of, runner_of
+from session_cluster.rollout.visiting import VisitingRunner, record_start_pages
+from session_cluster.rollout.wiring import (
+    announcer_of,
+    goal_of,
+    recovery_of,
+    runner_of,
+    start_pages_of,
+)
 from session_cluster.run.run import Run
 from session_cluster.visits.in_redis import fresh_caches
 
@@ -44,6 +53,7 @@ def _other_plans(run: Run) -> list[str]:
     is_deploy = run.work == "deploy"
     return [
         *announced_doubts(run),
+        *announced_surroundings(run),
         *announced_warnings(run.cluster, run.facts),
         *(
             announced_old_revision(run.cluster, run.facts, run.decision.revision)
@@ -109,7 +119,24 @@ def _recover(run: Run, runner: Runner, error: StepError) -> Iterable[str]:
         return runner.recover(error)
     if run.lease.lost_on:
         return [lost_lock(run.lease.lost_on)]
-    return recovery_of(run).recover(runner.goal, error)
+    sentences = list(recovery_of(run).recover(runner.goal, error))
+    if isinstance(runner, VisitingRunner):
+        sentences += runner.restore_nginx_site(error)
+    return sentences
+
+
+def _what_has_failed(runner: Runner, error: StepError) -> str:
+    names = " and ".join(dict.fromkeys(each.host for each in error.problems))
+    if error.step.action == "visit" and isinstance(runner, AdoptingRunner):
+        return f"The new site differs from the old one on {names}."
+    subjects = {"route": "nginx", "visit": "The start page"}
+    return f"{subjects.get(error.step.action, 'The release')} failed on {names}."
+
+
+def _log_of(run: Run, error: StepError) -> str:
+    if error.step.action == "visit":
+        return f"`session-cluster logs`, and nginx's in {dirname(run.paths.error_log)}"
+    return f"`journalctl -u {'nginx' if error.step.action == 'route' else run.paths.unit}`"
 
 
 def _roll_out(run: Run, runner: Runner) -> None:
@@ -124,18 +151,17 @@ def _roll_out(run: Run, runner: Runner) -> None:
         with fresh_caches(run) if run.work == "rollback" else nullcontext():
             runner.roll_out()
     except StepError as error:
-        first, is_lb = error.problems[0], error.step.action == "route"
-        names = " and ".join(dict.fromkeys(each.host for each in error.problems))
-        what = f"{'nginx' if is_lb else 'The release'} failed on {names}."
+        first, what = error.problems[0], _what_has_failed(runner, error)
         run.failure = Failure(first.host, what, first.reason)
         is_check = error.step.action in ("start", "check", "probe") and not run.lease.lost_on
         details = [f"{'health check failed: ' * is_check}{first.reason}", *first.lines]
-        unit = "nginx" if is_lb else run.paths.unit
         state = "\n".join(_recover(run, runner, error))
-        advice = f"{state} Read the log: `journalctl -u {unit}` on {first.host}."
+        advice = f"{state} Read the log: {_log_of(run, error)} on {first.host}."
         raise RefusedError(
             "\n".join([what, *(f"    {line}" for line in details), advice])
         ) from None
+    if not isinstance(runner, VisitingRunner):
+        record_start_pages(start_pages_of(run), runner.progress)
 
 
 @cache

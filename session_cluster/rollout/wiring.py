@@ -5,15 +5,19 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
+from gevent import sleep
+
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
-from roles.engine.steps.changes import change
+from roles.engine.steps.changes import change, required
 from roles.lb import steps as lb
 from roles.lb.backends import Backend
 from session_cluster.adoption import state as adoption
 from session_cluster.adoption.actions import act
 from session_cluster.migrations.comparison import changes_of
 from session_cluster.migrations.locations import desired_migrations
+from session_cluster.proof.asking import ask_site
+from session_cluster.proof.start_pages import StartPages
 from session_cluster.reports.record import record_of
 from session_cluster.rollout.adopting import AdoptingRunner
 from session_cluster.rollout.announcement import Announcer
@@ -29,10 +33,12 @@ from session_cluster.rollout.servers import Servers
 from session_cluster.rollout.site import Goal, Step
 from session_cluster.rollout.slot_actions import SlotActions
 from session_cluster.rollout.slot_script import How, SlotScript
+from session_cluster.rollout.visiting import VisitingRunner
 from session_cluster.run.run import Run
 from session_cluster.visits.in_redis import clear_caches, fresh_caches
 
 if TYPE_CHECKING:
+    from session_cluster.proof.comparison import Comparison
     from session_cluster.rollout.checks import Checks
 
 
@@ -48,9 +54,33 @@ def runner_of(run: Run, goal: Goal, is_recovery: bool = False) -> Runner:
     lbs = LoadBalancers(run.cluster, run, progress)
     checks = partial(_checks, run, actions)
     servers = Servers(actions, checks, rehearses(run.settings, purpose), is_recovery, goal.migrates)
+    parts = (goal, observer, router, lbs, servers, progress)
     if purpose == "deploy" and adoption.is_pending(run):
-        return AdoptingRunner(goal, observer, router, lbs, servers, progress, switch_of(run))
-    return Runner(goal, observer, router, lbs, servers, progress)
+        return AdoptingRunner(*parts, switch_of(run), partial(_comparisons, run))
+    if purpose == "deploy":
+        return VisitingRunner(*parts, partial(start_pages_of, run))
+    return Runner(*parts)
+
+
+def start_pages_of(run: Run) -> list[StartPages]:
+    def write_record(member: Member, text: str) -> None:
+        required(run, member, "record_start_pages", {"start_pages": text}, seconds=60)
+
+    ask = partial(ask_site, run)
+    return [StartPages(run.settings, m, run.facts(m), ask, write_record) for m in run.cluster.lb]
+
+
+def _comparisons(run: Run) -> list["Comparison"]:
+    # Only one run in a site's life needs these.
+    from session_cluster.proof.comparison import Comparison
+    from session_cluster.proof.questions import questions_for
+
+    settings, ask = run.settings, partial(ask_site, run)
+    addresses = [each.url_address for each in run.cluster.members]
+    return [
+        Comparison(settings, each, questions_for(settings, run.facts(each), addresses), ask, sleep)
+        for each in run.cluster.lb
+    ]
 
 
 def recovery_of(run: Run) -> Recovery:

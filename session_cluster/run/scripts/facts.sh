@@ -102,6 +102,7 @@ print_metrics_facts
 print_line backup_error "$state/backup-error"
 [ ! -e "$access_log" ] || stat -c 'log_end %i %s' "$access_log"
 [ ! -e "$state/lb" ] || stat -c 'last_cutover %Y' "$state/lb"
+print_line start_pages "$state/start-pages"
 print_line host_format "$state/format"
 print_sockets
 print_firewall

@@ -18,6 +18,10 @@ print_lb_health() {
         return
     fi
     # Hosts of earlier kits may lack curl.
-    ! command -v curl >/dev/null || request_site || request_site || echo "symptom down lb request $status"
+    if command -v curl >/dev/null && ! request_site && ! request_site; then
+        echo "symptom down lb request $status"
+    elif [ -e "$state/start-pages" ]; then
+        ask_agent queries.start_page_health
+    fi
     ask_agent queries.recent_errors
 }

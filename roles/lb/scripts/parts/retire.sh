@@ -49,7 +49,7 @@ remove_lb() {
         say "nginx rejects its configuration without the site $app_name, so the site stays: $report"
         exit 1
     fi
-    rm -f "$state/lb" "$state/site"
+    rm -f "$state/lb" "$state/site" "$state/start-pages"
     leave_virtual_ips
     ! systemctl is-active --quiet nginx || systemctl reload nginx
     rm -f "$certificate_file" "$certificate_file.loaded"

@@ -1,0 +1,1 @@
+"""Requests the site on a load balancer, where visitors enter it."""

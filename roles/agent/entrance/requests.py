@@ -1,0 +1,139 @@
+"""Sends requests to this host's nginx. No name is resolved, and no redirect is followed."""
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
+from urllib.parse import urljoin
+
+from roles.agent.machine.commands import Commands
+from roles.agent.machine.machine import Machine
+from roles.agent.machine.network import NO_SESSION, TEST_HEADER
+
+# The statuses of a connection that was refused or closed, and of one that stayed silent.
+NO_RESPONSE, TIMED_OUT = 0, 1
+CURL_TIMED_OUT = 28
+DEFAULT_PORTS = {"http": 80, "https": 443}
+CURL = (
+    *("curl", "--disable", "--silent", "--globoff", "--path-as-is", "--noproxy", "*"),
+    # The request has no secret, and the verification checks the certificate.
+    "--insecure",
+    *("--output", "/dev/null", "--dump-header", "-", "--write-out", r"\n%{http_code}"),
+    # Many sites refuse curl by its name.
+    *("--user-agent", "Mozilla/5.0 (compatible; session-cluster)"),
+    *("--header", f"{TEST_HEADER}: 1"),
+)
+AS_BROWSER = ("--header", "Accept: text/html,*/*;q=0.8")
+HEADER = re.compile(r"^([\w-]+):[ \t]*([^\r\n]*)", re.MULTILINE)
+
+
+class Entrance(NamedTuple):
+    """A host name at an address and port of nginx. An IPv6 address has brackets."""
+
+    host: str
+    address: str
+    port: int
+    has_tls: bool = False
+    has_proxy_protocol: bool = False
+
+    @property
+    def origin(self) -> str:
+        scheme = "https" if self.has_tls else "http"
+        port = "" if self.port == DEFAULT_PORTS[scheme] else f":{self.port}"
+        return f"{scheme}://{self.host}{port}"
+
+
+class Request(NamedTuple):
+    """A request without cookies. Only one `as_browser` is redirected to a login."""
+
+    entrance: Entrance
+    path: str
+    method: str = "GET"
+    as_browser: bool = False
+    # The seconds to wait before it, because of a rate limit.
+    pause: float = 0
+
+    @property
+    def url(self) -> str:
+        return self.entrance.origin + self.path
+
+
+class Response(NamedTuple):
+    """The `location` is a whole URL, and may have secrets. Each cookie is `name=value`."""
+
+    status: int
+    location: str = ""
+    content_type: str = ""
+    cookies: Sequence[str] = ()
+
+    @property
+    def shown_status(self) -> str:
+        names = {NO_RESPONSE: "no response", TIMED_OUT: "no response in time"}
+        return names.get(self.status, str(self.status))
+
+
+class Patience(NamedTuple):
+    """The time for each request, and after which no further one begins."""
+
+    request_seconds: int
+    round_seconds: int
+
+
+def request_from(fields: Sequence[Any]) -> Request:
+    """Return a request that has travelled as JSON."""
+    entrance, *others = fields
+    return Request(Entrance(*entrance), *others)
+
+
+def responses(
+    machine: Machine, requests: Sequence[Request], patience: Patience
+) -> Iterator[tuple[int, Response]]:
+    """Yield each request's number and response, until the time is over.
+
+    Requests to an address that this host doesn't have are left out.
+    """
+    end = machine.clock.now() + patience.round_seconds
+    addresses = {each.entrance.address for each in requests}
+    own = {address for address in addresses if _is_own(machine.commands, address)}
+    for number, request in enumerate(requests):
+        if request.entrance.address not in own:
+            continue
+        if machine.clock.now() + request.pause >= end:
+            return
+        machine.clock.sleep(request.pause)
+        yield number, _send(machine.commands, request, patience.request_seconds)
+
+
+def _is_own(commands: Commands, address: str) -> bool:
+    if re.fullmatch(r"127(\.\d+){3}", address):
+        return True
+    assigned = re.findall(r" inet6? ([^/ ]+)", commands.output("ip", "-o", "address"))
+    return address.strip("[]") in assigned
+
+
+def _send(commands: Commands, request: Request, seconds: int) -> Response:
+    entrance = request.entrance
+    ended = commands.run(
+        *CURL,
+        *("--max-time", str(seconds)),
+        *(AS_BROWSER if request.as_browser else NO_SESSION),
+        *(["--haproxy-protocol"] if entrance.has_proxy_protocol else []),
+        *("--connect-to", f"::{entrance.address}:{entrance.port}"),
+        *("--request", request.method, "--url", request.url),
+    )
+    head, _, status = ended.output.decode("latin-1").rpartition("\n")
+    if not status.isdecimal() or not int(status):
+        return Response(TIMED_OUT if ended.code == CURL_TIMED_OUT else NO_RESPONSE)
+    headers = [(name.lower(), value.strip()) for name, value in HEADER.findall(head)]
+    return Response(
+        int(status),
+        _absolute(dict(headers).get("location", ""), request.url),
+        dict(headers).get("content-type", ""),
+        [value.partition(";")[0] for name, value in headers if name == "set-cookie"],
+    )
+
+
+def _absolute(location: str, url: str) -> str:
+    try:
+        return urljoin(url, location) if location else ""
+    except ValueError:
+        return location

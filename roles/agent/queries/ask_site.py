@@ -1,0 +1,19 @@
+"""Prints the responses of this load balancer to a list of requests, each with its number."""
+
+import json
+from typing import NamedTuple
+
+from roles.agent.entrance.requests import Patience, request_from, responses
+from roles.agent.machine.machine import Machine
+
+
+class Round(NamedTuple):
+    """The requests as JSON."""
+
+    requests: str
+
+
+def main(machine: Machine, asked: Round, patience: Patience) -> None:
+    requests = [request_from(each) for each in json.loads(asked.requests)]
+    for number, response in responses(machine, requests, patience):
+        machine.say(f"response {json.dumps([number, response])}")

@@ -1,0 +1,17 @@
+"""Notes on a load balancer which start pages work, for the status and the next deploy."""
+
+from typing import NamedTuple
+
+from roles.agent.entrance.start_pages import RECORD
+from roles.agent.machine.machine import Machine
+
+
+class Record(NamedTuple):
+    """The app's state folder, and the record's text."""
+
+    state: str
+    start_pages: str
+
+
+def main(machine: Machine, record: Record) -> None:
+    machine.files.write(f"{record.state}/{RECORD}", f"{record.start_pages}\n")

@@ -1,0 +1,117 @@
+"""Compares responses, apart from what varies, and describes them without their secrets."""
+
+import re
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from hashlib import sha256
+from urllib.parse import unquote
+
+from roles.agent.entrance.requests import DEFAULT_PORTS, Request, Response
+
+ID_LENGTH = 6
+VARIES, HIDDEN = "*", "…"
+# A scheme and a host without their user; a path; a query and a fragment.
+URL = re.compile(r"(?:([a-z][a-z0-9+.-]*)://(?:[^/?#]*@)?([^/?#]*))?([^?#]*)(.*)", re.I | re.DOTALL)
+# Tomcat appends it for a visitor who has sent no cookie.
+SESSION_IN_PATH = re.compile(r";jsessionid=[^/;]*", re.IGNORECASE)
+# A parameter that names a page, such as redirect_uri, is no secret. It is what a proxy breaks.
+PLAIN_URL = re.compile(r"https?://[\w.:-]+(/[A-Za-z][A-Za-z._-]{0,23}\d?)*/?", re.ASCII)
+# The parts of a response by their names. Those of a Location begin with / or ?.
+Parts = Mapping[str, str]
+
+
+@dataclass(frozen=True)
+class Difference:
+    """What a request has got before a change and after it, as text that is safe to print."""
+
+    request: str
+    before: str
+    after: str
+
+    @property
+    def id(self) -> str:
+        digest = sha256(f"{self.request}\n{self.before}\n{self.after}".encode()).hexdigest()
+        # With a letter first, --data can't take it for a number.
+        return "abcdef"[int(digest[-8:], 16) % 6] + digest[: ID_LENGTH - 1]
+
+    @property
+    def lines(self) -> list[str]:
+        return [
+            f"{self.request} [{self.id}]",
+            f"  before: {self.before}",
+            f"  after:  {self.after}",
+        ]
+
+
+def accepting_advice(differences: Iterable[Difference]) -> str:
+    ids = ",".join(dict.fromkeys(each.id for each in differences))
+    return f"If that is intended, add --data accept_differences={ids}"
+
+
+def described(request: Request) -> str:
+    entrance = request.entrance
+    at = "" if entrance.address in ("127.0.0.1", entrance.host) else f" at {entrance.address}"
+    path, mark, _ = request.path.partition("?")
+    query = f"?{HIDDEN}" if mark else ""
+    return f"{request.method} {entrance.origin}{path}{query}{at}"
+
+
+def parts_of(response: Response) -> dict[str, str]:
+    content_type = re.sub(r'[\s"]', "", response.content_type).lower()
+    parts = {"status": response.shown_status, "type": content_type}
+    url = URL.fullmatch(response.location)
+    if not response.location or not url:
+        return parts
+    scheme, host, path, query = (each or "" for each in url.groups())
+    default_port = f":{DEFAULT_PORTS.get(scheme.lower())}"
+    parts["origin"] = f"{scheme}://{host}".lower().removesuffix(default_port) if scheme else ""
+    for number, segment in enumerate(SESSION_IN_PATH.sub("", path).split("/")):
+        parts[f"/{number}"] = segment
+    for parameter in filter(None, re.split("[?&#]", query)):
+        name, sign, value = parameter.partition("=")
+        # Without a name, the whole parameter may be a token.
+        key, value = (f"?{name}", value) if sign and value.strip("=") else ("?", parameter)
+        parts[key] = f"{parts[key]}&{value}" if key in parts else value
+    return parts
+
+
+def common_parts(responses: Sequence[Response]) -> dict[str, str]:
+    """Return the parts of several responses to one request; VARIES for those that differ."""
+    all_parts = [parts_of(each) for each in responses]
+    values = {name: {each.get(name) for each in all_parts} for each in all_parts for name in each}
+    return {name: str(found.pop()) if len(found) == 1 else VARIES for name, found in values.items()}
+
+
+def changed_parts(before: Parts, after: Parts) -> list[str]:
+    return [
+        name
+        for name in {**before, **after}
+        if before.get(name) != after.get(name)
+        if before.get(name) != VARIES or name not in after
+    ]
+
+
+def difference(request: Request, before: Parts, after: Parts) -> Difference:
+    changed = changed_parts(before, after)
+    # A part that varies may be the same twice by chance, or be a secret.
+    after = {name: VARIES if before.get(name) == VARIES else part for name, part in after.items()}
+    replaced = [name for name in changed if name in before]
+    return Difference(described(request), _shown(before), _shown(after, replaced))
+
+
+def _shown(parts: Parts, replaced: Collection[str] = ()) -> str:
+    text = parts["status"]
+    if "origin" in parts:
+        segments = (part for name, part in parts.items() if name.startswith("/"))
+        names = [name for name in parts if name.startswith("?")]
+        query = "&".join(_shown_parameter(name, parts[name], name in replaced) for name in names)
+        text += f" to {parts['origin']}{'/'.join(segments)}{'?' if query else ''}{query}"
+    text += "".join(f", {parts[name]}" for name in ("type", "note") if parts.get(name))
+    return "".join(each if each.isprintable() else "?" for each in text)
+
+
+def _shown_parameter(name: str, value: str, is_replaced: bool) -> str:
+    shown = "(another value)" if is_replaced else HIDDEN
+    if PLAIN_URL.fullmatch(unquote(value)):
+        shown = unquote(value)
+    return shown if name == "?" else f"{name[1:]}={shown}"

@@ -1,0 +1,69 @@
+"""Finds the host names, addresses and ports at which a load balancer reaches a server block."""
+
+import re
+from collections.abc import Iterable, Iterator
+from ipaddress import ip_address
+
+from roles.agent.entrance.requests import Entrance
+from roles.engine.member import url_address
+from roles.lb.existing_sites import Listen, listens_of, names_of
+from roles.lb.syntax import Directive
+
+LOOPBACK = "127.0.0.1"
+REACHED_AT = {
+    "": LOOPBACK,
+    "*": LOOPBACK,
+    "0.0.0.0": LOOPBACK,
+    "localhost": LOOPBACK,
+    "[::]": "::1",
+}
+# Stands in host names and paths for what a pattern leaves open.
+MADE_UP = "session-cluster-test"
+HOST_NAME = re.compile(r"[a-z0-9][a-z0-9._-]*|\[[0-9a-f:]+\]")
+
+
+class Entrances:
+    """The entrances of these server blocks, which are all that one nginx has."""
+
+    def __init__(self, servers: Iterable[Directive]) -> None:
+        # TLS and the PROXY protocol apply to all blocks of a socket if one of them asks for it.
+        self._options: dict[tuple[str | None, int], set[str]] = {}
+        for listen in (each for server in servers for each in _listens(server)):
+            self._options.setdefault((_address(listen), listen.port), set()).update(listen.options)
+
+    def of(self, server: Directive) -> list[Entrance]:
+        """Return one for each name and socket; a block without a name is asked by its address."""
+        found = []
+        for name in list(_host_names(server)) or [""]:
+            for listen in _listens(server):
+                if address := _address(listen):
+                    options = self._options.get((address, listen.port), listen.options)
+                    has_tls, is_proxied = "ssl" in options, "proxy_protocol" in options
+                    found.append(
+                        Entrance(name or address, address, listen.port, has_tls, is_proxied)
+                    )
+        return list(dict.fromkeys(found))
+
+
+def _listens(server: Directive) -> list[Listen]:
+    """Return the TCP sockets, those of IPv4 first."""
+    listens = (each for each in listens_of(server) if "quic" not in each.options)
+    return sorted(listens, key=lambda each: each.address.startswith("["))
+
+
+def _address(listen: Listen) -> str | None:
+    """Return None for a host name, which might lead to another machine."""
+    try:
+        return url_address(
+            str(ip_address(REACHED_AT.get(listen.address, listen.address.strip("[]"))))
+        )
+    except ValueError:
+        return None
+
+
+def _host_names(server: Directive) -> Iterator[str]:
+    """Yield the full names, and then one for each wildcard. Regular expressions get none."""
+    for name in sorted(names_of(server), key=lambda name: "*" in name):
+        example = name.lower().removeprefix(".").replace("*", MADE_UP)
+        if HOST_NAME.fullmatch(example):
+            yield example

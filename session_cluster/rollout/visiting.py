@@ -1,0 +1,156 @@
+"""A deploy that checks the start pages after its cutover, and can put nginx_site back."""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from time import monotonic
+
+from gevent import sleep
+from gevent.pool import Group
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.lb.previous_site import previous_site
+from session_cluster.proof.differences import Difference, accepting_advice
+from session_cluster.proof.start_pages import Failure, StartPages
+from session_cluster.rollout.problems import Problem, StepError
+from session_cluster.rollout.progress import Progress
+from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.site import Step
+
+# The seconds before each further attempt. Meanwhile, visitors may get the same errors.
+PAUSES = (1, 2)
+
+
+def problems_with(
+    found: Mapping[Member, Sequence[Difference]], accepted: Sequence[str]
+) -> list[Problem]:
+    """Return a problem for each load balancer with a difference that isn't accepted."""
+    every = [each for differences in found.values() for each in differences]
+    new = list(dict.fromkeys(each for each in every if each.id not in accepted))
+    reason = "1 response has changed" if len(new) == 1 else f"{len(new)} responses have changed"
+    lines = (*(line for each in new for line in each.lines), accepting_advice(every))
+    return [Problem(lb.name, reason, lines) for lb in found if set(found[lb]).intersection(new)]
+
+
+def record_start_pages(sites: Sequence[StartPages], progress: Progress) -> None:
+    """Follow a rollout that doesn't judge them: an earlier release may lack a page."""
+
+    def record(site: StartPages) -> None:
+        site.look()
+        progress.warn(site.lb.name, site.record(accepts_refusals=True))
+
+    _on_each(sites, record, progress)
+
+
+def _on_each(
+    sites: Sequence[StartPages], work: Callable[[StartPages], object], progress: Progress
+) -> None:
+    """A load balancer that can't ask says nothing against the release."""
+
+    def on(site: StartPages) -> None:
+        try:
+            work(site)
+        except RefusedError as error:
+            reason = str(error).removeprefix(f"{site.lb.name}: ")
+            progress.warn(site.lb.name, [f"the start page is not checked: {reason}"])
+
+    Group().map(on, sites)
+
+
+@dataclass(eq=False)
+class VisitingRunner(Runner):
+    """A rollout that fails if a start page has worked before it, and fails after the cutover."""
+
+    make_start_pages: Callable[[], list[StartPages]]
+    _is_settled: bool = False
+
+    def roll_out(self) -> None:
+        # Now, because the first reload of nginx already installs a changed nginx_site.
+        self._sites, self._revisions = self.make_start_pages(), self._running_revisions()
+        _on_each(self._sites, StartPages.look_before, self.progress)
+        self.carry_out()
+
+    def _running_revisions(self) -> dict[str, str | None]:
+        return {each.name: self.observer.facts(each).revision for each in self.observer.cluster.app}
+
+    def _carry_out(self, step: Step) -> list[Problem]:
+        problems = super()._carry_out(step)
+        if not problems and not self._is_settled and (step.is_final or step.action == "watch"):
+            self._visit(can_wait=step.is_final and bool(self.plan.slots("watch")))
+        return problems
+
+    def _visit(self, can_wait: bool) -> None:
+        """Raise StepError if a start page fails. In an outage, the watch may decide first."""
+        began, accepted = monotonic(), self.observer.cluster.settings.accept_differences.split(",")
+        failures = self._lasting_failures()
+        found = {lb: [each.difference for each in failed] for lb, failed in failures.items()}
+        problems = problems_with(found, accepted)
+        is_broken = any(each.is_broken for failed in failures.values() for each in failed)
+        outage = self._outage() if problems and is_broken else None
+        if outage and can_wait:
+            return
+        self._is_settled = True
+        for site in self._sites:
+            has_passed = site.lb.name not in (each.host for each in problems)
+            self.progress.record.note_check(site.lb.name, "start page", began, has_passed)
+        if problems:
+            self.progress.step_failed()
+            raise StepError(Step("visit"), [replace(each, stays=outage) for each in problems])
+
+        def record(site: StartPages) -> None:
+            names = [each.page.name for each in failures.get(site.lb, ())]
+            self.progress.warn(site.lb.name, site.record(names))
+
+        _on_each(self._sites, record, self.progress)
+
+    def _lasting_failures(self) -> dict[Member, list[Failure]]:
+        failures: dict[Member, list[Failure]] = {}
+
+        def look(site: StartPages) -> None:
+            failed = failures[site.lb] = site.look()
+            for pause in PAUSES:
+                if failed:
+                    sleep(pause)
+                    failed = failures[site.lb] = site.look([each.page for each in failed])
+
+        _on_each(self._sites, look, self.progress)
+        return failures
+
+    def _outage(self) -> str | None:
+        """Report a failure of the journey, which has just passed, and doesn't need nginx."""
+        visitors = self.servers.checks.visitors
+        errors = Group().map(visitors.failed_journey, self.final_slots(self.plan))
+        if not errors or not all(errors):
+            return None
+        return f"the journey fails now too, as in an outage of the database or Redis ({errors[0]})"
+
+    def restore_nginx_site(self, error: StepError) -> Iterator[str]:
+        """After the recovery of the slots: undo a change of nginx_site if it may be the cause."""
+        self.observer.read_again()
+        facts = self.observer.facts
+        changed = [s for s in self._sites if facts(s.lb).own_site_sum != s.facts.own_site_sum]
+        has_failed_here = error.step.action == "visit"
+        if not has_failed_here and not (changed and any(self._lasting_failures().values())):
+            return
+        if changed and self._running_revisions() != self._revisions:
+            yield "nginx keeps the new nginx_site, which may belong to the release that runs."
+        elif changed:
+            yield from dict.fromkeys(Group().map(self._restore, changed))
+        if failing := [lb.name for lb, failed in self._lasting_failures().items() if failed]:
+            yield f"The start page still fails on {' and '.join(failing)}."
+        else:
+            yield "The start page works again."
+
+    def _restore(self, site: StartPages) -> str:
+        lb, facts = site.lb, self.observer.facts(site.lb)
+        files = previous_site(site.settings, site.facts)
+        if not files:
+            return f"The previous nginx_site of {lb.name} is unknown, so the new one stays."
+        routing = self.routing(Step("route", backends=facts.backends))
+        if problem := self.lbs.load_on(lb, replace(routing, restored=files)):
+            return f"{lb.name} can't load its previous files again ({problem.reason})."
+        ending = " That has ended maintenance mode." if facts.maintenance else ""
+        return (
+            "nginx has its previous server blocks again. Every command installs the nginx_site "
+            f"that you have, so correct it first.{'' if site.facts.maintenance else ending}"
+        )
