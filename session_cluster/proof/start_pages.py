@@ -96,6 +96,10 @@ class StartPages:
             if each.request in found
         }
 
+    def recall(self) -> None:
+        """Take the statuses from the record, instead of looking."""
+        self._before = {name: page.status for name, page in self._recorded.items()}
+
     def _running_pages(self) -> list[StartPage]:
         """Return the pages as the site has them now. For new ones, something else would answer."""
         facts = self.facts

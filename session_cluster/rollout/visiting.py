@@ -67,7 +67,10 @@ class VisitingRunner(Runner):
     def roll_out(self) -> None:
         # Now, because the first reload of nginx already installs a changed nginx_site.
         self._sites, self._revisions = self.make_start_pages(), self._running_revisions()
-        _on_each(self._sites, StartPages.look_before, self.progress)
+        # An interrupted run of this release may have broken a page, and not have checked it.
+        is_resumed = bool(self.observer.previous_revisions())
+        before = StartPages.recall if is_resumed else StartPages.look_before
+        _on_each(self._sites, before, self.progress)
         self.carry_out()
 
     def _running_revisions(self) -> dict[str, str | None]:
@@ -136,9 +139,10 @@ class VisitingRunner(Runner):
             yield "nginx keeps the new nginx_site, which may belong to the release that runs."
         elif changed:
             yield from dict.fromkeys(Group().map(self._restore, changed))
-        if failing := [lb.name for lb, failed in self._lasting_failures().items() if failed]:
+        failures = self._lasting_failures()
+        if failing := [lb.name for lb, failed in failures.items() if failed]:
             yield f"The start page still fails on {' and '.join(failing)}."
-        else:
+        elif len(failures) == len(self._sites):
             yield "The start page works again."
 
     def _restore(self, site: StartPages) -> str:

@@ -17,12 +17,14 @@ from roles.agent.entrance.start_pages import (
 from roles.engine.errors import RefusedError
 from roles.engine.installed_files import checksum
 from roles.lb.previous_site import previous_site
+from roles.lb.steps import Routing
+from roles.lb.upstream import ProxiedApp
 from session_cluster.cluster.facts import parse_facts
 from session_cluster.proof.asking import ask_site
 from session_cluster.proof.start_pages import StartPages, start_pages
 from session_cluster.rollout import visiting
 from session_cluster.rollout.problems import StepError
-from session_cluster.rollout.site import Goal
+from session_cluster.rollout.site import Goal, Step
 from session_cluster.rollout.visiting import VisitingRunner
 from tests.unit.doubles.examples import SENDING
 from tests.unit.doubles.loopback_site import edge
@@ -104,11 +106,12 @@ class Site:
     def write(self, lb, text):
         self.written += [each.status for each in recorded_pages(text)]
 
-    def deploy(self, journey_error=None, watches=True):
+    def deploy(self, journey_error=None, watches=True, interrupted=()):
         """Roll a release out; `done` has the actions that were carried out."""
         model, self.done, self.progress = site_after("clustered"), [], Mock()
         goal = Goal("run", PORTS, {"app1": ("new", "clustered")}, watches=watches)
         observer = Mock(site=model.site, cluster=self.run.cluster)
+        observer.previous_revisions.return_value = interrupted
         servers = Mock(is_recovery=False, **{"check.return_value": []})
         servers.act.side_effect = lambda action, *_: self.done.append(action) or []
         servers.checks.watch.side_effect = lambda *_: self.done.append("watch") or []
@@ -168,6 +171,11 @@ def test_page_that_failed_before_lets_the_deploy_pass_but_stays_in_the_status(si
     assert lb.written == []
 
 
+def test_page_that_an_interrupted_run_has_broken_fails_its_repetition(site):
+    with pytest.raises(StepError):
+        site([500, 500, 500]).deploy(interrupted={"app1": ("old", "clustered")})
+
+
 def test_outage_is_left_to_the_watch_and_never_undoes_the_release(site):
     passing = site([200, 500, 500, 500, 200])
     passing.deploy(journey_error="status 500")
@@ -204,6 +212,42 @@ def test_rollback_may_lack_a_page_but_not_break_it(site, status, written):
     lb = site([status])
     visiting.record_start_pages([lb.pages], Mock())
     assert lb.written == written
+
+
+def restored(site, own_sum, revision, action):
+    """Return the files that are loaded again after a failure, and what the run says."""
+    lb = site([200, 500, 500, 500, 500, 500, 500, 200])
+    before, paths = lb.pages.facts, lb.run.paths
+    lb.pages.facts = replace(before, nginx_files={paths.site_link: "before\n"})
+    observer = Mock(cluster=lb.run.cluster, site=site_after("clustered").site)
+    observer.previous_revisions.return_value = {}
+    observer.facts.return_value = before
+    lbs, router = Mock(**{"load_on.return_value": None}), Mock()
+    router.routing.return_value = Routing([], [], ProxiedApp())
+    runner = VisitingRunner(
+        Goal("run", PORTS), observer, router, lbs, Mock(), Mock(), lambda: [lb.pages]
+    )
+    runner.carry_out = Mock()
+    runner.roll_out()
+    observer.facts.return_value = replace(before, own_site_sum=own_sum, revision=revision)
+    said = " ".join(runner.restore_nginx_site(StepError(Step(action), [])))
+    return [call.args[1].restored[paths.site_file] for call in lbs.load_on.call_args_list], said
+
+
+@pytest.mark.parametrize(
+    ("own_sum", "revision", "action", "loaded", "said"),
+    [
+        ("new", None, "visit", ["before\n"], "its previous server blocks again"),
+        ("new", None, "check", ["before\n"], "its previous server blocks again"),
+        ("new", "stays.1", "visit", [], "nginx keeps the new nginx_site"),
+        (None, None, "visit", [], "The start page still fails"),
+    ],
+)
+def test_nginx_site_comes_back_only_with_the_previous_release(
+    site, own_sum, revision, action, loaded, said
+):
+    found, sentences = restored(site, own_sum, revision, action)
+    assert found == loaded and said in sentences
 
 
 def test_status_sees_a_front_end_without_its_index(here, agent, tmp_path):
