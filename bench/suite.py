@@ -12,6 +12,7 @@ from bench.growth import growth_figures
 from bench.handover import handover_figures
 from bench.host_services import service_figures
 from bench.library import library_figures
+from bench.locations import location_figures
 from bench.many_servers import many_servers_figures
 from bench.new_release import release_figures
 from bench.profiles import profile_figures
@@ -114,6 +115,7 @@ PARTS: Mapping[str, Callable[[Phases], list[Figure]]] = {
     "site": site_figures,
     "requests": request_figures,
     "own-site": own_site_figures,
+    "locations": location_figures,
     "release": release_figures,
     "rehearsal": rehearsal_figures,
     "slots": slot_figures,

@@ -1,0 +1,45 @@
+"""Measures how the time to read and complete nginx_site grows with its locations."""
+
+from pathlib import Path
+from runpy import run_path
+from tempfile import TemporaryDirectory
+from time import process_time
+
+from bench.figures import Aim, Figure
+from bench.repeating import alternating, repeat
+from lab.phases import Phases
+from roles.engine.folders import KIT
+from roles.lb.nginx_features import HostNginx
+from roles.lb.site import SiteState, render_own_site, render_site
+from session_cluster.cluster.cluster import GROUPS
+from session_cluster.cluster.settings import Settings
+from session_cluster.cluster.validation import build_settings
+
+ROUNDS = 5
+FEW, MANY = 300, 3000
+NGINX = HostNginx(ipv6=False, buffers_answers=True, says_http2=True, connections=0, open_files=0)
+
+
+def location_figures(phases: Phases) -> list[Figure]:
+    """Compare the processor time for each location; a ratio of 1 is linear. It needs no lab."""
+    measure = alternating(lambda: _milliseconds_each(MANY), lambda: _milliseconds_each(FEW))
+    rounds = repeat(phases, f"Render {MANY} and {FEW} locations", ROUNDS, measure)
+    name = f"Rendering nginx_site, for each of {MANY} locations"
+    return [Figure(name, "ms", f"for each of {FEW}", rounds, Aim(1.25, "ratio"))]
+
+
+def _milliseconds_each(count: int) -> float:
+    locations = (f"location /{number}/ {{ proxy_pass http://shop; }}" for number in range(count))
+    files = [KIT / f"group_data/{group}.py" for group in ("all", *GROUPS)]
+    found = {name: value for file in files for name, value in run_path(str(file)).items()}
+    defaults = {name: found[name] for name in Settings.model_fields if name in found}
+    with TemporaryDirectory() as folder:
+        file = Path(folder, "site.conf")
+        file.write_text("\n".join(["server {", *locations, "}"]))
+        data = {**defaults, "app_name": "shop", "nginx_site": str(file)}
+        began = process_time()
+        settings = build_settings(data)
+        settings.public_path("/")
+        for render in (render_site, render_own_site):
+            render(settings, (), NGINX, SiteState(maintenance=False, actuators=()))
+        return (process_time() - began) * 1000 / count
