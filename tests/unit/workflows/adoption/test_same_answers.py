@@ -34,7 +34,7 @@ from session_cluster.old_site.finding import find_site
 from tests.unit.doubles.lb import lb_settings
 from tests.unit.doubles.loopback_nginx import unused_port, wait_until
 from tests.unit.doubles.role import role_facts
-from tests.unit.roles.lb.configurations import CONFIGURATIONS, PROXY_PARAMS
+from tests.unit.workflows.adoption.configurations import CONFIGURATIONS, PROXY_PARAMS
 from tests.unit.workflows.commands.test_adopt import Host, java
 
 pytestmark = pytest.mark.thorough
