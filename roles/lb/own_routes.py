@@ -54,12 +54,19 @@ def location_for(block: Directive, path: str) -> Directive | None:
     nested = location_for(longest, path) if longest else None
     if modifier == "^~" or (nested and kind_of(nested)[0] not in ("", "^~")):
         return nested or longest
-    for modifier, text, each in kinds:
-        # Python doesn't know all of PCRE.
-        with suppress(re.error):
-            if modifier.startswith("~") and re.search(text, path, re.I if "*" in modifier else 0):
-                return location_for(each, path) or each
+    for modifier, _, each in kinds:
+        if modifier.startswith("~") and matches_pattern(each, path):
+            return location_for(each, path) or each
     return nested or longest
+
+
+def matches_pattern(location: Directive, path: str) -> bool:
+    """Test a regular expression. Python names groups differently, and lacks parts of PCRE."""
+    modifier, text = kind_of(location)
+    pattern = re.sub(r"\(\?<(?=\w)", "(?P<", text)
+    with suppress(re.error):
+        return bool(re.search(pattern, path, re.IGNORECASE if "*" in modifier else 0))
+    return False
 
 
 def kind_of(location: Directive) -> tuple[str, str]:

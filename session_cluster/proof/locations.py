@@ -2,13 +2,12 @@
 
 import re
 from collections.abc import Collection, Iterator, Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
 from urllib.parse import quote
 
 from roles.agent.entrance.requests import NO_RESPONSE
-from roles.lb.own_routes import kind_of
+from roles.lb.own_routes import kind_of, matches_pattern
 from roles.lb.syntax import Directive
 from session_cluster.proof.entrances import MADE_UP
 
@@ -36,13 +35,13 @@ def harmless_requests(location: Directive) -> list[tuple[str, str]]:
         is_nginxs = not is_passed_on and not location.named("rewrite", "try_files")
         return [("GET" if is_nginxs else "OPTIONS", _encoded(path))]
     made_up = path if MADE_UP in path else f"{path.removesuffix('/')}/{MADE_UP}"
-    if modifier.startswith("~") and not _matches(location, path):
+    if modifier.startswith("~") and not matches_pattern(location, path):
         return []
     # A rewrite may turn every path into one that does something.
     is_fixed = is_passed_on and any(
         "$" not in "".join(r.values[1:]) for r in location.named("rewrite")
     )
-    if is_fixed or (modifier.startswith("~") and not _matches(location, made_up)):
+    if is_fixed or (modifier.startswith("~") and not matches_pattern(location, made_up)):
         return [("OPTIONS", _encoded(path))]
     return [("GET", _encoded(made_up)), ("OPTIONS", _encoded(path))]
 
@@ -61,15 +60,6 @@ def _example(pattern: str) -> str:
     if text.startswith("/"):
         return text
     return f"/{text}" if text.startswith(MADE_UP) else f"/{MADE_UP}{text}"
-
-
-def _matches(location: Directive, path: str) -> bool:
-    modifier, pattern = kind_of(location)
-    # Python doesn't know all of PCRE.
-    with suppress(re.error):
-        flags = re.IGNORECASE if "*" in modifier else 0
-        return bool(re.search(re.sub(r"\(\?<(?=\w)", "(?P<", pattern), path, flags))
-    return False
 
 
 @dataclass(frozen=True)

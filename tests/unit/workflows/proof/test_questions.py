@@ -98,7 +98,8 @@ def test_only_made_up_paths_and_those_of_nginx_itself_get_a_get(questions, locat
         "/x/ { if ($arg_a) { proxy_pass http://far; } }",
         "/x/ { try_files $uri @far; } location @far { proxy_pass http://far; }",
         "/x/ { fastcgi_pass unix:/run/php.sock; }",
-        "~ ^/x/[a-f]{8}$ { return 200; }".replace("^/x/[a-f]{8}$", '"^/x/[a-f]{8}$"'),
+        "~ ^/x/(?<rest>.*)$ { proxy_pass http://far/$rest; }",
+        '~ "^/x/[a-f]{8}$" { return 200; }',
     ],
 )
 def test_other_machines_and_programs_get_no_request_and_are_named(questions, location):
