@@ -55,9 +55,13 @@ def reader(move):
 
 
 def test_init_changes_nothing_and_keeps_the_secrets_out_of_git(move, reader):
-    before = move.rig.files()
+    # Daily jobs write files too, and so may an app until it has served its first page.
+    move.rig.run("app1", "systemctl stop '*.timer'")
+    move.answers()
+    before = move.rig.files()["app1"]
     output = reader.follow("moving-in#")
-    assert move.rig.files() == before and output.count("HOST KEY") == 1
+    assert move.rig.files()["app1"] ^ before == set()
+    assert output.count("HOST KEY") == 1
     folder = move.kit.folder
     public = [
         f for f in folder.rglob("*") if f.is_file() and "private" not in f.relative_to(folder).parts

@@ -57,14 +57,9 @@ def test_init_finds_both_servers(move):
 
 
 def test_release_that_fails_its_watch_gives_way_to_the_old_site(move, unchanged, tmp_path):
-    faulty = releases.light_with_fault(tmp_path / "faulty.jar", "page")
-    # Only nginx_site keeps visitors from that page.
-    site = tmp_path / "open.conf"
-    site.write_text(
-        (move.kit.folder / "nginx/production.conf").read_text().replace("/compose", "/closed")
-    )
-    with move.visitors(), move.requesting("/compose"):
-        output = move.run("deploy", faulty, f"nginx_site={site}", "watch_seconds=120", exit_code=1)
+    faulty = releases.light_with_fault(tmp_path / "faulty.jar", "500")
+    with move.visitors(), move.requesting("/news"):
+        output = move.run("deploy", faulty, "watch_seconds=120", exit_code=1)
     assert "watch: " in output and "The old site serves as before." in output
 
 

@@ -26,6 +26,7 @@ READ_ONLY = {
     "give_certificates",
     "give_sessions",
     "give_static",
+    "surroundings",
     "survey",
     "try_nginx",
     "has_rebooted",
