@@ -119,7 +119,8 @@ class Front:
                 r"(?m)^[^#]*\b(proxy_|listen|server_name|ssl_certificate)", content
             )
             is_inside = depth or include.around("server")
-            if is_needed and is_inside and not pattern.endswith("proxy_params"):
+            is_debians = pattern.endswith("proxy_params") and not parse(content).named("proxy_pass")
+            if is_needed and is_inside and not is_debians:
                 edits.append(replacing(include, f"# From {include.value}:\n{content.strip()}\n"))
         return edited(text, edits)[0]
 

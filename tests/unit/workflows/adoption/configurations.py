@@ -158,6 +158,9 @@ PATHS = {
     "the app inside": at_root(
         f"{USUAL} location /api/ {{ proxy_pass http://127.0.0.1:8080/v2/; }}", "GET /v2/items"
     ),
+    "proxy_pass in proxy_params": at_root(
+        "include proxy_params;", "X-Real-IP", files={"proxy_params": f"{PROXY_PARAMS} {APP}"}
+    ),
     "locations in a snippet": Configuration(
         server("include snippets/*.conf;"), "X-Real-IP", files={"snippets/app.conf": ROOT}
     ),
