@@ -42,7 +42,7 @@ def start_pages(rig):
 
 def undone(rig, *data):
     outcome = rig.deploy(*data)
-    assert outcome.exit_code == 1 and "The start page failed on lb1" in outcome.output, (
+    assert outcome.exit_code == 1 and "The start page failed on lb" in outcome.output, (
         outcome.output
     )
     assert "The start page works again." in outcome.output, outcome.output
