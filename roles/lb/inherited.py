@@ -5,23 +5,17 @@ The operator's server block inherits them, as it always did. The kit's block beh
 
 from roles.lb.own_site import OwnSite
 
-# Their value in the kit's block. It has only those in use, since nginx may lack their modules.
+# The values in the kit's block. It always has these, so nginx.conf can change between deploys.
 NEUTRAL_VALUES = {
-    "add_after_body": '""',
-    "add_before_body": '""',
-    "add_trailer": 'SessionCluster ""',
+    "allow": "all",
     "auth_basic": "off",
     "auth_request": "off",
-    "brotli": "off",
     "charset": "off",
     "expires": "off",
-    "gunzip": "off",
     "limit_rate": "0",
     "mirror": "off",
-    "modsecurity": "off",
     "proxy_cache": "off",
     "proxy_cookie_domain": "off",
-    "proxy_cookie_flags": "off",
     "proxy_cookie_path": "off",
     "proxy_hide_header": "SessionCluster",
     "proxy_intercept_errors": "off",
@@ -30,8 +24,18 @@ NEUTRAL_VALUES = {
     "proxy_request_buffering": "on",
     "proxy_store": "off",
     "satisfy": "all",
-    "slice": "0",
     "ssi": "off",
+}
+# It has these only if the http block does: nginx may not know them, or they have a cost.
+IF_IN_USE = {
+    "add_after_body": '""',
+    "add_before_body": '""',
+    "add_trailer": 'SessionCluster ""',
+    "brotli": "off",
+    "gunzip": "off",
+    "modsecurity": "off",
+    "proxy_cookie_flags": "off",
+    "slice": "0",
     "ssl": "off",
     # It can't be switched off, but one that changes nothing replaces all others.
     "sub_filter": '"<session-cluster>" "<session-cluster>"',
@@ -44,8 +48,8 @@ BEFORE_ALL_MAPS = ("map_hash_bucket_size", "map_hash_max_size")
 
 def resets(own: OwnSite) -> list[str]:
     """Return the directives with which the kit's block undoes what it would inherit."""
-    lines = [f"{name} {value};" for name, value in NEUTRAL_VALUES.items() if own.tree.named(name)]
-    return [*lines, "allow all;"] if own.tree.named("allow", "deny") else lines
+    in_use = {name: value for name, value in IF_IN_USE.items() if own.tree.named(name)}
+    return [f"{name} {value};" for name, value in (NEUTRAL_VALUES | in_use).items()]
 
 
 def map_sizes(own: OwnSite | None) -> list[str]:

@@ -119,7 +119,6 @@ def _inner_values(own: OwnSite) -> dict[str, object]:
     count, size_kb = own.header_buffers
     return {
         "resets": resets(own),
-        "http_directives": {each.name for each in own.tree.children},
         "streams_bodies": any(streams_bodies(each.location) for each in own.passes),
         # The kit adds a few headers.
         "header_buffers": max(HEADER_BUFFERS, count + 1),

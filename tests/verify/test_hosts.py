@@ -3,6 +3,8 @@
 import shlex
 import time
 
+import pytest
+
 from roles.agent.slots.names import second_port_of
 from roles.app.java import DEFAULT_PACKAGE
 from roles.engine.member import Member
@@ -135,6 +137,8 @@ def test_nginx_accepts_its_configuration(target: Target, lb: Member) -> None:
 
 
 def test_default_site_of_nginx_is_gone(target: Target, lb: Member) -> None:
+    if target.host(lb).run("test -e %s", f"{target.paths.adopted}/state").succeeded:
+        pytest.skip("it stays next to an adopted site")
     query = f"{NGINX_FUNCTIONS}\nis_debians_site {Paths.default_site_link}"
     check(
         lb.name,

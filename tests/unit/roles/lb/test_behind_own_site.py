@@ -134,6 +134,15 @@ def test_request_fails_over_and_never_runs_twice(tmp_path):
         assert [client.post("/", content=b"a").json()["server"] for _ in range(2)] == ["app2"] * 2
 
 
+def test_rate_limit_that_is_added_between_deploys_counts_once(tmp_path):
+    limit = "limit_req_zone $binary_remote_addr zone=all:1m rate=1r/m; limit_req zone=all burst=3"
+    with edge(tmp_path, own=PLAIN) as site, visitor(site) as client:
+        with (tmp_path / "upstream.conf").open("a") as file:
+            file.write(f"{limit} nodelay;")
+        reload_nginx(tmp_path)
+        assert [client.get("/").status_code for _ in range(5)] == [200] * 4 + [503]
+
+
 def test_operators_body_limit_replaces_the_kits(tmp_path):
     own = server("client_max_body_size 5m;", f"location / {{ {APP} }}")
     with edge(tmp_path, own=own, upload_limit_mb=1) as site, visitor(site) as client:

@@ -234,7 +234,7 @@ LIMITS = {
     ),
     "streamed bodies": in_http(
         "proxy_request_buffering off; proxy_http_version 1.1; client_max_body_size 5m;",
-        "Transfer-Encoding: chunked",
+        "2000000 bytes",
     ),
     "a rate limit in the http block": in_http(
         "limit_req_zone $binary_remote_addr zone=all:1m rate=1r/m; limit_req zone=all burst=8"

@@ -71,6 +71,8 @@ REQUESTS = (
 VISITORS_HEADERS = {"Cookie": "a=1", "api_key": "k", "CF-Connecting-IP": "192.0.2.7"}
 # These describe a connection or the time.
 INCIDENTAL = {"connection", "date", "expires", "etag", "last-modified"}
+# nginx gives a streamed body a length if all of it has arrived already.
+FRAMING = {"content-length", "transfer-encoding"}
 
 
 class Recorder(BaseHTTPRequestHandler):
@@ -89,7 +91,8 @@ class Recorder(BaseHTTPRequestHandler):
         return body
 
     def _answer(self):
-        headers = [f"{n}: {v[:99]}" for n, v in self.headers.items() if n.lower() not in INCIDENTAL]
+        left_out = INCIDENTAL | FRAMING
+        headers = [f"{n}: {v[:99]}" for n, v in self.headers.items() if n.lower() not in left_out]
         request = self.requestline.rpartition(" ")[0]
         self.server.received.append((request, sorted(headers), f"{len(self._body())} bytes"))
         *_, kind, last = ["", *self.path.split("/")]
