@@ -72,12 +72,12 @@ def test_front_end_and_nginx_site_come_back_on_all_load_balancers(settled_two, t
     assert rig.deploy_well(own, whole).changed == {}
 
     rig.run("lb2", f"rm /var/lib/session-cluster/{APP}/static/*/files/index.html")
-    flags = [f"--data={each}" for each in (own, whole)]
-    for outcome in (
-        commands.status(rig.topology, "--check", *flags),
-        commands.verify(rig.topology, own, whole, flags=["-k", "test_host_is_healthy"]),
-    ):
-        assert outcome.exit_code == 1 and "the start page http://" in outcome.output, outcome.output
+    command = [commands.BIN / "session-cluster", "status", "--check", commands.LAB_INVENTORY]
+    command += [f"--data={each}" for each in (own, whole)]
+    status = commands.run_process(list(map(str, command)), commands.lab_environment(rig.topology))
+    assert status.returncode == 1 and "lb2: the start page http://" in status.stdout, status.stdout
+    verified = commands.verify(rig.topology, own, whole, flags=["-k", "test_host_is_healthy"])
+    assert verified.exit_code == 1 and "the start page http://" in verified.output, verified.output
 
 
 @pytest.mark.parametrize("restarts", ["auto", "in_place"])
