@@ -42,6 +42,16 @@ COPIED = (
 )
 # The kit adds to the first one. The second has its own warning.
 NOT_COMPARED = (EXCLUDE, "spring.profiles.active")
+# `init --adopt` turns the old app's values of these into settings.
+ADOPTED = (
+    *TIMEOUTS,
+    *NAMESPACES,
+    *(
+        f"{prefix}.{name}"
+        for prefix in ("spring.data.redis", "spring.redis")
+        for name in ("host", "port", "username", "password")
+    ),
+)
 SIZE = re.compile(r"(-?\d{1,18}) *([KMGT]?B)?")
 BYTES = {None: 1, "B": 1, "KB": 2**10, "MB": 2**20, "GB": 2**30, "TB": 2**40}
 # With the default of upload_limit_mb.
@@ -97,6 +107,9 @@ def overrides(
     # A copy that `init` has made hides a later change in the JAR.
     names |= configured_names([settings.spring_properties]).intersection(map(canonical, COPIED))
     names -= set(map(canonical, NOT_COMPARED))
+    if settings.app_user:
+        # Files on the server may override the JAR, and `init` has taken these from there.
+        names -= {*map(canonical, ADOPTED), *configured_names([settings.spring_properties])}
     documents = artifact.documents + settings.file_documents
     packaged = active_properties(documents, settings.active_profiles, *settings.given_properties)
     packaged = [each for each in packaged if canonical(INDEX.sub("", each.name)) in names]

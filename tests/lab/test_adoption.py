@@ -1,5 +1,7 @@
 """A VM with a hand-made Spring site and its Redis moves in, and out again; in this order."""
 
+from runpy import run_path
+
 import pytest
 
 from lab.topology import PROJECT, Topology
@@ -68,7 +70,9 @@ def test_init_changes_nothing_and_keeps_the_secrets_out_of_git(move, reader):
     ]
     assert not any(b"only-" in file.read_bytes() for file in public) and "only-" not in output
     assert (folder / "private/production/.gitignore").read_text() == "*\n"
-    move.add_settings('app_java_opts += " @/etc/shop-site/files/jvm.options"', *PATIENT)
+    # The lab's settings replace the options.
+    carried = run_path(str(folder / "group_data/production.py"))["app_java_opts"]
+    move.add_settings(f'app_java_opts += " {carried}"', *PATIENT)
 
 
 def test_old_site_serves_on_if_the_new_app_cannot_read_its_sessions(move):
@@ -88,6 +92,7 @@ def test_visitors_keep_their_sessions_on_the_way_in_and_back(move, reader):
         output = reader.follow("moving-in#The first deploy")
         assert "Watch the release" in output and " 0 failed" in output and ", 0 ended." in output
         assert move.answers() == answers and not move.runs_old_app()
+        assert "namespace" not in output and "max-file-size" not in output
         assert move.rig.run("app1", "systemctl is-enabled shop || true") == "disabled\n"
         slot = move.rig.slots("app1", APP)["active"]
         variables = move.rig.run("app1", f"cat /proc/{slot['process']}/environ")

@@ -57,6 +57,12 @@ def test_same_value_is_no_override(tmp_path, line):
     assert sentences(tmp_path, line) == ""
 
 
+def test_jars_value_is_not_recommended_where_a_file_on_the_server_may_have_replaced_it(tmp_path):
+    packaged = f"{SIZE}=20MB\nspring.session.timeout=1h\n{FORWARDING}=framework"
+    found = sentences(tmp_path, packaged, app_user="ubuntu", spring_properties={SIZE: "3MB"})
+    assert found.count("The app gets") == 1 and FORWARDING in found
+
+
 def test_copy_in_the_settings_does_not_hide_a_new_value_in_the_jar(tmp_path):
     assert "20MB instead of 50MB" in sentences(
         tmp_path, f"{SIZE}=50MB", spring_properties={SIZE: "20MB"}
