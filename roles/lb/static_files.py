@@ -1,9 +1,8 @@
 """The folder of static files that belongs to a release, in versions on the load balancers."""
 
 import os
-import re
 import tarfile
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from hashlib import file_digest, sha256
@@ -11,8 +10,8 @@ from io import BytesIO
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from pyinfra.api import FunctionCommand
-from pyinfra.api.state import StateStage
+from pyinfra.api import FunctionCommand, Host
+from pyinfra.api.state import State, StateStage
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
@@ -21,11 +20,6 @@ from roles.engine.steps.transfers import download, file_sum, upload
 from roles.lb.steps import LbRun
 
 VERSION_LENGTH = 12
-# As bundlers name their output: index-B7xk2aQp.js, main.3f2a9c1d.css, 9c1d3f2a7b.woff2, or a file
-# in Next.js's folder of a build.
-HASHED = re.compile(
-    r"(.*[.-][\w-]{8,}|(.*/)?[0-9a-f]{8,})(\.\w+)+(?<!\.html)|_next/static/.*", re.ASCII
-)
 
 
 @dataclass(frozen=True)
@@ -68,14 +62,23 @@ def _names(folder: Path, prefix: str = "") -> Iterator[str]:
 
 
 def pack(folder: StaticFolder, file: Path) -> None:
-    """Write the archive that static.sh unpacks."""
-    hashed = b"".join(os.fsencode(name) + b"\0" for name in filter(HASHED.fullmatch, folder.names))
+    """Write the archive that the agent's step `static` unpacks."""
+    own = b"".join(os.fsencode(name) + b"\0" for name in folder.names)
     with tarfile.open(file, "w:gz", compresslevel=1, dereference=True) as archive:
         for name in folder.names:
             archive.add(folder.path / name, f"files/{name}")
-        entry = tarfile.TarInfo("hashed")
-        entry.size = len(hashed)
-        archive.addfile(entry, BytesIO(hashed))
+        entry = tarfile.TarInfo("own")
+        entry.size = len(own)
+        archive.addfile(entry, BytesIO(own))
+
+
+def bridge_between(served: str, version: str) -> str:
+    """Return the name of the version that has the served files, and also a new version's assets.
+
+    Load balancers don't reload at the same moment, so a new page may ask one that hasn't switched.
+    All of them serve this version first.
+    """
+    return f"{served}+{version}"
 
 
 @step("Install the static files")
@@ -94,8 +97,32 @@ def install(
     facts = run.facts(member)
     if version in ("", facts.static) and version in ("", *facts.static_versions):
         return
-    variables = {"version": version, "served": facts.static, "kept": " ".join(kept)}
-    if version in facts.static_versions or run.stage != StateStage.Execute:
+    needs_bridge = len(lbs) > 1 and facts.static not in ("", version)
+    variables = {
+        "version": version,
+        "served": facts.static,
+        "bridge": bridge_between(facts.static, version) if needs_bridge else "",
+        "kept": " ".join(kept),
+    }
+    yield from _send(run, member, lbs, folder, variables)
+    if needs_bridge:
+        # The rollout uses only a bridge that the facts show.
+        yield FunctionCommand(_read_facts_again, (run, member), {})
+
+
+def _read_facts_again(state: State, host: Host, run: LbRun, member: Member) -> None:
+    run.forget(member)
+
+
+def _send(
+    run: LbRun,
+    member: Member,
+    lbs: Sequence[Member],
+    folder: StaticFolder | None,
+    variables: Mapping[str, str],
+) -> Commands:
+    version = variables["version"]
+    if version in run.facts(member).static_versions or run.stage != StateStage.Execute:
         yield script_step(run, "static", {**variables, "incoming": "", "sha256": ""})
         return
     with TemporaryDirectory() as scratch:

@@ -1,12 +1,13 @@
 """Loads a routing on the load balancers that don't have it yet."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from gevent.pool import Group
 
 from roles.engine.member import Member
 from roles.lb import steps as lb
+from roles.lb.static_files import bridge_between
 from session_cluster.cluster.cluster import Cluster
 from session_cluster.rollout.problems import Problem, problems_of
 from session_cluster.rollout.progress import Progress
@@ -24,16 +25,36 @@ class LoadBalancers:
     role: lb.LbRun
     progress: Progress
     _loaded: dict[Member, str | None] = field(default_factory=dict)
+    # The versions of the static files that they serve.
+    _static: set[str] = field(default_factory=set)
 
     def read(self) -> None:
         """Take from the facts what each has loaded."""
         self._loaded = {m: lb.loaded_fingerprint(self.role.facts(m)) for m in self.cluster.lb}
+        self._static = {self.role.facts(member).static for member in self.cluster.lb}
 
     def outdated(self, routing: lb.Routing) -> list[Member]:
         loaded = self._loaded.items()
         return [each for each, has in loaded if has != lb.fingerprint(self.role, each, routing)]
 
     def load(self, routing: lb.Routing) -> list[Problem]:
+        bridge = self._bridge_to(routing.static)
+        if bridge and (problems := self._load_all(replace(routing, static=bridge, drains=False))):
+            return problems
+        if routing.static:
+            self._static = {routing.static}
+        return self._load_all(routing)
+
+    def _bridge_to(self, static: str) -> str | None:
+        """Return the static files that all must serve before any serves these; None if none."""
+        if len(self._static) != 1:
+            return None
+        (served,) = self._static
+        bridge = bridge_between(served, static)
+        is_prepared = all(bridge in self.role.facts(m).static_versions for m in self.cluster.lb)
+        return bridge if is_prepared else None
+
+    def _load_all(self, routing: lb.Routing) -> list[Problem]:
         return problems_of(lambda member: self.load_on(member, routing), self.outdated(routing))
 
     def load_on(self, member: Member, routing: lb.Routing) -> Problem | None:

@@ -32,7 +32,7 @@ INDEX = """<title>%(version)s</title><output></output>
 <script>
 say = text => document.querySelector('output').textContent = text
 save.onclick = () => fetch('/api/note', {method: 'POST', body: 'a cart'}).then(() => say('saved'))
-show.onclick = () => import('/assets/cart-%(version)s0a1b2c3d.js').then(cart => cart.show())
+show.onclick = () => import('/assets/%(version)s.js').then(cart => cart.show())
 </script>
 """
 CART = (
@@ -45,8 +45,8 @@ def release(folder, version):
     folder = folder / version
     files = {
         "dist/index.html": INDEX,
-        f"dist/assets/cart-{version}0a1b2c3d.js": CART,
-        f"dist/assets/{version}.txt": "no hash",
+        f"dist/assets/{version}.js": CART,
+        f"dist/assets/price-list-version-{version}.pdf": "a document",
         "dist/.env": "for the build",
         "key.pem": "secret key %(version)s",
         "app.env": 'PAYMENT_KEY="secret first line\nsecret line %(version)s"',
@@ -96,10 +96,8 @@ def test_single_page_app_works_through_a_release_and_a_rollback(sticky, tmp_path
         new.goto(rig.url)
         click(new, "#save", "saved")
         assert new.title() == "b"
-        assert (
-            client.get("/assets/a.txt").status_code == 404
-            and "build" not in client.get("/.env").text
-        )
+        assert client.get("/assets/price-list-version-a.pdf").status_code == 404
+        assert "build" not in client.get("/.env").text
         assert seen_by_app(rig) == "secret key b\nPAYMENT_KEY=secret first line\nsecret line b"
         assert seen_by_app(rig, "draining").startswith("secret key a\n")
         assert rig.deploy_well(*second).changed == {}
@@ -129,6 +127,35 @@ def test_rollback_copies_static_files_to_a_load_balancer_that_lacks_them(settled
     rig.run("lb2", f"cd {versions} && rm -r $(grep -l '<title>a' */files/index.html | cut -d/ -f1)")
     rig.deploy_well(*second, script="rollback.py")
     assert titles() == {"a"}
+
+
+def test_new_assets_reach_all_load_balancers_first_and_go_if_the_release_fails(
+    settled_two, tmp_path
+):
+    rig = settled_two.after_a_deploy()
+    # The hosts may still have the assets of the other tests' versions.
+    first, second = release(tmp_path, "c"), release(tmp_path, "d")
+    look = (
+        "curl -s http://127.0.0.1/ | grep -o '<title>.' | cut -c 8; for name in c d; do"
+        " curl -so /dev/null -w '%{http_code}\\n' http://127.0.0.1/assets/$name.js; done"
+    )
+    rig.deploy_well(*first)
+    failed = rig.deploy(*second, 'journey=[{"get": "/note", "shows": "never there"}]')
+    assert failed.exit_code == 1 and "never there" in failed.output
+    assert rig.run("lb1", look).split() == ["c", "200", "404"]
+
+    # Before each of its reloads, nginx notes what it has served until then.
+    rig.run("lb2", f"cat >/run/look <<'END'\n{{ {look}; }} | xargs >>/run/served\nEND")
+    drop_in = "/run/systemd/system/nginx.service.d"
+    reload = "ExecReload=\\nExecReload=/bin/sh /run/look\\nExecReload=/usr/sbin/nginx -s reload"
+    rig.run("lb2", f"mkdir -p {drop_in}; printf '[Service]\\n{reload}\\n' >{drop_in}/z.conf")
+    try:
+        rig.deploy_well(*second)
+    finally:
+        rig.run("lb2", f"rm -r {drop_in}; systemctl daemon-reload")
+    served = rig.run("lb2", "sh /run/look; uniq /run/served; rm /run/served /run/look")
+    assert served.splitlines() == ["c 200 404", "c 200 200", "d 200 200"]
+    assert rig.deploy_well(*second).changed == {}
 
 
 def test_rejected_file_is_named_with_its_line_and_nothing_changes(cluster, tmp_path):
