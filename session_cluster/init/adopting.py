@@ -75,7 +75,7 @@ def read_site(answers: Answers, draft: Site, inventory: Path, adds_keys: bool) -
         name = _ask_free_name(answers, artifact, hosts, old)
         defaults = target.cluster.settings.model_copy(update={"app_name": name})
         ports = free_ports([port for host in hosts for port in host.survey.ports], first.port)
-        carried = carry_over(first, artifact, defaults, ports)
+        carried = carry_over(first, artifact, defaults, ports, old.has_both_schemes)
         notes = [*carried.notes, *old.nginx_notes(), *differences(old.instances)]
         if artifact.sha256 != first.host.checksum(first.process.jar):
             notes.append(

@@ -92,9 +92,16 @@ def free_ports(taken: Iterable[int], start: int) -> Iterator[int]:
 
 
 def carry_over(
-    instance: Instance, artifact: Artifact, defaults: AppSettings, ports: Iterator[int]
+    instance: Instance,
+    artifact: Artifact,
+    defaults: AppSettings,
+    ports: Iterator[int],
+    has_both_schemes: bool = False,
 ) -> Carried:
-    """Return all that the new app needs to be configured like the old one."""
+    """Return all that the new app needs to be configured like the old one.
+
+    With `has_both_schemes`, visitors reach the app over HTTP and over HTTPS.
+    """
     started, carried = read_started(instance.process), Carried()
     configure = partial(configuration_of, instance.process, artifact, defaults)
     files = SpringFiles(instance, artifact.documents, configure)
@@ -105,7 +112,7 @@ def carry_over(
     _carry_paths(carried, instance, configuration, ports)
     _carry_locations(started, configuration)
     _carry_from_files(carried, started, files, configuration, defaults)
-    _carry_defaults(carried, configuration)
+    _carry_defaults(carried, configuration, has_both_schemes)
     # Arguments become spring_properties, which variables and options would override.
     started.remove_overridden()
     _carry_properties(carried, started)
@@ -222,10 +229,14 @@ def _carry_from_files(
         )
 
 
-def _carry_defaults(carried: Carried, configuration: Configuration) -> None:
+def _carry_defaults(carried: Carried, configuration: Configuration, has_both_schemes: bool) -> None:
     """Keep Spring's defaults where the kit has others, or say that they change."""
     if not configuration.value(FORWARDING):
         carried.properties[FORWARDING] = "none"
+    if has_both_schemes:
+        # With the kit's Secure cookie, visitors over plain HTTP would have no session.
+        secure = f"{COOKIE}.secure"
+        carried.properties[secure] = configuration.value(secure) or "false"
     if not configuration.value(f"{COOKIE}.same-site"):
         carried.notes.append(
             "The session cookie gets SameSite=Lax. If other sites post to yours, as with SAML, "

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from roles.engine.errors import RefusedError
+from roles.lb.own_site import public_listens
 from roles.lb.syntax import Directive, files_in, parse
 from session_cluster.old_site.front import Front, Instance, Route
 from session_cluster.old_site.survey import OldHost
@@ -44,6 +45,13 @@ class OldSite:
         """The app's JVMs, in the order of nginx's upstream."""
         found = (each for routes in self.routes.values() for r in routes for each in r.instances)
         return list({(each.host.name, each.port): each for each in found}.values())
+
+    @property
+    def has_both_schemes(self) -> bool:
+        """Whether server blocks for the app listen with TLS and without."""
+        servers = (route.directive.around("server") for route in self.routes[self.front])
+        listens = (each for server in filter(None, servers) for each in public_listens(server))
+        return len({"ssl" in each.options for each in listens}) > 1
 
     def sentences(self) -> Iterator[str]:
         for each in self.instances:

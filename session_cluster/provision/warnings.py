@@ -10,6 +10,7 @@ from roles.app.dependencies import (
     own_session_store,
     session_starters,
 )
+from roles.app.environment import cookie_attributes
 from roles.certificates.pem import missing_issuer
 from roles.certificates.supplied import supplied_certificate
 from roles.engine.errors import RefusedError
@@ -171,6 +172,12 @@ def _adopted_nginx(run: Run) -> Iterator[str]:
             yield f"Edits {path} on {lb.name}, and keeps the original for the way back."
     if adopting:
         yield from known_differences(settings.public_endpoints, bool(settings.trusted_proxies))
+        cookie = cookie_attributes(settings, settings.uses_tls)
+        attributes = ", ".join(f"{name} {value}" for name, value in cookie.items())
+        yield (
+            f"The app's session cookie gets {attributes}. The kit's other defaults for Spring are "
+            "in docs/apps.md."
+        )
 
 
 def _unrouted_steps(settings: Settings) -> list[str]:

@@ -2,8 +2,12 @@
 
 import pytest
 
+from roles.app.artifact import read_artifact
 from roles.engine.errors import RefusedError
+from session_cluster.old_site.carrying import carry_over
 from session_cluster.old_site.finding import find_site
+from tests.unit.doubles.examples import cluster
+from tests.unit.doubles.jars import write_app
 from tests.unit.workflows.commands.test_adopt import NGINX, SITE, Host, java
 
 
@@ -125,3 +129,13 @@ def test_variable_for_another_backend_stays_and_that_of_the_app_is_named():
 def test_site_that_cannot_be_adopted_gets_advice(host, error):
     with pytest.raises(RefusedError, match=error):
         own_file(host)
+
+
+@pytest.mark.parametrize(
+    ("listens", "secure"), [("listen 80; listen 443 ssl;", "false"), ("listen 443 ssl;", None)]
+)
+def test_visitors_over_plain_http_keep_a_cookie_next_to_https(tmp_path, listens, secure):
+    site = find_site([passing(f"{listens} location / {{ proxy_pass http://localhost:8080; }}")], ())
+    artifact, settings = read_artifact(write_app(tmp_path / "shop.jar")), cluster().settings
+    carried = carry_over(site.instances[0], artifact, settings, iter([8081]), site.has_both_schemes)
+    assert carried.properties.get("server.servlet.session.cookie.secure") == secure
