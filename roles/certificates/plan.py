@@ -27,6 +27,12 @@ def shows_another(facts: CertificateFacts) -> bool:
     return shown is not None and found is not None and shown != found
 
 
+def is_shown(facts: CertificateFacts) -> bool:
+    """Return whether nginx is known to serve the certificate in its file."""
+    shown = read_certificate(facts.shown_certificate or b"")
+    return shown is not None and shown == found_certificate(facts)
+
+
 def shown_or_found(facts: CertificateFacts) -> Certificate | None:
     """Return the certificate that nginx serves, or else the one in its file."""
     return read_certificate(facts.shown_certificate or b"") or found_certificate(facts)

@@ -16,7 +16,8 @@ def edge_contradiction(settings: LbSettings) -> str | None:
 
 
 def _contradictions(settings: LbSettings) -> Iterator[str]:
-    if settings.uses_tls and settings.site_host is None:
+    has_own_certificate = settings.nginx_site and settings.has_certificate_on_hosts
+    if settings.uses_tls and settings.site_host is None and not has_own_certificate:
         yield (
             f'tls is "{settings.tls}" and server_names has no full name, which certificates need: '
             'add the one that visitors use, such as ["shop.example"].'

@@ -5,9 +5,10 @@ from datetime import UTC, datetime
 
 from roles.app.artifact import Artifact
 from roles.app.ownership import has_foreign_unit
-from roles.certificates.plan import certificate_on_host_error
+from roles.certificates.plan import certificate_on_host_error, is_shown
 from roles.engine.member import Member
 from roles.lb.conflicts import nginx_clashes
+from roles.lb.old_files import adopted_files
 from roles.redis.preflight import AS_EXTERNAL, redis_errors
 from roles.system.addresses import address_error
 from roles.system.facts import CONTAINER, Listener
@@ -67,7 +68,10 @@ def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[s
             and listener.port in {e.port for e in own.listens}
         ):
             yield _port_in_use(listener, "http_port", f"choose another one in {own.path}")
-    yield certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
+    # An adopted site keeps the certificate that it shows, whatever that is worth.
+    is_adopted = facts.adoption or adopted_files(cluster.settings, facts)
+    if not (own and is_adopted and is_shown(facts)):
+        yield certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
     yield virtual_address_error(cluster.settings.virtual_ip, member, facts)
 
 

@@ -107,10 +107,13 @@ def lb_client(
 
     `address` is written as in a URL. Over HTTPS, the client trusts `certificate` and its chain.
     """
+    context = trusting(certificate)
+    # The operator's own certificate may have any name; the verification reports that.
+    context.check_hostname = not (settings.nginx_site and settings.has_certificate_on_hosts)
     return httpx.Client(
         base_url=site_url(settings, address),
         cookies=cookie_jar(),
-        transport=SiteTransport(load_balancer(settings, address), trusting(certificate), source),
+        transport=SiteTransport(load_balancer(settings, address), context, source),
         timeout=seconds,
     )
 

@@ -30,4 +30,5 @@ def handshake_command(target: Target, lb: Member) -> str:
     """Return a command that makes the same TLS handshake as the verification."""
     settings, address = target.cluster.settings, target.visible_address(lb)
     destination = f"{address}:{settings.visitor_port}"
-    return f"openssl s_client -connect {destination} -servername {settings.site_host}"
+    name = f" -servername {settings.site_host}" if settings.site_host else ""
+    return f"openssl s_client -connect {destination}{name}"

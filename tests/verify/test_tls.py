@@ -17,7 +17,10 @@ from tests.verify.handshakes import connected, handshake_command
 def test_the_certificate_is_for_the_sites_names_and_lasts(
     target: Target, cluster: Cluster, lb: Member, evidence: Evidence
 ) -> None:
-    with connected(target, lb, trusting(target.certificate(lb))) as connection:
+    context = trusting(target.certificate(lb))
+    # The names are checked below, and a site with nginx_site may have none.
+    context.check_hostname = False
+    with connected(target, lb, context) as connection:
         served = connection.getpeercert(binary_form=True) or b""
     check(
         lb.name,
@@ -46,4 +49,5 @@ def test_the_certificate_is_for_the_sites_names_and_lasts(
     )
     issuer = "self-signed" if certificate.is_self_signed else "issued by a CA"
     expiry = f"expires in {certificate.days_left(now)} days"
-    evidence.saw(lb.name, f"its certificate covers {', '.join(names)}; {issuer}, {expiry}")
+    covered = ", ".join(names or certificate.names) or "no name"
+    evidence.saw(lb.name, f"its certificate covers {covered}; {issuer}, {expiry}")

@@ -6,7 +6,7 @@ print_shown() {
     [ -n "$shown_at" ] || return 0
     pem='/^-----BEGIN CERT/,/^-----END CERT/p'
     echo "shown_certificate $(timeout 2 openssl s_client -connect "127.0.0.1:$shown_at" \
-        -servername "$shown_name" </dev/null 2>/dev/null | sed -n "$pem" | base64 -w 0)"
+        ${shown_name:+-servername "$shown_name"} </dev/null 2>/dev/null | sed -n "$pem" | base64 -w 0)"
 }
 
 print_certificate() {

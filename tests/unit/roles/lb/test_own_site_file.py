@@ -112,6 +112,12 @@ def test_certificate_may_be_anywhere_in_the_hosts_configuration(settings, files,
     assert "ssl_certificate" not in completed(found).text
 
 
+def test_own_certificate_needs_no_host_name_but_the_kits_does(settings):
+    block = f"server {{ listen 443 ssl; server_name _; %s {ROOT} }}"
+    assert edge_contradiction(settings(block % CERTIFICATE)) is None
+    assert "has no full name" in edge_contradiction(settings(block % "", tls="self_signed"))
+
+
 def test_ssl_on_means_https(settings):
     text = f"server {{ listen 8443; ssl on; server_name a.example; {CERTIFICATE} {ROOT} }}"
     assert (settings(text).scheme, settings(text).visitor_port) == ("https", 8443)

@@ -6,6 +6,7 @@ import pytest
 
 from roles.system.facts import Neighbour
 from session_cluster.cluster.cluster import Cluster
+from tests.unit.doubles.certificates import make_certificate
 from tests.unit.doubles.examples import cluster, facts, preflight_error
 
 OLD: dict[str, Any] = {"system": "ubuntu", "system_version": "22.04"}
@@ -40,3 +41,15 @@ def test_port_of_other_app_is_shared_only_with_server_names(
 ) -> None:
     neighbours = (Neighbour("blog", "http_port", 80),)
     assert bool(reason(cluster(server_names=names), neighbours=neighbours)) is refused
+
+
+def test_adopted_site_keeps_a_shown_certificate_for_another_name(tmp_path) -> None:
+    own = tmp_path / "own.conf"
+    own.write_text(
+        "server { listen 443 ssl; server_name shop.example; ssl_certificate /a;"
+        " ssl_certificate_key /b; location / { proxy_pass http://image-studio; } }"
+    )
+    site, pem = cluster(nginx_site=str(own)), make_certificate("other.example").certificate
+    assert reason(site, certificate=pem, shown_certificate=pem, adoption="done") is None
+    for found in ({"shown_certificate": pem}, {"adoption": "done"}):
+        assert "is for other.example" in reason(site, certificate=pem, **found)
