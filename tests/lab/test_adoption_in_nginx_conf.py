@@ -1,4 +1,4 @@
-"""A site whose server blocks are in a hand-written nginx.conf moves in, and out again."""
+"""A site whose server blocks are in a hand-written nginx.conf moves in, out, and in again."""
 
 import pytest
 
@@ -14,6 +14,7 @@ NGINX_CONF = f"""user www-data;
 pid /run/nginx.pid;
 events {{ worker_connections 512; }}
 http {{
+    include /etc/nginx/conf.d/*.conf;
     client_max_body_size 80m;
     ssl_certificate /etc/letsencrypt/live/{NAME}/fullchain.pem;
     ssl_certificate_key /etc/letsencrypt/live/{NAME}/privkey.pem;
@@ -64,3 +65,5 @@ def test_server_blocks_leave_nginx_conf_and_return(tmp_path):
         move.run("rollback", "release=original")
         assert rig.run("app1", "cat /etc/nginx/nginx.conf") == NGINX_CONF
         assert answers(rig) == before and not move.runs_slots()
+        move.run("deploy")
+        assert answers(rig) == before and move.runs_slots()

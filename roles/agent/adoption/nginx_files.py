@@ -1,8 +1,10 @@
 """Puts the old site's nginx files back; roles/lb/old_files.py says how they were taken out."""
 
-from os.path import basename
+from os.path import basename, dirname
+from typing import NamedTuple
 
 from roles.agent.machine.errors import FailedError
+from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 
 
@@ -11,40 +13,65 @@ def rewritten_mark(adopted: str) -> str:
     return f"# Changed by session-cluster. The original is in {adopted}/nginx."
 
 
-def put_back(machine: Machine, adopted: str, own_site_link: str, edited_files: str) -> None:
+class NginxPaths(NamedTuple):
+    """The adoption's folder, the one for copies, and the kit's files as nginx reads them."""
+
+    adopted: str
+    edited_files: str
+    own_site_link: str
+    site_link: str
+    upstream_file: str
+
+
+def put_back(machine: Machine, nginx: NginxPaths) -> None:
     """Replace nginx_site with the old files, unless nginx rejects them; raises FailedError."""
-    files, kept = machine.files, f"{adopted}/nginx"
+    files, kept = machine.files, f"{nginx.adopted}/nginx"
     listed = machine.commands.output("find", kept, "!", "-type", "d", "-printf", r"/%P\0")
     paths = listed.split("\0")[:-1]
     missing = [path for path in paths if not files.status(path, follow_link=False)]
     # They may have been edited since the adoption.
     copies = {
-        path: f"{edited_files}/{path.removeprefix('/etc/nginx/').replace('/', '-')}"
+        path: f"{nginx.edited_files}/{path.removeprefix('/etc/nginx/').replace('/', '-')}"
         for path in paths
-        if rewritten_mark(adopted) in files.text(path)
+        if rewritten_mark(nginx.adopted) in files.text(path)
     }
     for path, copy in copies.items():
-        files.make_folder(edited_files, 0o700)
+        files.make_folder(nginx.edited_files, 0o700)
         _copy(machine, path, copy)
 
-    target = files.link_target(own_site_link)
-    files.remove(own_site_link)
+    hidden = _hide(files, nginx.own_site_link)
     for path in (*missing, *copies):
         _copy(machine, f"{kept}{path}", path)
     tested = machine.commands.run("nginx", "-tq")
+    if tested.code and copies:
+        # The original nginx.conf may include only one of these, and they need each other.
+        hidden += _hide(files, nginx.site_link, nginx.upstream_file)
+        tested = machine.commands.run("nginx", "-tq")
     if tested.code:
         files.remove(*missing)
         for path, copy in copies.items():
             _copy(machine, copy, path)
-        if target:
-            files.link(own_site_link, target)
+        for path in hidden:
+            files.move(_hidden_name(path), path)
         report = tested.errors.decode(errors="replace").strip()
         raise FailedError(f"nginx rejects the old site's files, so the kit's stay: {report}")
+    files.remove(*map(_hidden_name, hidden))
+
+
+def _hidden_name(path: str) -> str:
+    """nginx's wildcards skip hidden files."""
+    return f"{dirname(path)}/.{basename(path)}.aside"
+
+
+def _hide(files: Files, *paths: str) -> list[str]:
+    found = [path for path in paths if files.status(path, follow_link=False)]
+    for path in found:
+        files.move(path, _hidden_name(path))
+    return found
 
 
 def _copy(machine: Machine, source: str, destination: str) -> None:
-    """Replace a file or a link atomically. nginx's wildcards skip hidden files."""
-    name = basename(destination)
-    new = f"{destination.removesuffix(name)}.{name}.new"
+    """Replace a file or a link atomically."""
+    new = _hidden_name(destination)
     machine.commands.require("cp", "-pP", "--remove-destination", source, new)
     machine.files.move(new, destination)

@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from roles.agent.adoption.nginx_files import put_back
+from roles.agent.adoption.nginx_files import NginxPaths, put_back
 from roles.agent.adoption.old_apps import recorded_ports
 from roles.agent.adoption.old_changes import OldApp
 from roles.agent.deploy_lock import changing_nginx
@@ -21,6 +21,8 @@ class Adoption(NamedTuple):
     guard_unit: str
     nginx_state: str
     own_site_link: str
+    site_link: str
+    upstream_file: str
     edited_files: str
     drain_timeout: int
     readiness_timeout: int
@@ -28,6 +30,12 @@ class Adoption(NamedTuple):
     @property
     def state_file(self) -> str:
         return f"{self.adopted}/state"
+
+    @property
+    def nginx_paths(self) -> NginxPaths:
+        return NginxPaths(
+            self.adopted, self.edited_files, self.own_site_link, self.site_link, self.upstream_file
+        )
 
 
 def old_apps(machine: Machine, adoption: Adoption) -> list[OldApp]:
@@ -49,7 +57,7 @@ def restore_nginx(machine: Machine, layout: Layout, adoption: Adoption) -> None:
     if not files.exists(kept) and not files.exists(link):
         return
     with changing_nginx(machine, adoption.nginx_state):
-        put_back(machine, adoption.adopted, link, adoption.edited_files)
+        put_back(machine, adoption.nginx_paths)
         files.remove(f"{layout.state}/lb")
         machine.commands.require("systemctl", "reload-or-restart", "nginx")
         files.remove(kept)

@@ -4,7 +4,7 @@ from base64 import b64decode, b64encode
 
 import pytest
 
-from roles.agent.adoption.nginx_files import put_back, rewritten_mark
+from roles.agent.adoption.nginx_files import NginxPaths, put_back, rewritten_mark
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.commands import Commands
 from roles.agent.machine.errors import FailedError
@@ -82,15 +82,18 @@ def test_way_back_restores_nginx_conf_and_keeps_later_edits(host, monkeypatch, i
     edited = main.read_text() + "# by hand\n"
     main.write_text(edited)
 
-    (host.folder / "bin/nginx").write_text(f"#!/bin/sh\nexit {0 if is_accepted else 1}\n")
+    # The original includes conf.d, and not sites-enabled.
+    upstream, link = host.folder / "conf.d/site-upstream.conf", host.folder / "sites-enabled/site"
+    verdict = f"test ! -e {upstream}" if is_accepted else "false"
+    (host.folder / "bin/nginx").write_text(f"#!/bin/sh\n{verdict}\n")
     monkeypatch.setenv("PATH", host.environment["PATH"])
-    machine = machine_of(Clock(), Files(), Commands(), print)
-    arguments = str(adopted), f"{host.folder}/sites-enabled/own", f"{host.state}/edited"
+    machine, adopting = machine_of(Clock(), Files(), Commands(), print), host.files()
+    paths = (adopted, host.state / "edited", host.folder / "sites-enabled/own", link, upstream)
     if is_accepted:
-        put_back(machine, *arguments)
-        assert before.items() <= host.files().items()
+        put_back(machine, NginxPaths(*map(str, paths)))
+        assert before.items() <= host.files().items() and not link.exists()
         assert edited in [each.read_text() for each in (host.state / "edited").iterdir()]
     else:
         with pytest.raises(FailedError, match="so the kit's stay"):
-            put_back(machine, *arguments)
-        assert main.read_text() == edited
+            put_back(machine, NginxPaths(*map(str, paths)))
+        assert host.files() == adopting
