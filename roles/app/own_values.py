@@ -44,6 +44,8 @@ COPIED = (
 NOT_COMPARED = (EXCLUDE, "spring.profiles.active")
 # `init --adopt` turns the old app's values of these into settings.
 ADOPTED = (
+    # The old app keeps its port, so the new one can't have it.
+    "server.port",
     *TIMEOUTS,
     *NAMESPACES,
     *(

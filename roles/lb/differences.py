@@ -14,5 +14,5 @@ def known_differences(public_endpoints: Sequence[str], has_proxies: bool) -> Ite
         )
     yield (
         "The kit decides about retries, short time limits and buffering between nginx and the "
-        "app, and has its own page for 502: docs/own-nginx.md."
+        "app. It has its own page for 502, and in sticky may add a cookie: docs/own-nginx.md."
     )

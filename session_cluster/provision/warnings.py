@@ -175,8 +175,9 @@ def _adopted_nginx(run: Run) -> Iterator[str]:
         cookie = cookie_attributes(settings, settings.uses_tls)
         attributes = ", ".join(f"{name} {value}" for name, value in cookie.items())
         yield (
-            f"The app's session cookie gets {attributes}. The kit's other defaults for Spring are "
-            "in docs/apps.md."
+            f"The new app has port {settings.app_port}, and its session cookie has {attributes}. "
+            f"Unless it has its own limit, it accepts uploads of {settings.upload_limit_mb} MB "
+            "(upload_limit_mb). The kit's other defaults for Spring are in docs/apps.md."
         )
 
 
@@ -185,6 +186,11 @@ def _unrouted_steps(settings: Settings) -> list[str]:
     paths = [step.path for step in settings.journey if own and not visitors_path(own, step.path)]
     if not paths:
         return []
+    if isinstance(settings.journey[-1], StartPage):
+        return [
+            f"{settings.nginx_site} doesn't pass {paths[0]} to the app, so `verify` can check no "
+            "session: set a `journey` with a page that it does pass."
+        ]
     return [
         f"{settings.nginx_site} doesn't seem to pass the journey's {paths[0]} to the app, so "
         "`verify` may fail: use pages that visitors reach, with the paths that the app sees."

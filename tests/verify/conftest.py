@@ -9,7 +9,9 @@ import pytest
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.ssh.login import ssh_folder
+from roles.lb.own_routes import visitors_path
 from session_cluster.cluster.cluster import Cluster
+from session_cluster.cluster.journey import StartPage
 from session_cluster.cluster.secrets import journey_secrets
 from session_cluster.verify.report import SAW
 from session_cluster.verify.target import Target, read_target
@@ -123,6 +125,20 @@ def _skip_visits_to_a_closed_port(request: pytest.FixtureRequest) -> None:
     visits = "lb" in request.fixturenames and request.path.stem not in ("test_hosts", "test_port")
     if visits and request.getfixturevalue("port_error"):
         pytest.skip("this machine can't connect to the site, as test_port.py reports")
+
+
+@pytest.fixture(autouse=True)
+def _skip_sessions_without_a_page_of_the_app(request: pytest.FixtureRequest) -> None:
+    settings = request.config.stash[TARGET].cluster.settings
+    own, last = settings.own_site, settings.journey[-1]
+    is_unreachable = own and isinstance(last, StartPage) and not visitors_path(own, last.path)
+    if is_unreachable and request.path.stem.startswith("test_sessions"):
+        reason = (
+            f"no session was checked, because nginx_site doesn't pass {last.path} to the app: set "
+            "a `journey` with a page that it does pass (docs/journey.md)"
+        )
+        request.getfixturevalue("evidence").saw(request.getfixturevalue("lb").name, reason)
+        pytest.skip(reason)
 
 
 @pytest.fixture(scope="session")
