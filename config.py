@@ -12,7 +12,7 @@ sys.dont_write_bytecode = bool(sys.flags.dont_write_bytecode)
 gc.set_threshold(100_000)
 atexit.register(gc.freeze)
 
-from session_cluster.startup.own_modules import hide_own_modules, show_own_modules
+from session_cluster.shared.startup.own_modules import hide_own_modules, show_own_modules
 
 hide_own_modules()
 
@@ -25,11 +25,11 @@ from roles.engine.steps.failures import (
     stop_at_failures,
 )
 from roles.engine.steps.interruption import handle_interruptions
-from session_cluster.output.quiet_run import is_for_people, replace_output
-from session_cluster.output.shell_run import report_failures
-from session_cluster.retire.steps import retirement_of
-from session_cluster.startup.inputs import replace_pyinfra_readers, validate_cluster
-from session_cluster.startup.invocation import (
+from session_cluster.commands.retire.steps import retirement_of
+from session_cluster.shared.output.quiet_run import is_for_people, replace_output
+from session_cluster.shared.output.shell_run import report_failures
+from session_cluster.shared.startup.inputs import replace_pyinfra_readers, validate_cluster
+from session_cluster.shared.startup.invocation import (
     is_quiet,
     kit_command,
     limit,
@@ -41,7 +41,7 @@ from session_cluster.startup.invocation import (
     runs_own_code,
     runs_shell_command,
 )
-from session_cluster.startup.selection import select_hosts, warn_before_shell_command
+from session_cluster.shared.startup.selection import select_hosts, warn_before_shell_command
 
 RUN_AGAIN = "Finished steps stay in effect: run the same deploy again to continue."
 # A host that fails ends the run before the next operation.

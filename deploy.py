@@ -15,13 +15,11 @@ from roles.redis.sentinel_steps import follow_redis
 from roles.system import needrestart
 from roles.virtual_ip import steps as virtual_ip
 from session_cluster.adoption import steps as adoption
-from session_cluster.cluster.peers import unit_patterns
-from session_cluster.comparison.steps import record_site
-from session_cluster.hooks import steps as hooks
-from session_cluster.provision import firewall, hosts, network
-from session_cluster.rollout import front
-from session_cluster.rollout import steps as rollout
+from session_cluster.commands.deploy import firewall, front, hosts, network, rollout
 from session_cluster.runs import begin
+from session_cluster.shared.cluster.peers import unit_patterns
+from session_cluster.shared.comparison.steps import record_site
+from session_cluster.shared.hooks import steps as hooks
 
 run, member = begin("deploy")
 cluster, artifact = run.cluster, run.decision.artifact

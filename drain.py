@@ -6,9 +6,7 @@ pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # stop these slot
 
 from roles.engine.steps import locking
 from session_cluster.adoption import steps as adoption
-from session_cluster.provision import hosts
-from session_cluster.rollout import front
-from session_cluster.rollout import steps as rollout
+from session_cluster.commands.deploy import front, hosts, rollout
 from session_cluster.runs import begin
 
 run, member = begin("drain")

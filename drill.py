@@ -4,8 +4,8 @@ pyinfra -y INVENTORY drill.py [--data drill_confirm=APP_NAME]
 """
 
 from roles.engine.steps import locking
-from session_cluster.drill import steps as drill
-from session_cluster.provision import hosts
+from session_cluster.commands.deploy import hosts
+from session_cluster.commands.drill import steps as drill
 from session_cluster.runs import begin
 
 run, member = begin("drill")

@@ -4,10 +4,8 @@ pyinfra -y INVENTORY patch.py [--data patch_updates=security] [--data patch_wind
 """
 
 from roles.engine.steps import locking
-from session_cluster.patch import steps as patching
-from session_cluster.provision import hosts
-from session_cluster.rollout import front
-from session_cluster.rollout import steps as rollout
+from session_cluster.commands.deploy import front, hosts, rollout
+from session_cluster.commands.patch import steps as patching
 from session_cluster.runs import begin
 
 run, member = begin("patch")

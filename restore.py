@@ -5,8 +5,8 @@ pyinfra -y INVENTORY restore.py --data backup=FILE [--data backup_private_key=FI
 
 from pyinfra import host, inventory
 
-from session_cluster.backups import restoring
-from session_cluster.backups.stored import stored_of
+from session_cluster.commands.backups import restoring
+from session_cluster.commands.backups.stored import stored_of
 
 stored = stored_of(inventory)
 restoring.apply(stored, stored.cluster.member(host.name))

@@ -5,7 +5,7 @@ pyinfra -y HOST retire.py --data app_name=NAME [--ssh-user USER --sudo]
 
 from pyinfra import inventory
 
-from session_cluster.retire import steps as retiring
-from session_cluster.retire.steps import retirement_of
+from session_cluster.commands.retire import steps as retiring
+from session_cluster.commands.retire.steps import retirement_of
 
 retiring.apply(retirement_of(inventory))

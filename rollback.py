@@ -8,11 +8,10 @@ from roles.app import copying
 from roles.app import steps as app
 from roles.app.revisions import ORIGINAL
 from roles.engine.steps import locking
-from session_cluster.hooks import steps as hooks
-from session_cluster.provision import firewall, hosts
-from session_cluster.rollout import front, way_back
-from session_cluster.rollout import steps as rollout
+from session_cluster.adoption import way_back
+from session_cluster.commands.deploy import firewall, front, hosts, rollout
 from session_cluster.runs import begin
+from session_cluster.shared.hooks import steps as hooks
 
 run, member = begin("rollback")
 

@@ -5,11 +5,9 @@ pyinfra -y INVENTORY rotate.py
 
 from roles.engine.steps import locking
 from roles.redis import password_rotation
-from session_cluster.hooks import steps as hooks
-from session_cluster.provision import hosts
-from session_cluster.rollout import front
-from session_cluster.rollout import steps as rollout
+from session_cluster.commands.deploy import front, hosts, rollout
 from session_cluster.runs import begin
+from session_cluster.shared.hooks import steps as hooks
 
 run, member = begin("rotation")
 

@@ -5,7 +5,7 @@ pyinfra INVENTORY status.py [--json]
 
 from pyinfra import inventory
 
+from session_cluster.commands.status.showing import show_status
 from session_cluster.runs import run_of
-from session_cluster.status.showing import show_status
 
 show_status(run_of(inventory, work="status"))

@@ -16,8 +16,8 @@ from roles.lb.backends import Backend
 from roles.lb.nginx_features import FIRST_TO_FINISH_ANSWERS, FIRST_TO_SAY_HTTP2, HostNginx
 from roles.lb.site import SiteState, render_own_site, render_site
 from roles.lb.upstream import ProxiedApp, render_upstream
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.paths import Paths
 
 TUTORIALS_PORT, OTHERWISE_PORT, TLS_PORT, UNUSED_PORT, ALONE_PORT = 8081, 8082, 8443, 8083, 8084
 OWN_SITE_PORT = 8085

@@ -6,7 +6,7 @@ from bench.measure import measure_together
 from bench.site import Site
 from lab.lab import print_app_port
 from roles.engine.member import Member
-from session_cluster.cluster.packages import packages
+from session_cluster.shared.cluster.packages import packages
 
 SSH = "ssh HOST true, on all at once"
 FEW_RELEASES = "the same next to what is deployed"

@@ -11,9 +11,9 @@ from lab.phases import Phases
 from roles.engine.folders import KIT
 from roles.lb.nginx_features import HostNginx
 from roles.lb.site import SiteState, render_own_site, render_site
-from session_cluster.cluster.cluster import GROUPS
-from session_cluster.cluster.settings import Settings
-from session_cluster.cluster.validation import build_settings
+from session_cluster.shared.cluster.cluster import GROUPS
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.cluster.validation import build_settings
 
 ROUNDS = 5
 FEW, MANY = 300, 3000

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 import httpx
 
 from bench.measure import MeasurementError
-from session_cluster.visits.walk import new_picture
+from session_cluster.shared.visits.walk import new_picture
 
 
 def upload_picture(base: str, size: int) -> dict[str, str]:

@@ -10,9 +10,9 @@ from roles.engine.member import Member
 from roles.lb.files import lb_paths
 from roles.redis.cache_eviction import eviction_files
 from roles.site import Profile
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.packages import packages
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.packages import packages
+from session_cluster.shared.cluster.paths import Paths
 
 Variables = dict[str, object]
 

@@ -14,7 +14,7 @@ from lab.lab import Lab
 from lab.phases import Phases
 from lab.story import ask_redis
 from lab.traffic import Traffic
-from session_cluster.visits.sessions import session_keys
+from session_cluster.shared.visits.sessions import session_keys
 
 ROUNDS = 3
 # How many sessions have a picture of each size.

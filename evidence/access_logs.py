@@ -8,7 +8,7 @@ from evidence.visit import Event, Visit
 from lab.ledger.entries import Entry
 from lab.ledger.judgement import Verdict
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.cluster import Cluster
+from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.verify.access_log import LogEntry, parse_log
 from session_cluster.verify.target import Target
 

@@ -10,7 +10,7 @@ from bench.site import Site
 from evidence.sizes import Sized
 from lab.lab import Lab
 from lab.story import ask_redis
-from session_cluster.visits.sessions import session_keys
+from session_cluster.shared.visits.sessions import session_keys
 
 SIZES = (1000, 100_000, 1_000_000, 5_000_000)
 # Each round measures every size, so that a temporarily busy machine affects all of them.

@@ -9,7 +9,7 @@ from lab.errors import LabError
 from lab.network import host_addresses, public_address
 from lab.topology import Topology
 from roles.engine.member import url_address
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 
 
 def print_app_port(paths: Paths) -> str:

@@ -3,7 +3,7 @@
 from lab.image import ensure_image_upon, installing
 from roles.app.java import DEFAULT_PACKAGE
 from roles.redis.paths import RedisPaths
-from session_cluster.cluster import packages
+from session_cluster.shared.cluster import packages
 
 COMMON = (
     *packages.BASE_PACKAGES,

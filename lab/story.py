@@ -7,7 +7,7 @@ import httpx
 from PIL import Image
 
 from lab.lab import Lab
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 
 MOST_KEYS = 10_000
 

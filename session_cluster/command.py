@@ -10,12 +10,12 @@ from io import TextIOWrapper
 import click
 
 from roles.engine.folders import KIT
-from session_cluster.check.command import check
-from session_cluster.cli.manual import docs, settings
-from session_cluster.cli.monitoring import prometheus, show_status
-from session_cluster.cli.pyinfra_runs import run_command, run_pyinfra, run_script, show_logs
-from session_cluster.init.command import init
-from session_cluster.startup.refusals import showing_refusals
+from session_cluster.commands.check.command import check
+from session_cluster.commands.init.command import init
+from session_cluster.commands.manual import docs, settings
+from session_cluster.commands.monitoring import prometheus, show_status
+from session_cluster.commands.pyinfra_runs import run_command, run_pyinfra, run_script, show_logs
+from session_cluster.shared.startup.refusals import showing_refusals
 
 # Each script has a command with its name.
 SCRIPTS = {
@@ -126,7 +126,7 @@ def schedule(inventory: str, time: str) -> None:
     if not clock and time.strip().lower() != "off":
         raise click.ClickException(f"The time is {time!r}: expected one such as 02:17, or off.")
     with showing_refusals():
-        from session_cluster.cli.schedule import start_backups, stop_backups
+        from session_cluster.commands.schedule import start_backups, stop_backups
 
         if clock:
             click.echo("\n".join(start_backups(inventory, int(clock[1]), int(clock[2]))))

@@ -7,9 +7,9 @@ from pyinfra.api import Inventory
 
 from roles.engine.member import Member
 from roles.engine.steps.failures import stop_at_failures
-from session_cluster.hooks.steps import after_deploy
-from session_cluster.reports.steps import write_report
-from session_cluster.run.run import Run, Work
+from session_cluster.shared.hooks.steps import after_deploy
+from session_cluster.shared.reports.steps import write_report
+from session_cluster.shared.run.run import Run, Work
 
 
 @cache

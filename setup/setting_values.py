@@ -5,8 +5,8 @@ from typing import Annotated, Any
 
 from pydantic import TypeAdapter, ValidationError
 
-from session_cluster.cluster.setting_errors import ACCEPTED
-from session_cluster.cluster.settings import Settings
+from session_cluster.shared.cluster.setting_errors import ACCEPTED
+from session_cluster.shared.cluster.settings import Settings
 
 # Those that pyinfra or the SSH connection reads, instead of `Settings`.
 OF_SSH = {

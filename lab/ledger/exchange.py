@@ -12,7 +12,7 @@ from lab.ledger.attempt import Attempt, sizes
 from lab.ledger.judgement import Answer
 from lab.ledger.line import Line
 from lab.ledger.reply import Reply
-from session_cluster.visits.visitor import REQUEST_ID, cookie_jar, keep_cookies
+from session_cluster.shared.visits.visitor import REQUEST_ID, cookie_jar, keep_cookies
 
 # Browsers wait for minutes. With this timeout, a busy machine makes responses slow, not failed.
 TIMEOUT = httpx.Timeout(30.0, connect=10.0)

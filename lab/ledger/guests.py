@@ -11,7 +11,7 @@ from lab.ledger.pictures import EDITS
 from lab.ledger.stay import Stay
 from lab.ledger.truth import Gallery
 from lab.ledger.visitor import Visitor
-from session_cluster.cluster.settings import Settings
+from session_cluster.shared.cluster.settings import Settings
 
 SAMPLE = ["GET /image", "POST /image", "GET /image/raw"]
 

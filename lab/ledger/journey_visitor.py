@@ -13,9 +13,9 @@ from lab.ledger.kinds import Kind
 from lab.ledger.reply import Reply
 from lab.ledger.stay import Stay
 from lab.ledger.writing import EntryBuilder
-from session_cluster.cluster.journey import Step
-from session_cluster.visits.visitor import cookie_jar
-from session_cluster.visits.walk import StepFailedError, Steps, Unique, Walk, new_picture
+from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.visits.visitor import cookie_jar
+from session_cluster.shared.visits.walk import StepFailedError, Steps, Unique, Walk, new_picture
 
 LOOKS = 6
 

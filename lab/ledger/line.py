@@ -9,9 +9,9 @@ import httpcore
 import httpx
 
 from roles.engine.member import Member
+from session_cluster.shared.visits.clients import trusting
+from session_cluster.shared.visits.site import PROXY_PROTOCOL, site_url
 from session_cluster.verify.target import Target
-from session_cluster.visits.clients import trusting
-from session_cluster.visits.site import PROXY_PROTOCOL, site_url
 
 # The receive buffer of a slow visitor, in bytes; the rest of a response waits at the load balancer.
 SLOW_BUFFER = 16_384

@@ -6,7 +6,7 @@ from io import BytesIO
 
 from PIL import Image, UnidentifiedImageError
 
-from session_cluster.visits.walk import SIDE
+from session_cluster.shared.visits.walk import SIDE
 
 
 @dataclass(frozen=True)

@@ -19,7 +19,7 @@ from lab.ledger.kinds import KINDS, RARE, Kind
 from lab.ledger.serving import with_servers
 from lab.ledger.stay import Stay
 from lab.ledger.totals import Totals, add_up
-from session_cluster.cluster.secrets import journey_secrets
+from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.verify.target import Target
 
 VISITORS = 40

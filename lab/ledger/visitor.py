@@ -24,7 +24,7 @@ from lab.ledger.pictures import EDITS, Edit
 from lab.ledger.stay import Stay
 from lab.ledger.truth import NO_PICTURE, Gallery, Possible, edited, uploaded
 from lab.ledger.writing import EntryBuilder
-from session_cluster.visits.walk import new_picture
+from session_cluster.shared.visits.walk import new_picture
 
 Judge = Callable[[Answer], Judgement]
 

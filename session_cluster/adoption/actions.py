@@ -11,9 +11,9 @@ from roles.engine.facts import facts_in
 from roles.engine.member import Member
 from roles.engine.steps.changes import change
 from roles.engine.templates import render
-from session_cluster.cluster.old_apps import old_ports
-from session_cluster.reports.record import record_of
-from session_cluster.run.run import Run
+from session_cluster.shared.cluster.old_apps import old_ports
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.run import Run
 
 
 def adoption_variables(run: Run, member: Member, action: str) -> dict[str, str]:

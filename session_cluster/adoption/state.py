@@ -5,8 +5,8 @@ from hashlib import sha256
 
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED, Backend
-from session_cluster.cluster.old_apps import OldApp, old_apps
-from session_cluster.run.run import Run
+from session_cluster.shared.cluster.old_apps import OldApp, old_apps
+from session_cluster.shared.run.run import Run
 
 # Shorter than a slot's, so that no session ID is taken for its suffix.
 ID_LENGTH = 8

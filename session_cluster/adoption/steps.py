@@ -16,8 +16,8 @@ from session_cluster.adoption.state import (
     name_of,
     running_apps,
 )
-from session_cluster.reports.record import record_of
-from session_cluster.run.run import Run
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.run import Run
 
 
 @step("Stop the old app, or let it drain")

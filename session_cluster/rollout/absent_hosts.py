@@ -1,8 +1,8 @@
 """The plan's sentences about hosts that a run skips, or that have left the inventory."""
 
 from roles.engine.member import Member
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.facts import FactsOf
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import FactsOf
 
 
 def announced_left_behind(cluster: Cluster) -> list[str]:

@@ -3,21 +3,21 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.database import ddl_warnings
-from session_cluster.cluster.facts import FactsOf
-from session_cluster.cluster.settings import Settings
-from session_cluster.migrations.comparison import Changes
-from session_cluster.migrations.wording import planned
 from session_cluster.rollout.absent_hosts import announced_departures, announced_left_behind
 from session_cluster.rollout.goals import reason_to_stay, rehearses
 from session_cluster.rollout.linger import longest_linger
+from session_cluster.rollout.migrations.comparison import Changes
+from session_cluster.rollout.migrations.wording import planned
+from session_cluster.rollout.model import Plan, Site, Slot
 from session_cluster.rollout.overlap import announced_jobs
 from session_cluster.rollout.servers import rehearsed_slots
-from session_cluster.rollout.site import Plan, Site, Slot
 from session_cluster.rollout.titles import listed
-from session_cluster.run.decision import Decision
-from session_cluster.run.run import Work
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.database import ddl_warnings
+from session_cluster.shared.cluster.facts import FactsOf
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.run.decision import Decision
+from session_cluster.shared.run.run import Work
 
 METHODS = {
     "blue-green": "blue-green, next to what runs there",

@@ -5,17 +5,17 @@ from dataclasses import dataclass
 from math import ceil
 from time import monotonic
 
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.old_apps import OldApp
-from session_cluster.rehearsal.pages import Instance
-from session_cluster.rehearsal.plan import Verdict
+from session_cluster.rollout.model import Slot
 from session_cluster.rollout.problems import Problem, problems_of
 from session_cluster.rollout.progress import Progress
-from session_cluster.rollout.site import Slot
+from session_cluster.rollout.rehearsal.pages import Instance
+from session_cluster.rollout.rehearsal.plan import Verdict
 from session_cluster.rollout.visitors import Visitors, watched_old_app, watched_slot
-from session_cluster.visits.health_checks import SESSIONS
-from session_cluster.watch.watching import Watch
-from session_cluster.watch.witness import Watched
+from session_cluster.rollout.watch.watching import Watch
+from session_cluster.rollout.watch.witness import Watched
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.old_apps import OldApp
+from session_cluster.shared.visits.health_checks import SESSIONS
 
 
 def _seconds_since(began: float) -> int:

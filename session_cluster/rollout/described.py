@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from roles.app.migrations.migration import Migration
-from session_cluster.migrations.wording import names
+from session_cluster.rollout.migrations.wording import names
 
 
 def described(server: str, store: str, locations: Sequence[str]) -> str:

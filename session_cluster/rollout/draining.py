@@ -1,6 +1,6 @@
 """Decides whether a draining slot hands its sessions over, and whether it can stop."""
 
-from session_cluster.rollout.site import Slot
+from session_cluster.rollout.model import Slot
 from session_cluster.rollout.slot_states import SlotStates
 
 

@@ -6,13 +6,13 @@ from math import ceil, floor
 from typing import Literal
 
 from roles.engine.shares import part_of
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.journey import proves_sessions
-from session_cluster.cluster.settings import Settings
-from session_cluster.migrations.comparison import Changes
-from session_cluster.rollout.site import Goal
-from session_cluster.run.decision import Decision
-from session_cluster.run.run import Work
+from session_cluster.rollout.migrations.comparison import Changes
+from session_cluster.rollout.model import Goal
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.journey import proves_sessions
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.run.decision import Decision
+from session_cluster.shared.run.run import Work
 
 # A recovery undoes a rollout that has failed.
 Purpose = Work | Literal["recovery"]

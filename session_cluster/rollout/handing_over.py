@@ -2,8 +2,8 @@
 
 from collections.abc import Mapping, Sequence
 
+from session_cluster.rollout.model import Slot
 from session_cluster.rollout.problems import Problem, problems_of
-from session_cluster.rollout.site import Slot
 from session_cluster.rollout.slot_actions import SlotActions
 from session_cluster.rollout.visitors import Visitors
 

@@ -1,8 +1,8 @@
 """Calculates the draining time: `linger`, or the minimum that the rollout needs."""
 
 from roles.agent.limits import LEAST_LINGER
-from session_cluster.cluster.settings import Settings
-from session_cluster.rollout.site import Plan, Step
+from session_cluster.rollout.model import Plan, Step
+from session_cluster.shared.cluster.settings import Settings
 
 
 def linger_after(route: Step, settings: Settings, watches: bool) -> int:

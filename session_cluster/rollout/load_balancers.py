@@ -8,10 +8,10 @@ from gevent.pool import Group
 from roles.engine.member import Member
 from roles.lb import steps as lb
 from roles.lb.static_files import bridge_between
-from session_cluster.cluster.cluster import Cluster
+from session_cluster.rollout.model import Slot
 from session_cluster.rollout.problems import Problem, problems_of
 from session_cluster.rollout.progress import Progress
-from session_cluster.rollout.site import Slot
+from session_cluster.shared.cluster.cluster import Cluster
 
 # In seconds.
 REACH_TIMEOUT = 30

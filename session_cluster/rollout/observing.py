@@ -9,13 +9,13 @@ from gevent.pool import Group
 from roles.agent.slots.names import families_of
 from roles.app.facts import AppFacts, SlotFacts
 from roles.engine.member import Member
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.facts import FactsOf
+from session_cluster.adoption.switch import OldSite
 from session_cluster.rollout.goals import Purpose
-from session_cluster.rollout.old_site import OldSite
+from session_cluster.rollout.model import Server, Site, Slot
 from session_cluster.rollout.second_jvm import objections
-from session_cluster.rollout.site import Server, Site, Slot
-from session_cluster.run.decision import Decision
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import FactsOf
+from session_cluster.shared.run.decision import Decision
 
 
 def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: float) -> Slot:

@@ -5,10 +5,10 @@ from collections.abc import Mapping
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.jobs import unlocked_jobs
-from session_cluster.cluster.settings import Settings
-from session_cluster.migrations.wording import names
 from session_cluster.rollout.linger import longest_linger
-from session_cluster.rollout.site import Plan
+from session_cluster.rollout.migrations.wording import names
+from session_cluster.rollout.model import Plan
+from session_cluster.shared.cluster.settings import Settings
 
 MOST_NAMES = 3
 

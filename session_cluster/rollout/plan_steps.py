@@ -6,7 +6,7 @@ from dataclasses import replace
 from roles.agent.hold.backends import STANDBY
 from roles.lb.backends import Backend
 from session_cluster.rollout.draining import DrainingSlots
-from session_cluster.rollout.site import AFTER_LINGER, Action, Goal, Plan, Site, Slot, Step
+from session_cluster.rollout.model import AFTER_LINGER, Action, Goal, Plan, Site, Slot, Step
 
 
 class PlanSteps(DrainingSlots):

@@ -11,8 +11,8 @@ After each step, and so wherever a run may die:
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
+from session_cluster.rollout.model import AFTER_LINGER, Goal, Plan, Site, Slot
 from session_cluster.rollout.plan_steps import PlanSteps
-from session_cluster.rollout.site import AFTER_LINGER, Goal, Plan, Site, Slot
 from session_cluster.rollout.slot_states import running
 
 

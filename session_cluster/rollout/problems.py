@@ -6,7 +6,7 @@ from typing import TypeVar
 
 from gevent.pool import Group
 
-from session_cluster.rollout.site import Step
+from session_cluster.rollout.model import Step
 
 Item = TypeVar("Item")
 

@@ -10,10 +10,10 @@ from pyinfra.api import Host
 from roles.app.facts import SlotFacts
 from roles.engine.facts import Found
 from roles.engine.steps.run import FAILED, PHASE
-from session_cluster.migrations.log import outcomes
-from session_cluster.reports.record import Check, Record
-from session_cluster.rollout.site import Plan, Slot, Step
+from session_cluster.rollout.migrations.log import outcomes
+from session_cluster.rollout.model import Plan, Slot, Step
 from session_cluster.rollout.titles import STEP, phase_title, step_title
+from session_cluster.shared.reports.record import Check, Record
 
 
 def count_lost_sessions(

@@ -4,17 +4,17 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, replace
 
-from session_cluster.cluster.journey import proves_sessions
-from session_cluster.cluster.settings import Settings
-from session_cluster.migrations.comparison import Changes
-from session_cluster.migrations.log import FAILED, RAN, UNFINISHED
-from session_cluster.migrations.wording import names
-from session_cluster.reports.record import Record
 from session_cluster.rollout.goals import WEAK_JOURNEY, reason_to_stay, recovery_goal
+from session_cluster.rollout.migrations.comparison import Changes
+from session_cluster.rollout.migrations.log import FAILED, RAN, UNFINISHED
+from session_cluster.rollout.migrations.wording import names
+from session_cluster.rollout.model import Goal
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.problems import StepError
 from session_cluster.rollout.runner import Runner
-from session_cluster.rollout.site import Goal
+from session_cluster.shared.cluster.journey import proves_sessions
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.reports.record import Record
 
 
 def _migrations(found: Mapping[tuple[str, str], str]) -> Iterator[str]:

@@ -12,11 +12,11 @@ from roles.app.facts import AppFacts
 from roles.lb.backends import Backend
 from roles.lb.steps import Routing
 from roles.lb.upstream import ProxiedApp
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.facts import FactsOf
 from session_cluster.rollout.linger import linger_after
-from session_cluster.rollout.site import AFTER_LINGER, Slot, Step
-from session_cluster.run.decision import Decision
+from session_cluster.rollout.model import AFTER_LINGER, Slot, Step
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import FactsOf
+from session_cluster.shared.run.decision import Decision
 
 Timed = TypeVar("Timed", Slot, Backend)
 

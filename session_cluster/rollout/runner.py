@@ -9,13 +9,13 @@ from roles.agent.steps.slot import HAVE_OPEN_REQUESTS
 from roles.engine.member import Member
 from roles.lb.steps import Routing
 from session_cluster.rollout.load_balancers import LoadBalancers
+from session_cluster.rollout.model import Goal, Plan, Slot, Step
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.planner import plan_rollout
 from session_cluster.rollout.problems import Problem, StepError
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.routing import Router
 from session_cluster.rollout.servers import Servers, may_decline
-from session_cluster.rollout.site import Goal, Plan, Slot, Step
 from session_cluster.rollout.titles import listed
 
 OLD_APP_HAS_VISITORS = (

@@ -1,8 +1,8 @@
 """Decides whether a server can run a second JVM next to the one that serves."""
 
 from roles.app.heap import heap_mb
-from session_cluster.cluster.facts import HostFacts
-from session_cluster.cluster.settings import Settings
+from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.cluster.settings import Settings
 
 # The most that a JVM is assumed to need for its start, until one has been measured.
 START_MB = 400

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING
 
 from gevent.pool import Group
 
+from session_cluster.rollout.model import Goal, Plan, Site, Slot, Step
 from session_cluster.rollout.problems import Problem, problems_of
-from session_cluster.rollout.site import Goal, Plan, Site, Slot, Step
 from session_cluster.rollout.slot_actions import SlotActions
 
 if TYPE_CHECKING:

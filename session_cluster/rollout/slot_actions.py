@@ -6,13 +6,13 @@ from dataclasses import dataclass
 from roles.app.log import log_summary, masked
 from roles.engine.facts import Found, facts_in
 from roles.engine.scripts import ScriptResult
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.facts import FactsOf
 from session_cluster.rollout.described import described, surprises
+from session_cluster.rollout.model import Slot
 from session_cluster.rollout.problems import Problem
 from session_cluster.rollout.progress import Progress
-from session_cluster.rollout.site import Slot
 from session_cluster.rollout.slot_script import SlotScript
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import FactsOf
 
 
 def _problem(server: str, result: ScriptResult, output: Found, secrets: Sequence[str]) -> Problem:

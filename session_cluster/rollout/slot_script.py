@@ -14,14 +14,14 @@ from roles.app.spring import stop_seconds
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
 from roles.redis.app_environment import redis_place, redis_tls_variables
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.journey import variables as variables_of_journey
-from session_cluster.cluster.secrets import secrets_in_settings
-from session_cluster.cluster.stored_journey import stored_text
-from session_cluster.migrations.locations import DesiredMigrations
-from session_cluster.migrations.log import LINES
-from session_cluster.rollout.site import Slot
-from session_cluster.run.decision import Decision
+from session_cluster.rollout.migrations.locations import DesiredMigrations
+from session_cluster.rollout.migrations.log import LINES
+from session_cluster.rollout.model import Slot
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.journey import variables as variables_of_journey
+from session_cluster.shared.cluster.secrets import secrets_in_settings
+from session_cluster.shared.cluster.stored_journey import stored_text
+from session_cluster.shared.run.decision import Decision
 
 # "restore" undoes a failed deploy.
 How = Literal["deploy", "rollback", "restore"]

@@ -7,7 +7,7 @@ from hashlib import sha256
 from roles.agent.hold.backends import STANDBY
 from roles.agent.slots.names import FAMILY_LENGTH, families_of, other_slot
 from roles.lb.backends import ID_LENGTH, Backend
-from session_cluster.rollout.site import Goal, Server, Site, Slot
+from session_cluster.rollout.model import Goal, Server, Site, Slot
 
 
 class SlotStates:

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from session_cluster.rollout.site import Plan, Slot, Step
+from session_cluster.rollout.model import Plan, Slot, Step
 
 TITLES = {
     "probe": "Check that the others respond",

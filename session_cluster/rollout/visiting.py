@@ -10,12 +10,12 @@ from gevent.pool import Group
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.lb.previous_site import previous_site
-from session_cluster.proof.differences import Difference, accepting_advice
-from session_cluster.proof.start_pages import Failure, StartPages
+from session_cluster.rollout.model import Step
 from session_cluster.rollout.problems import Problem, StepError
 from session_cluster.rollout.progress import Progress
+from session_cluster.rollout.proof.differences import Difference, accepting_advice
+from session_cluster.rollout.proof.start_pages import Failure, StartPages
 from session_cluster.rollout.runner import Runner
-from session_cluster.rollout.site import Step
 
 # The seconds before each further attempt. Meanwhile, visitors may get the same errors.
 PAUSES = (1, 2)

@@ -7,16 +7,16 @@ from gevent.pool import Group
 
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.facts import FactsOf
-from session_cluster.cluster.old_apps import OldApp
+from session_cluster.rollout.model import Slot
 from session_cluster.rollout.progress import Progress
-from session_cluster.rollout.site import Slot
-from session_cluster.visits import moving
-from session_cluster.visits.health_checks import SESSIONS, Visits
-from session_cluster.visits.journeys import Journeys
-from session_cluster.visits.visitor import Visitor
-from session_cluster.watch.witness import Watched
+from session_cluster.rollout.watch.witness import Watched
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import FactsOf
+from session_cluster.shared.cluster.old_apps import OldApp
+from session_cluster.shared.visits import moving
+from session_cluster.shared.visits.health_checks import SESSIONS, Visits
+from session_cluster.shared.visits.journeys import Journeys
+from session_cluster.shared.visits.visitor import Visitor
 
 
 def watched_slot(cluster: Cluster, slot: Slot) -> Watched:

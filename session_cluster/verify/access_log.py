@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime
 
-from session_cluster.cluster.cluster import Cluster
+from session_cluster.shared.cluster.cluster import Cluster
 
 # nginx's separators between the servers that it tried; " : " follows an internal redirect.
 SEPARATOR = re.compile(r", | : ")

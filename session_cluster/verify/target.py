@@ -20,10 +20,10 @@ from roles.engine.ssh.login import SshLogin, render_ssh_config, ssh_folder
 from roles.engine.ssh.route import read_route
 from roles.engine.ssh.sudo import sudo_password
 from roles.engine.without_python import answered
-from session_cluster.cluster.cluster import Cluster, build_cluster
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.cluster import Cluster, build_cluster
+from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.visits.site import PROXY_PROTOCOL
 from session_cluster.verify.root import SshWithPassword
-from session_cluster.visits.site import PROXY_PROTOCOL
 
 
 @dataclass(frozen=True)

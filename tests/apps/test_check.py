@@ -11,7 +11,7 @@ import pytest
 
 from lab.commands import BIN
 from lab.topology import PROJECT
-from session_cluster.check.processes import wait_until
+from session_cluster.commands.check.processes import wait_until
 from tests.apps.old_boot import notes
 from tests.lab.guides import Reader
 from tests.lab.installed import InstalledKit

@@ -7,7 +7,7 @@ from zipfile import ZipFile
 import pytest
 
 from lab.commands import BIN
-from session_cluster.check.processes import LOOPBACK, listens, serving, unused_port
+from session_cluster.commands.check.processes import LOOPBACK, listens, serving, unused_port
 from tests.apps.library_releases import ERROR_PAGE, JAR, JOURNEY, WEAK_JOURNEY, library
 from tests.lab.guides import Reader
 from tests.lab.installed import InstalledKit

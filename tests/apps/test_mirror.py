@@ -6,7 +6,7 @@ import httpx
 import pytest
 
 from roles.app.environment import app_environment
-from session_cluster.cluster.peers import app_peers
+from session_cluster.shared.cluster.peers import app_peers
 from tests.apps.local_app import local_app
 from tests.lab.mirror import JAR
 from tests.unit.doubles.examples import cluster

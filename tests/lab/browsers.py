@@ -9,9 +9,9 @@ from time import monotonic
 
 import httpx
 
-from session_cluster.visits.clients import lb_client
-from session_cluster.visits.visitor import Visitor
-from session_cluster.visits.walk import StepFailedError
+from session_cluster.shared.visits.clients import lb_client
+from session_cluster.shared.visits.visitor import Visitor
+from session_cluster.shared.visits.walk import StepFailedError
 from tests.lab.agreement import assert_runs_agree
 from tests.lab.regulars import PATIENCE_SECONDS
 

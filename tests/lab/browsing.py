@@ -7,9 +7,9 @@ from pathlib import Path
 from secrets import token_bytes
 from shlex import quote
 
+from session_cluster.shared.visits.clients import lb_client
+from session_cluster.shared.visits.site import site_url
 from session_cluster.verify.target import Target
-from session_cluster.visits.clients import lb_client
-from session_cluster.visits.site import site_url
 from tests.lab.rig import Rig
 
 PAGE = "/note"

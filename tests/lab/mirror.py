@@ -15,9 +15,9 @@ from lab.lab import Lab
 from lab.network import visitor_addresses
 from lab.topology import Family
 from roles.engine.member import url_address
-from session_cluster.cluster.settings import Settings
-from session_cluster.visits.clients import lb_client, trusting
-from session_cluster.visits.site import site_url
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.visits.clients import lb_client, trusting
+from session_cluster.shared.visits.site import site_url
 from tests.lab.rig import Rig
 from tests.lab.stranger import Stranger, Written, journey, stranger
 from tests.lab.web_socket import WebSocket, web_socket

@@ -7,7 +7,7 @@ from threading import Event, Thread
 
 import httpx
 
-from session_cluster.visits.clients import trusting
+from session_cluster.shared.visits.clients import trusting
 
 # The hosts share this machine's processors.
 INTERVAL = 0.05

@@ -5,7 +5,7 @@ import re
 import shlex
 
 from roles.engine.templates import TEMPLATES
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab.rig import APP, Rig
 
 PATHS = Paths(APP)

@@ -11,7 +11,7 @@ from tenacity import retry, retry_if_exception_type, retry_if_result, stop_after
 from lab.commands import LAB_INVENTORY
 from lab.errors import LabError
 from lab.topology import PROJECT, Topology
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab.rig import WORKER, Rig
 
 # Commands for Sentinel add its port, which overrides this one.

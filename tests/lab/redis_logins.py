@@ -1,6 +1,6 @@
 """Read the passwords of a lab's Redis hosts, and check if they are still accepted."""
 
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab.rig import APP, Rig
 
 FILES = {

@@ -7,11 +7,11 @@ from time import monotonic
 from lab import commands
 from lab.engine import engine
 from lab.network import visitor_addresses
-from session_cluster.cluster.secrets import journey_secrets
+from session_cluster.shared.cluster.secrets import journey_secrets
+from session_cluster.shared.visits.clients import lb_client
+from session_cluster.shared.visits.visitor import Visitor
+from session_cluster.shared.visits.walk import StepFailedError
 from session_cluster.verify.target import open_target
-from session_cluster.visits.clients import lb_client
-from session_cluster.visits.visitor import Visitor
-from session_cluster.visits.walk import StepFailedError
 from tests.lab.agreement import assert_runs_agree
 
 PAUSE_SECONDS, PATIENCE_SECONDS = 0.7, 300

@@ -1,6 +1,6 @@
 """Remove an app from a lab's hosts, while another one stays there."""
 
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab.rig import Rig
 
 ADMIN = "REDISCLI_AUTH=$(cat /etc/redis/admin.password) redis-cli"

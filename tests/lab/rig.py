@@ -24,10 +24,10 @@ from lab.lab import Lab, print_app_port
 from lab.ledger.traffic import Traffic
 from lab.lifecycle import bring_down, bring_up
 from lab.topology import PROJECT, Cloud, Topology
-from session_cluster.cluster.paths import Paths
-from session_cluster.comparison.inventories import name_of
-from session_cluster.rollout.steps import ROLLOUT_STEP
-from session_cluster.visits.clients import trusting
+from session_cluster.commands.deploy.rollout import ROLLOUT_STEP
+from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.comparison.inventories import name_of
+from session_cluster.shared.visits.clients import trusting
 
 # Adds the results of visitors to the report at the end, under a title.
 Seen = Callable[[str, Traffic], None]

@@ -12,11 +12,11 @@ from pydantic import TypeAdapter
 
 from lab import commands
 from lab.commands import LAB_INVENTORY, Outcome
-from session_cluster.cluster.journey import Step
-from session_cluster.cluster.secrets import journey_secrets
+from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.cluster.secrets import journey_secrets
+from session_cluster.shared.visits.clients import trusting
+from session_cluster.shared.visits.visitor import Visitor, cookie_jar
 from session_cluster.verify.target import open_target
-from session_cluster.visits.clients import trusting
-from session_cluster.visits.visitor import Visitor, cookie_jar
 from tests.lab.removal import remove_app
 from tests.lab.rig import Rig, Seen
 from tests.lab.watched import Watched

@@ -3,7 +3,7 @@
 import pytest
 
 from lab.light import JAVA
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab import releases
 from tests.lab.rig import APP, WORKER, Rig, wait_until
 

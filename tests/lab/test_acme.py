@@ -13,7 +13,7 @@ from tenacity import retry, stop_after_delay, wait_fixed
 from lab import commands
 from lab.commands import LAB_INVENTORY, Outcome
 from lab.ledger.traffic import Traffic
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from session_cluster.verify.target import open_target
 from tests.lab.authority import DIRECTORY, Authority
 from tests.lab.rig import APP, VISITORS, WORKER, Rig, Seen

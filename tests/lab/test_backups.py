@@ -11,10 +11,10 @@ from tenacity import retry, stop_after_delay, wait_fixed
 
 from lab import commands
 from lab.ledger.traffic import Traffic
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.visits.sessions import session_keys
+from session_cluster.shared.visits.walk import new_picture
 from session_cluster.verify.target import Target
-from session_cluster.visits.sessions import session_keys
-from session_cluster.visits.walk import new_picture
 from tests.lab.removal import ADMIN
 from tests.lab.rig import Rig
 

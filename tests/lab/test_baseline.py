@@ -6,7 +6,7 @@ from collections.abc import Iterator
 import pytest
 from tenacity import retry, stop_after_delay, wait_fixed
 
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab.rig import Rig
 from tests.lab.settled import Settled
 

@@ -7,8 +7,8 @@ import pytest
 
 from lab import commands
 from lab.ledger.traffic import Traffic
+from session_cluster.shared.visits.clients import trusting
 from session_cluster.verify.target import Target, open_target
-from session_cluster.visits.clients import trusting
 from tests.lab.held import HALF_A_BODY, HALF_A_HEAD, Door, Held, held
 from tests.lab.rig import SELF_SIGNED, VISITORS, Seen
 from tests.lab.settled import Settled

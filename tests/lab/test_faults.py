@@ -11,9 +11,9 @@ from tenacity import retry, retry_if_exception_type, retry_if_result, stop_after
 
 from lab.ledger.totals import Totals
 from lab.ledger.traffic import Traffic
+from session_cluster.shared.visits.clients import trusting
 from session_cluster.verify.access_log import parse_log
 from session_cluster.verify.target import Target
-from session_cluster.visits.clients import trusting
 from tests.lab.rig import ACTIVE_UNIT, APP, VISITORS, Rig
 
 REDIS_DOWN_SECONDS = 20

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab.rig import APP, Rig
 
 pytestmark = [pytest.mark.light, pytest.mark.one_server]

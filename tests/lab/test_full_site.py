@@ -5,7 +5,7 @@ from secrets import token_hex
 
 import pytest
 
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab.knocking import ELSEWHERE, open_ways, ways
 from tests.lab.redis_faults import kill
 from tests.lab.redis_hosts import RedisHosts, three_redis_hosts

@@ -9,8 +9,8 @@ from secrets import token_hex
 import pytest
 from tenacity import retry, stop_after_delay, wait_fixed
 
-from session_cluster.visits.clients import lb_client
-from session_cluster.visits.walk import StepFailedError
+from session_cluster.shared.visits.clients import lb_client
+from session_cluster.shared.visits.walk import StepFailedError
 from tests.lab.mirror import SECONDS, sources
 from tests.lab.public_lb import public_lb
 from tests.lab.removal import ADMIN

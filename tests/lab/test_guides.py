@@ -14,7 +14,7 @@ from lab.certificates import issue
 from lab.commands import BIN
 from lab.lifecycle import bring_up
 from lab.topology import Topology
-from session_cluster.visits.walk import new_picture
+from session_cluster.shared.visits.walk import new_picture
 from tests.apps.library_releases import library
 from tests.lab import releases
 from tests.lab.authority import DIRECTORY, Authority

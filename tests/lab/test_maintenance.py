@@ -3,8 +3,8 @@
 import httpx
 import pytest
 
+from session_cluster.shared.visits.clients import trusting
 from session_cluster.verify.target import Target
-from session_cluster.visits.clients import trusting
 from tests.lab.rig import ROLLOUT, Rig
 
 pytestmark = [pytest.mark.light, pytest.mark.one_server]

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from session_cluster.run.gathering import OPENS_IPV6_SOCKET, TRY_IPV6_SOCKET
+from session_cluster.shared.run.gathering import OPENS_IPV6_SOCKET, TRY_IPV6_SOCKET
 from session_cluster.verify.target import Target
 from tests.lab.rig import Rig
 

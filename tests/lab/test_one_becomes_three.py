@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab import releases
 from tests.lab.redis_hosts import RedisHosts, inventory_of_one, three_redis_hosts
 from tests.lab.redis_logins import passwords, refused

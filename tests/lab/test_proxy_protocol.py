@@ -7,7 +7,7 @@ from socket import create_connection
 import httpx
 import pytest
 
-from session_cluster.visits.clients import LoadBalancer, SiteTransport, trusting
+from session_cluster.shared.visits.clients import LoadBalancer, SiteTransport, trusting
 from tests.lab.mirror import SECONDS, Headers, Mirror, Seen, mirror, read_seen, sources
 from tests.lab.settled import Settled
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab.redis_faults import Fault, cut_power, freeze, give_power, nothing
 from tests.lab.redis_hosts import RedisHosts, inventory_of_one, three_redis_hosts
 from tests.lab.redis_visits import visited_meanwhile

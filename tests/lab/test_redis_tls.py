@@ -3,7 +3,7 @@
 import pytest
 
 from roles.redis.app_environment import QUICK_CIPHER
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab.redis_hosts import ASK
 from tests.lab.rig import Rig, Seen
 from tests.lab.watched import unnoticed_at

@@ -6,7 +6,7 @@ from base64 import b64decode
 import pytest
 from tenacity import retry, retry_if_result, stop_after_delay, wait_fixed
 
-from session_cluster.visits.walk import new_picture
+from session_cluster.shared.visits.walk import new_picture
 from tests.lab.removal import ADMIN
 from tests.lab.rig import APP, Rig
 

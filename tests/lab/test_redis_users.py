@@ -5,7 +5,7 @@ import shlex
 import pytest
 
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab.rig import APP, Rig
 
 pytestmark = [pytest.mark.light, pytest.mark.one_server]

@@ -9,7 +9,7 @@ from secrets import token_hex
 
 import pytest
 
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab.releases import with_renamed_class
 from tests.lab.removal import ADMIN
 from tests.lab.rig import Rig, Seen

@@ -4,7 +4,7 @@ from shlex import join
 
 import pytest
 
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab.rig import APP, WORKER, Rig, wait_until
 from tests.lab.test_faults import UNUSED_MAC
 

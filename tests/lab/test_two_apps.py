@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from lab.ledger.traffic import Traffic
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from session_cluster.verify.target import Target
 from tests.lab.removal import remove_app
 from tests.lab.rig import ACTIVE_UNIT, APP, JAVA_OPTS, VISITORS, Rig, Seen

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab import releases
 from tests.lab.rig import ACTIVE_UNIT, APP, Rig, wait_until
 

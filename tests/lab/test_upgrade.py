@@ -16,7 +16,7 @@ from lab.inventory import lab_groups
 from lab.light import JAVA, JOURNEY
 from lab.topology import PROJECT, Topology
 from roles.engine.version import VERSION
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.apps.library_releases import library
 from tests.lab import releases
 from tests.lab.databases import empty_database, install_databases

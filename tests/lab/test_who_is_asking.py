@@ -14,7 +14,7 @@ from tenacity import retry, stop_after_delay, wait_fixed
 from lab.network import machine_has_ipv6
 from lab.topology import Family
 from roles.engine.member import url_address
-from session_cluster.visits.visitor import REQUEST_ID
+from session_cluster.shared.visits.visitor import REQUEST_ID
 from tests.lab.mirror import SERVERS, Headers, Mirror, Seen, mirror, sources
 from tests.lab.public_lb import public_lb
 from tests.lab.settled import Settled

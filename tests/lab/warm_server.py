@@ -12,13 +12,13 @@ from importlib import import_module
 # pyinfra comes first, as in a real run, because it patches Python's standard library.
 MODULES = (
     "pyinfra_cli.main",
-    "session_cluster.output.quiet_run",
-    "session_cluster.retire.steps",
-    "session_cluster.rollout.steps",
+    "session_cluster.shared.output.quiet_run",
+    "session_cluster.commands.retire.steps",
+    "session_cluster.commands.deploy.rollout",
     "session_cluster.runs",
-    "session_cluster.startup.inputs",
-    "session_cluster.status.showing",
-    "session_cluster.provision.hosts",
+    "session_cluster.shared.startup.inputs",
+    "session_cluster.commands.status.showing",
+    "session_cluster.commands.deploy.hosts",
     "lab.inventory",
     "httpx",
 )

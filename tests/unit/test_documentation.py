@@ -7,8 +7,8 @@ import pytest
 import yaml
 
 from lab.topology import PROJECT
-from session_cluster.cluster.settings import Settings
 from session_cluster.command import cli
+from session_cluster.shared.cluster.settings import Settings
 
 SETTINGS = (PROJECT / "docs/settings.md").read_text(encoding="utf-8")
 PAGES = sorted(f"docs/{page.name}" for page in PROJECT.glob("docs/*.md"))

@@ -9,8 +9,8 @@ import click
 import pytest
 
 from lab.topology import PROJECT
-from session_cluster.cluster.cluster import GROUPS
 from session_cluster.command import PassedOn, cli
+from session_cluster.shared.cluster.cluster import GROUPS
 from setup.setting_values import adapter_of
 from tests.lab.guides import blocks, missing_lines
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from paramiko import ECDSAKey, PKey
 
-from session_cluster.check.processes import unused_port
+from session_cluster.commands.check.processes import unused_port
 from tests.unit.doubles.role import PROJECT
 from tests.unit.doubles.ssh_server import LOOPBACK, ssh_server
 

@@ -5,7 +5,7 @@ from shutil import copytree
 
 import pytest
 
-from session_cluster.cluster.settings import Settings
+from session_cluster.shared.cluster.settings import Settings
 from setup import settings_table
 from setup.setting_examples import EXAMPLES
 from setup.setting_values import adapter_of, values_of

@@ -10,12 +10,12 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.ssh.login import ssh_folder
 from roles.lb.own_routes import visitors_path
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.journey import StartPage
-from session_cluster.cluster.secrets import journey_secrets
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.journey import StartPage
+from session_cluster.shared.cluster.secrets import journey_secrets
+from session_cluster.shared.visits.site import connection_error
 from session_cluster.verify.report import SAW
 from session_cluster.verify.target import Target, read_target
-from session_cluster.visits.site import connection_error
 from tests.verify.evidence import Evidence
 
 TARGET = pytest.StashKey[Target]()

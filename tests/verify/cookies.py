@@ -3,7 +3,7 @@
 from http.cookiejar import Cookie
 
 from roles.app.environment import cookie_attributes
-from session_cluster.visits.sessions import session_cookie_names
+from session_cluster.shared.visits.sessions import session_cookie_names
 from tests.verify.evidence import Evidence
 from tests.verify.smoke import SmokeVisitor
 

@@ -5,8 +5,8 @@ from ipaddress import IPv6Address, ip_address
 
 from roles.app.actuator import LOOPBACK
 from roles.engine.member import Member
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.paths import Paths
 
 
 @dataclass(frozen=True)

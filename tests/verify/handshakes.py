@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from roles.engine.member import Member
+from session_cluster.shared.visits.site import PROXY_PROTOCOL
 from session_cluster.verify.target import Target
-from session_cluster.visits.site import PROXY_PROTOCOL
 from tests.verify.smoke import SECONDS
 
 

@@ -10,8 +10,8 @@ from testinfra.backend.base import CommandResult
 
 from roles.engine.member import Member
 from roles.redis.access import redis_access, redis_listing
+from session_cluster.shared.visits.sessions import INDEX_SECONDS
 from session_cluster.verify.target import Target
-from session_cluster.visits.sessions import INDEX_SECONDS
 from tests.verify.evidence import fail_check
 
 

@@ -7,13 +7,13 @@ from dataclasses import dataclass
 import httpx
 
 from roles.engine.member import Member
-from session_cluster.cluster.secrets import journey_secrets
+from session_cluster.shared.cluster.secrets import journey_secrets
+from session_cluster.shared.visits.clients import AS_TEST, lb_client
+from session_cluster.shared.visits.sessions import session_keys
+from session_cluster.shared.visits.site import site_url
+from session_cluster.shared.visits.visitor import Visitor
+from session_cluster.shared.visits.walk import StepFailedError
 from session_cluster.verify.target import Target
-from session_cluster.visits.clients import AS_TEST, lb_client
-from session_cluster.visits.sessions import session_keys
-from session_cluster.visits.site import site_url
-from session_cluster.visits.visitor import Visitor
-from session_cluster.visits.walk import StepFailedError
 from tests.verify.evidence import check, fail_check
 
 SECONDS = 10.0

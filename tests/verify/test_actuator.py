@@ -4,9 +4,9 @@ import pytest
 
 from roles.engine.member import Member
 from roles.lb.own_routes import visitors_path
-from session_cluster.cluster.cluster import Cluster
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.visits.clients import AS_TEST, lb_client
 from session_cluster.verify.target import Target
-from session_cluster.visits.clients import AS_TEST, lb_client
 from tests.verify.evidence import Evidence, check
 from tests.verify.smoke import SECONDS, curl_command
 

@@ -4,7 +4,7 @@ import re
 
 from roles.baseline.files import kernel_settings, sshd_options
 from roles.engine.member import Member
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 

@@ -6,9 +6,9 @@ from shlex import quote
 from roles.engine.member import Member
 from roles.engine.scripts import script_part
 from roles.firewall.files import ASKS, render_rules
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.paths import Paths
-from session_cluster.cluster.peers import services
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.cluster.peers import services
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 

@@ -9,10 +9,10 @@ from roles.agent.slots.names import second_port_of
 from roles.app.java import DEFAULT_PACKAGE
 from roles.engine.member import Member
 from roles.engine.scripts import script_part
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.packages import TIME_PACKAGES, packages
-from session_cluster.cluster.paths import Paths
-from session_cluster.run.gathering import OPENS_IPV6_SOCKET
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.packages import TIME_PACKAGES, packages
+from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.run.gathering import OPENS_IPV6_SOCKET
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 from tests.verify.expectations import bindings, files, parse_binding, units

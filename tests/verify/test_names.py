@@ -5,10 +5,10 @@ import pytest
 
 from roles.engine.member import Member
 from roles.lb.paths import nginx_default_file
-from session_cluster.cluster.cluster import Cluster
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.visits.clients import LoadBalancer, SiteTransport, trusting
+from session_cluster.shared.visits.site import PROXY_PROTOCOL
 from session_cluster.verify.target import Target
-from session_cluster.visits.clients import LoadBalancer, SiteTransport, trusting
-from session_cluster.visits.site import PROXY_PROTOCOL
 from tests.verify.evidence import Evidence, check
 from tests.verify.smoke import SECONDS
 

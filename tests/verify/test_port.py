@@ -1,9 +1,9 @@
 """This machine reaches the site's port, which all checks with a test visitor need."""
 
 from roles.engine.member import Member
-from session_cluster.cluster.connections import opening_advice
+from session_cluster.shared.cluster.connections import opening_advice
+from session_cluster.shared.visits.site import reason
 from session_cluster.verify.target import Target
-from session_cluster.visits.site import reason
 from tests.verify.evidence import fail_check
 from tests.verify.smoke import curl_command
 

@@ -4,8 +4,8 @@ import shlex
 
 from roles.engine.member import Member
 from roles.redis.access import tls_options
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.paths import Paths
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 

@@ -8,8 +8,8 @@ import pytest
 from roles.certificates.certificate import covers, read_certificate
 from roles.certificates.plan import ENDS_SOON
 from roles.engine.member import Member
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.paths import Paths
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 

@@ -4,7 +4,7 @@ import pytest
 
 from roles.app.artifact import JAR, WAR
 from roles.engine.member import Member
-from session_cluster.cluster.cluster import Cluster
+from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check, fail_check
 from tests.verify.running import RunningRelease, read_running

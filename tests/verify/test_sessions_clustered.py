@@ -2,10 +2,10 @@
 
 from roles.engine.member import Member
 from roles.redis.access import redis_access
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.journey import StartPage
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.journey import StartPage
+from session_cluster.shared.visits.sessions import expects_session
 from session_cluster.verify.target import Target
-from session_cluster.visits.sessions import expects_session
 from tests.verify.cookies import check_session_cookie
 from tests.verify.evidence import Evidence, check
 from tests.verify.looking import check_served, servers_seen

@@ -1,7 +1,7 @@
 """Sticky: one app server serves a source network and keeps its sessions in memory."""
 
 from roles.engine.member import Member
-from session_cluster.cluster.cluster import Cluster
+from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.verify.target import Target
 from tests.verify.cookies import check_session_cookie
 from tests.verify.evidence import Evidence, check

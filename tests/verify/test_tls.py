@@ -5,11 +5,11 @@ from datetime import UTC, datetime
 
 from roles.certificates.certificate import ABOUT_TO_END, covers, leaf, read_certificate
 from roles.engine.member import Member
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.verify.target import Target
-from session_cluster.visits.clients import (
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.visits.clients import (
     trusting,
 )
+from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 from tests.verify.handshakes import connected, handshake_command
 

@@ -8,16 +8,16 @@ import pytest
 
 from roles.engine.member import Member
 from roles.lb.paths import nginx_default_file
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.verify.target import Target
-from session_cluster.visits.clients import (
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.visits.clients import (
     LoadBalancer,
     SiteTransport,
     lb_client,
     load_balancer,
     trusting,
 )
-from session_cluster.visits.site import PROXY_PROTOCOL, site_url
+from session_cluster.shared.visits.site import PROXY_PROTOCOL, site_url
+from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 from tests.verify.handshakes import connected, handshake_command
 from tests.verify.smoke import SECONDS, curl_command

@@ -9,9 +9,9 @@ import ssl
 import pytest
 
 from roles.engine.member import Member
-from session_cluster.cluster.cluster import Cluster
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.visits.clients import trusting
 from session_cluster.verify.target import Target
-from session_cluster.visits.clients import trusting
 from tests.verify.evidence import check
 from tests.verify.handshakes import connected, handshake_command
 

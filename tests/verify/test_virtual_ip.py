@@ -3,9 +3,9 @@
 import httpx
 
 from roles.engine.member import url_address
-from session_cluster.cluster.cluster import Cluster
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.visits.clients import lb_client
 from session_cluster.verify.target import Target
-from session_cluster.visits.clients import lb_client
 from tests.verify.evidence import Evidence, check
 from tests.verify.smoke import SECONDS
 

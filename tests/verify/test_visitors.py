@@ -1,9 +1,9 @@
 """Each host is healthy, by the same definition as in the status and the metrics."""
 
 from roles.engine.member import Member
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.facts import parse_facts
-from session_cluster.run.gathering import fact_variables
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import parse_facts
+from session_cluster.shared.run.gathering import fact_variables
 from session_cluster.verify.target import Target
 from tests.verify.evidence import check
 

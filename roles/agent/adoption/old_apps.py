@@ -7,9 +7,9 @@ PORT/draining    it keeps its visitors, until they have left
 PORT/stopped     the kit has stopped it
 """
 
+from roles.agent.earlier_formats.single_unit import PORT_OPTION
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.earlier_formats import PORT_OPTION
 
 
 def recorded_ports(files: Files, adopted: str) -> list[int]:

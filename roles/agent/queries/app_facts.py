@@ -4,17 +4,17 @@ import re
 from os.path import basename
 from typing import NamedTuple
 
-from roles.agent.limits import HUNG_SECONDS
-from roles.agent.machine.files import Files
-from roles.agent.machine.machine import Machine
-from roles.agent.slots.actuator import url_of
-from roles.agent.slots.counts import Counts, count_sessions, is_vacant
-from roles.agent.slots.earlier_formats import (
+from roles.agent.earlier_formats.single_unit import (
     has_earlier_format,
     installed_fingerprint,
     instances,
     runs_healthy_revision,
 )
+from roles.agent.limits import HUNG_SECONDS
+from roles.agent.machine.files import Files
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.actuator import url_of
+from roles.agent.slots.counts import Counts, count_sessions, is_vacant
 from roles.agent.slots.environment import (
     CONFIGURE_ACTIONS,
     comment_in,

@@ -1,13 +1,13 @@
-"""Tests each slot that has visitors; prints symptoms (session_cluster/cluster/symptoms.py)."""
+"""Tests each slot that has visitors, and prints symptoms (shared/cluster/symptoms.py)."""
 
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from roles.agent.earlier_formats.single_unit import has_earlier_format, instances
 from roles.agent.limits import CRASH_SECONDS, MANY_CRASHES
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.actuator import url_of
-from roles.agent.slots.earlier_formats import has_earlier_format, instances
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.readiness import readiness_of
 from roles.agent.slots.slot import Slot, is_standby, is_suspended, read_slots

@@ -1,4 +1,4 @@
-"""Prints the apps that were started by hand (session_cluster/cluster/old_apps.py)."""
+"""Prints the apps that were started by hand (session_cluster/shared/cluster/old_apps.py)."""
 
 from typing import NamedTuple
 

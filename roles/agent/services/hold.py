@@ -10,9 +10,9 @@ from random import shuffle
 from typing import NamedTuple
 
 from roles.agent.deploy_lock import is_alive
+from roles.agent.earlier_formats.perl_hold import EarlierService
 from roles.agent.hold.backends import backends_in
 from roles.agent.hold.choosing import address_for
-from roles.agent.hold.earlier_kit import EarlierService
 from roles.agent.hold.holds import Holds, Moment, held, next_holds
 from roles.agent.hold.probes import Probes
 from roles.agent.hold.questions import Questions, listen

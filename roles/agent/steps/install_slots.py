@@ -3,14 +3,14 @@
 from os.path import dirname
 from typing import NamedTuple
 
+from roles.agent.earlier_formats.first_version import convert_first_version
+from roles.agent.earlier_formats.into_slots import leave_old_unit, move_into_slot
+from roles.agent.earlier_formats.single_unit import has_earlier_format, runs_healthy_revision
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.candidate import decoded_files
-from roles.agent.slots.earlier_formats import has_earlier_format, runs_healthy_revision
-from roles.agent.slots.first_version import convert_first_version
 from roles.agent.slots.installing import install_slot, install_variables
 from roles.agent.slots.layout import Layout
-from roles.agent.slots.moving_in import leave_old_unit, move_into_slot
 from roles.agent.slots.slot import is_suspended, read_slots
 
 

@@ -2,11 +2,11 @@
 
 from typing import NamedTuple
 
+from roles.agent.earlier_formats.first_version import convert_first_version
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.environment import with_value
 from roles.agent.slots.fingerprint import write_fingerprint
-from roles.agent.slots.first_version import convert_first_version
 from roles.agent.slots.layout import Layout
 
 

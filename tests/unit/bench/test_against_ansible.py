@@ -7,7 +7,7 @@ import pytest
 from bench.end_state import EndState, Entry, differences, parse
 from bench.playbook_hosts import Variables, host_variables, inventory, placed_paths
 from roles.site import Profile
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.examples import cluster
 
 PATHS = Paths("image-studio")

@@ -14,14 +14,14 @@ from pyinfra.api.host import Host
 from roles.app import steps as app
 from roles.engine.scripts import script_text
 from roles.engine.steps import transfers
-from session_cluster.backups import restoring
-from session_cluster.provision import hosts as base
-from session_cluster.provision import hosts as monitoring
-from session_cluster.provision import network
-from session_cluster.rehearsal import copies
-from session_cluster.retire import steps as retiring
-from session_cluster.run.run import Run, Work
+from session_cluster.commands.backups import restoring
+from session_cluster.commands.deploy import hosts as base
+from session_cluster.commands.deploy import hosts as monitoring
+from session_cluster.commands.deploy import network
+from session_cluster.commands.retire import steps as retiring
+from session_cluster.rollout.rehearsal import copies
 from session_cluster.runs import run_of
+from session_cluster.shared.run.run import Run, Work
 from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.locked_hosts import LockedHosts

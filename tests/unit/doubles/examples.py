@@ -11,12 +11,16 @@ from pyinfra.api.inventory import Inventory
 from pyinfra.api.state import State
 
 from roles.engine.member import InventoryHost
-from session_cluster.cluster.cluster import GROUPS, Cluster, build_cluster
-from session_cluster.cluster.facts import HostFacts, parse_facts
-from session_cluster.cluster.validation import SMOKE_DEFAULTS, is_cluster_setting, smoke_journey
-from session_cluster.provision.preflight import preflight_errors
-from session_cluster.run import hosts as run_hosts
-from session_cluster.run.hosts import cluster_of
+from session_cluster.commands.deploy.preflight import preflight_errors
+from session_cluster.shared.cluster.cluster import GROUPS, Cluster, build_cluster
+from session_cluster.shared.cluster.facts import HostFacts, parse_facts
+from session_cluster.shared.cluster.validation import (
+    SMOKE_DEFAULTS,
+    is_cluster_setting,
+    smoke_journey,
+)
+from session_cluster.shared.run import hosts as run_hosts
+from session_cluster.shared.run.hosts import cluster_of
 from tests.unit.doubles.role import FRESH_HOST, group_data
 
 # The examples stand for runs that have read the kit's config.py.

@@ -4,8 +4,8 @@ from collections.abc import Callable, Sequence
 
 import httpx
 
-from session_cluster.cluster.journey import Step
-from session_cluster.visits.visitor import Visitor, cookie_jar
+from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.visits.visitor import Visitor, cookie_jar
 
 Answer = Callable[[httpx.Request], httpx.Response]
 

@@ -6,9 +6,9 @@ from pathlib import Path
 
 from roles.engine.scripts import script_text
 from roles.lb.site import ERROR_PAGES
-from session_cluster.cluster.facts import HostFacts, parse_facts
-from session_cluster.cluster.paths import Paths
-from session_cluster.run.gathering import OPENS_IPV6_SOCKET
+from session_cluster.shared.cluster.facts import HostFacts, parse_facts
+from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.run.gathering import OPENS_IPV6_SOCKET
 from tests.unit.doubles.fake_app import METRICS, READINESS
 
 SYSTEMCTL = """#!/bin/sh

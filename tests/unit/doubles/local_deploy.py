@@ -14,8 +14,8 @@ CONFIG = """
 from pyinfra import config, state
 
 from roles.engine.steps.failures import stop_at_failures
-from session_cluster.output.quiet_run import replace_output
-from session_cluster.startup.invocation import is_quiet, kit_command
+from session_cluster.shared.output.quiet_run import replace_output
+from session_cluster.shared.startup.invocation import is_quiet, kit_command
 
 config.FAIL_PERCENT = 0
 stop_at_failures(state)

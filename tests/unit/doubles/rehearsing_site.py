@@ -11,10 +11,10 @@ from roles.engine.scripts import ScriptResult, script_text
 from roles.engine.steps import changes
 from roles.engine.steps import run as engine_run
 from roles.redis.access import RedisAccess
-from session_cluster.rehearsal import copies
-from session_cluster.rehearsal.comparison import Comparison
-from session_cluster.rehearsal.pages import Instance, Pages
-from session_cluster.rehearsal.steps import rehearse_with_copies
+from session_cluster.rollout.rehearsal import copies
+from session_cluster.rollout.rehearsal.comparison import Comparison
+from session_cluster.rollout.rehearsal.pages import Instance, Pages
+from session_cluster.rollout.rehearsal.steps import rehearse_with_copies
 from tests.unit.doubles.held_lock import hold_lock
 
 SESSIONS, CART = "spring:session:sessions:", "sessionAttr:cart"

@@ -17,9 +17,9 @@ from roles.engine.scripts import ScriptResult, script_text
 from roles.engine.steps import holding
 from roles.engine.steps.changes import refuse
 from roles.lb.paths import nginx_default_file
-from session_cluster.cluster.paths import Paths
-from session_cluster.retire import steps as retiring
-from session_cluster.retire.settings import Retirement
+from session_cluster.commands.retire import steps as retiring
+from session_cluster.commands.retire.settings import Retirement
+from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.retired_commands import FAKE_COMMANDS
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from paramiko import ECDSAKey
 
-from session_cluster.check.processes import unused_port
+from session_cluster.commands.check.processes import unused_port
 from tests.unit.doubles.loopback_deploy import Groups, run
 from tests.unit.doubles.ssh_server import LOOPBACK, Shell, ssh_server
 

@@ -12,11 +12,11 @@ from roles.redis import password_rotation, sentinel_steps
 from roles.redis import tls_steps as redis_tls
 from roles.redis.group import RedisGroup
 from roles.redis.sentinel_steps import shared_secrets
-from session_cluster.backups import backing_up, restoring
-from session_cluster.backups.archive import Manifest, Snapshot
-from session_cluster.backups.restoring import Backup
-from session_cluster.backups.stored import Stored
-from session_cluster.drill.exercises import exercises
+from session_cluster.commands.backups import backing_up, restoring
+from session_cluster.commands.backups.archive import Manifest, Snapshot
+from session_cluster.commands.backups.restoring import Backup
+from session_cluster.commands.backups.stored import Stored
+from session_cluster.commands.drill.exercises import exercises
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.role import FRESH_HOST
@@ -45,7 +45,7 @@ def keep_on_several(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch, jar:
 
 def fail_over(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:
     """Kill a primary that no replica replaces."""
-    monkeypatch.setattr("session_cluster.drill.exercises.lasting_problems", lambda *_: [])
+    monkeypatch.setattr("session_cluster.commands.drill.exercises.lasting_problems", lambda *_: [])
     run = hosts.run("drill")
     with pytest.raises(RefusedError, match="No replica took over from redis1 within 60 s"):
         exercises(run)[1].act(run, [])

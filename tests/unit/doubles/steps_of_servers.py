@@ -20,18 +20,18 @@ from roles.system.steps import mark_format
 from roles.virtual_ip import steps as virtual_ip
 from roles.virtual_ip.moving import move_address
 from session_cluster.adoption import actions as adoption
-from session_cluster.comparison import reading
-from session_cluster.comparison.steps import record_site
-from session_cluster.patch import host_patch
-from session_cluster.patch.facts import Updates
-from session_cluster.patch.host_patch import find_updates
-from session_cluster.provision.hosts import metrics_script
-from session_cluster.rehearsal import copies
-from session_cluster.rehearsal.pages import Instance, Pages
-from session_cluster.rollout import front
-from session_cluster.rollout.site import Slot
-from session_cluster.rollout.wiring import slot_actions_of
-from session_cluster.visits import virtual_ip as virtual_ip_visit
+from session_cluster.commands.deploy import front
+from session_cluster.commands.deploy.hosts import metrics_script
+from session_cluster.commands.deploy.wiring import slot_actions_of
+from session_cluster.commands.patch import host_patch
+from session_cluster.commands.patch.facts import Updates
+from session_cluster.commands.patch.host_patch import find_updates
+from session_cluster.rollout.model import Slot
+from session_cluster.rollout.rehearsal import copies
+from session_cluster.rollout.rehearsal.pages import Instance, Pages
+from session_cluster.shared.comparison import reading
+from session_cluster.shared.comparison.steps import record_site
+from session_cluster.shared.visits import virtual_ip as virtual_ip_visit
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import INVENTORY, KEPT_REVISIONS
 from tests.unit.doubles.role import FRESH_HOST

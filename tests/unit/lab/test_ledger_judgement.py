@@ -15,7 +15,7 @@ from lab.ledger.judgement import (
 )
 from lab.ledger.pictures import EDITS
 from lab.ledger.truth import NO_PICTURE, Gallery, Possible, edited, uploaded
-from session_cluster.visits.walk import new_picture
+from session_cluster.shared.visits.walk import new_picture
 
 ME, OTHER = 3, 7
 OLD, NEW, THEIRS = new_picture(), new_picture(), new_picture()

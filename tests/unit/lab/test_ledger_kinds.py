@@ -11,7 +11,7 @@ from lab.ledger.kinds import HUGE, KINDS, LARGE, RARE, RARITY, SMALL, TINY, Kind
 from lab.ledger.traffic import VISITORS
 from lab.network import visitor_addresses
 from roles.engine.member import Member
-from session_cluster.cluster.cluster import Cluster
+from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.verify.target import Target
 from tests.unit.doubles.examples import cluster
 

@@ -7,7 +7,7 @@ from PIL import Image
 
 from lab.ledger.pictures import EDITS, Pixels, read_pixels
 from lab.ledger.truth import edited, uploaded
-from session_cluster.visits.walk import SIDE, new_picture
+from session_cluster.shared.visits.walk import SIDE, new_picture
 
 
 def solid(colour: tuple[int, int, int]) -> Pixels:

@@ -10,7 +10,7 @@ from tenacity import Retrying, retry_if_exception_type, stop_after_delay, wait_f
 
 from lab.light import STAND_IN, write_light_jar
 from roles.app.artifact import read_artifact
-from session_cluster.check.processes import unused_port
+from session_cluster.commands.check.processes import unused_port
 from tests.unit.doubles.role import PROJECT
 
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from session_cluster.run.run import Run
+from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts, LockedSite
 from tests.unit.doubles.examples import RUNNING, SENDING
 from tests.unit.doubles.folder_host import FolderHost

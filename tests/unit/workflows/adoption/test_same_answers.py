@@ -30,7 +30,7 @@ from roles.lb.own_settings import implied_settings
 from roles.lb.site import SiteState
 from roles.lb.syntax import files_in
 from roles.lb.upstream import ProxiedApp, render_upstream
-from session_cluster.old_site.finding import find_site
+from session_cluster.adoption.old_site.finding import find_site
 from tests.unit.doubles.lb import lb_settings
 from tests.unit.doubles.loopback_nginx import unused_port, wait_until
 from tests.unit.doubles.role import role_facts

@@ -10,14 +10,14 @@ from pathlib import Path
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.backups.archive import (
+from session_cluster.commands.backups.archive import (
     Manifest,
     Snapshot,
     give_sessions,
     read_archive,
     write_archive,
 )
-from session_cluster.backups.encryption import written
+from session_cluster.commands.backups.encryption import written
 
 NOW = datetime(2026, 12, 17, 12, tzinfo=UTC)
 # Larger than a pipe's buffer and than one read, and not a multiple of tar's block size.

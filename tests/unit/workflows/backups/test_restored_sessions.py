@@ -1,7 +1,7 @@
 """A restore skips the copies of a rehearsal; tested with a real Redis."""
 
 from roles.engine.scripts import script_file
-from session_cluster.check.redis import local_redis
+from session_cluster.commands.check.redis import local_redis
 from tests.unit.doubles.examples import cluster
 
 SESSIONS = "spring:session:sessions"

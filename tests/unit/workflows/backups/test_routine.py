@@ -5,8 +5,8 @@ from hashlib import sha256
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.backups import backing_up
-from session_cluster.backups.stored import Stored
+from session_cluster.commands.backups import backing_up
+from session_cluster.commands.backups.stored import Stored
 from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.role import FRESH_HOST
 

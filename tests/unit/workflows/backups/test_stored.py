@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.backups.archive import Manifest, write_archive
-from session_cluster.backups.backing_up import plan
-from session_cluster.backups.encryption import written
-from session_cluster.backups.restoring import read_backup
-from session_cluster.backups.stored import Stored
+from session_cluster.commands.backups.archive import Manifest, write_archive
+from session_cluster.commands.backups.backing_up import plan
+from session_cluster.commands.backups.encryption import written
+from session_cluster.commands.backups.restoring import read_backup
+from session_cluster.commands.backups.stored import Stored
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.role import FRESH_HOST

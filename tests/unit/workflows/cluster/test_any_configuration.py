@@ -17,10 +17,10 @@ from roles.app.migrations.reading import read_migrations
 from roles.app.properties_file import read_properties
 from roles.app.spring_yaml import read_yaml
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.database import ddl_warnings
-from session_cluster.cluster.database_urls import address, database_name, databases
-from session_cluster.cluster.jar_checks import other_profiles, refuse_packaged_contradictions
-from session_cluster.init.app import open_properties
+from session_cluster.commands.init.app import open_properties
+from session_cluster.shared.cluster.database import ddl_warnings
+from session_cluster.shared.cluster.database_urls import address, database_name, databases
+from session_cluster.shared.cluster.jar_checks import other_profiles, refuse_packaged_contradictions
 from tests.unit.doubles.examples import cluster
 from tests.unit.roles.app.test_jar_properties import FOLDER
 from tests.unit.roles.app.test_limits import jar_with

@@ -7,8 +7,8 @@ import pytest
 from roles.app.files import render_environment
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, SESSION_AUTO_CONFIGURATIONS
 from roles.site import Profile
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.peers import app_peers
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.peers import app_peers
 from tests.unit.doubles.environments import PASSWORD, variables_in
 from tests.unit.doubles.examples import cluster
 

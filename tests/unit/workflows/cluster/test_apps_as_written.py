@@ -6,7 +6,7 @@ import pytest
 
 from roles.app.classes import RedisCode
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.redis_use import redis_warnings
+from session_cluster.shared.cluster.redis_use import redis_warnings
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import ARTIFACT

@@ -17,13 +17,13 @@ from roles.engine.member import InventoryHost
 from roles.engine.pyinfra_data import CONNECTION_KEYS
 from roles.lb.files import lb_files
 from roles.lb.site import SiteState
-from session_cluster.cluster.cluster import Cluster, build_cluster
-from session_cluster.cluster.peers import app_peers
-from session_cluster.cluster.settings import Settings
-from session_cluster.cluster.validation import HOST_KEYS, SMOKE_DEFAULTS
 from session_cluster.rollout.goals import batch_and_kept
-from session_cluster.startup import inputs
-from session_cluster.startup.local_files import with_files_of
+from session_cluster.shared.cluster.cluster import Cluster, build_cluster
+from session_cluster.shared.cluster.peers import app_peers
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.cluster.validation import HOST_KEYS, SMOKE_DEFAULTS
+from session_cluster.shared.startup import inputs
+from session_cluster.shared.startup.local_files import with_files_of
 from tests.unit.doubles.examples import defaults
 from tests.unit.doubles.lb import nginx, upstream_text
 

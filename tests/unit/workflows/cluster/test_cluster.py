@@ -5,8 +5,8 @@ import pytest
 from roles.engine.errors import RefusedError
 from roles.engine.member import InventoryHost
 from roles.redis.access import redis_places
-from session_cluster.cluster.cluster import Cluster, build_cluster
-from session_cluster.run.hosts import cluster_of
+from session_cluster.shared.cluster.cluster import Cluster, build_cluster
+from session_cluster.shared.run.hosts import cluster_of
 from tests.unit.doubles.examples import cluster, inventory
 from tests.unit.doubles.role import group_data
 

@@ -8,9 +8,9 @@ from roles.app.environment import SECRET, app_environment, plain_names
 from roles.app.spring import OWNED, canonical
 from roles.engine.errors import RefusedError
 from roles.redis.app_environment import redis_defaults, redis_tls_variables
-from session_cluster.cluster.peers import app_peers
-from session_cluster.cluster.secrets import app_secrets
-from session_cluster.cluster.validation import build_settings
+from session_cluster.shared.cluster.peers import app_peers
+from session_cluster.shared.cluster.secrets import app_secrets
+from session_cluster.shared.cluster.validation import build_settings
 from tests.unit.doubles.examples import cluster, defaults
 
 

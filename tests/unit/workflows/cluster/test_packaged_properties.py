@@ -8,8 +8,8 @@ from roles.app.artifact import Artifact
 from roles.app.environment import app_environment
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.jar_checks import refuse_packaged_contradictions
-from session_cluster.cluster.peers import app_peers
+from session_cluster.shared.cluster.jar_checks import refuse_packaged_contradictions
+from session_cluster.shared.cluster.peers import app_peers
 from tests.unit.doubles.examples import cluster
 from tests.unit.roles.app.test_jar_properties import FOLDER, artifact
 

@@ -6,8 +6,8 @@ from pyinfra.connectors.ssh import connector_data_meta
 
 from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_data import CONNECTION_KEYS, SHELL_KEYS, STEERING_KEYS, shell_error
-from session_cluster.cluster.cluster import build_cluster
-from session_cluster.cluster.validation import build_settings, is_cluster_setting
+from session_cluster.shared.cluster.cluster import build_cluster
+from session_cluster.shared.cluster.validation import build_settings, is_cluster_setting
 from tests.unit.doubles.examples import defaults
 from tests.unit.workflows.cluster.test_cluster import APP1, LB, REDIS, host
 

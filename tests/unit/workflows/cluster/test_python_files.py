@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.startup.operator_files import (
+from session_cluster.shared.startup.operator_files import (
     groups_of,
     misnamed_file,
     run_file,

@@ -5,8 +5,8 @@ from typing import Any
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.settings import Settings
-from session_cluster.cluster.validation import build_settings
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.cluster.validation import build_settings
 from tests.unit.doubles.examples import defaults
 
 ACCEPTED = 'prefixes such as ["cache:", "locks:"] of letters, digits and : . _ - /'

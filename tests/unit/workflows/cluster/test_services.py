@@ -1,8 +1,8 @@
 """The connections that the firewall allows for each role."""
 
 from roles.firewall.files import render_rules
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.peers import services
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.peers import services
 from tests.unit.doubles.examples import cluster, site_of
 
 LBS = ["192.0.2.1", "192.0.2.2"]

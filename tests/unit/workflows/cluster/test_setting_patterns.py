@@ -4,9 +4,9 @@ import pytest
 
 from roles.engine.errors import RefusedError
 from roles.redis.settings import ACCEPTED_ADDRESS
-from session_cluster.cluster.setting_errors import ACCEPTED
-from session_cluster.cluster.settings import Settings
-from session_cluster.cluster.validation import build_settings
+from session_cluster.shared.cluster.setting_errors import ACCEPTED
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.cluster.validation import build_settings
 from tests.unit.doubles.examples import defaults
 
 # An invalid value may be a password.

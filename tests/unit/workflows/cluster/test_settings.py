@@ -4,9 +4,9 @@ from pathlib import Path
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.journey import Step
-from session_cluster.cluster.settings import Settings
-from session_cluster.cluster.validation import build_settings, is_cluster_setting
+from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.cluster.validation import build_settings, is_cluster_setting
 from tests.unit.doubles.examples import UPLOAD, defaults
 
 NETWORKS = 'networks such as ["203.0.113.0/24", "2001:db8::/32"]'

@@ -6,8 +6,8 @@ import pytest
 
 from roles.engine.errors import RefusedError
 from roles.lb.contradictions import challenges_error
-from session_cluster.cluster.cluster import Cluster
-from session_cluster.cluster.validation import build_settings
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.validation import build_settings
 from tests.unit.doubles.examples import cluster, defaults
 
 NAMES = ["shop.example"]

@@ -3,7 +3,7 @@
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.validation import build_settings
+from session_cluster.shared.cluster.validation import build_settings
 from tests.unit.doubles.examples import defaults, site_of
 
 LBS, SERVERS, REDIS = ["192.0.2.1", "192.0.2.2"], ["192.0.2.11"], ["192.0.2.21"]

@@ -8,13 +8,13 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.path_settings import FILES, PATHS
-from session_cluster.cluster.setting_errors import setting_sentence
-from session_cluster.cluster.settings import Settings
-from session_cluster.cluster.validation import build_settings
 from session_cluster.rollout.goals import batch_and_kept
 from session_cluster.rollout.linger import linger_after, longest_linger
-from session_cluster.rollout.site import Plan, Step
+from session_cluster.rollout.model import Plan, Step
+from session_cluster.shared.cluster.path_settings import FILES, PATHS
+from session_cluster.shared.cluster.setting_errors import setting_sentence
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.cluster.validation import build_settings
 from tests.unit.doubles.examples import defaults
 
 seeded = settings(derandomize=True, database=None, deadline=None, max_examples=50)

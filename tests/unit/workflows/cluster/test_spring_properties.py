@@ -10,7 +10,7 @@ import yaml
 
 from roles.app.files import render_properties
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.validation import build_settings
+from session_cluster.shared.cluster.validation import build_settings
 from tests.unit.doubles.examples import cluster, defaults
 
 VALUES = "a string, a number, true or false, null, a list or a dictionary"

@@ -2,8 +2,12 @@
 
 import pytest
 
-from session_cluster.cluster.journey import StartPage, read_journey
-from session_cluster.cluster.stored_journey import UnusableJourneyError, restored, stored_text
+from session_cluster.shared.cluster.journey import StartPage, read_journey
+from session_cluster.shared.cluster.stored_journey import (
+    UnusableJourneyError,
+    restored,
+    stored_text,
+)
 
 LAST = {"get": "/cart", "shows": "{unique}"}
 

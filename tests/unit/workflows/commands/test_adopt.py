@@ -6,10 +6,10 @@ from zipfile import ZipFile
 import pytest
 
 from roles.app.artifact import read_artifact
-from session_cluster.old_site.carrying import carry_over, free_ports
-from session_cluster.old_site.finding import find_site
-from session_cluster.old_site.spring_files import DEFAULT_LOCATIONS
-from session_cluster.old_site.survey import Process, Survey
+from session_cluster.adoption.old_site.carrying import carry_over, free_ports
+from session_cluster.adoption.old_site.finding import find_site
+from session_cluster.adoption.old_site.spring_files import DEFAULT_LOCATIONS
+from session_cluster.adoption.old_site.survey import Process, Survey
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.jars import write_app
 

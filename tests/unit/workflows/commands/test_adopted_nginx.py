@@ -4,8 +4,8 @@ import pytest
 
 from roles.app.artifact import read_artifact
 from roles.engine.errors import RefusedError
-from session_cluster.old_site.carrying import carry_over
-from session_cluster.old_site.finding import find_site
+from session_cluster.adoption.old_site.carrying import carry_over
+from session_cluster.adoption.old_site.finding import find_site
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.jars import write_app
 from tests.unit.workflows.commands.test_adopt import NGINX, SITE, Host, java

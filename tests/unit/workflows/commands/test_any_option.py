@@ -9,7 +9,7 @@ from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
 from session_cluster.command import cli
-from session_cluster.init import writing
+from session_cluster.commands.init import writing
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.own_folder import OwnFolder
 

@@ -7,11 +7,11 @@ import httpx
 import pytest
 
 from lab.commands import BIN
-from session_cluster.check.proxy import response_findings
-from session_cluster.check.redis import local_redis
-from session_cluster.check.report import Finding, Report, SessionCost
-from session_cluster.check.size import size_findings
-from session_cluster.cluster.database_urls import EMBEDDED_DATABASE
+from session_cluster.commands.check.proxy import response_findings
+from session_cluster.commands.check.redis import local_redis
+from session_cluster.commands.check.report import Finding, Report, SessionCost
+from session_cluster.commands.check.size import size_findings
+from session_cluster.shared.cluster.database_urls import EMBEDDED_DATABASE
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.jars import write_jar
 

@@ -7,9 +7,9 @@ import sys
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.check import processes
-from session_cluster.check.nginx import running_nginx, write_configuration
-from session_cluster.check.processes import LOOPBACK, MOST_MARKS, reserve, unused_port
+from session_cluster.commands.check import processes
+from session_cluster.commands.check.nginx import running_nginx, write_configuration
+from session_cluster.commands.check.processes import LOOPBACK, MOST_MARKS, reserve, unused_port
 
 
 def test_port_is_chosen_only_once(monkeypatch):

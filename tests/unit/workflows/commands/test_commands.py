@@ -9,8 +9,8 @@ import pytest
 from click.testing import CliRunner
 
 from roles.engine.version import VERSION
-from session_cluster.cli.manual import OLD_NAMES
 from session_cluster.command import SCRIPTS, cli
+from session_cluster.commands.manual import OLD_NAMES
 from tests.unit.doubles.examples import INVENTORY
 from tests.unit.doubles.role import PROJECT
 

@@ -7,9 +7,9 @@ import pytest
 
 from lab.commands import BIN
 from roles.engine.errors import RefusedError
-from session_cluster.check.databases import configuration_of, refuse_site_database
-from session_cluster.check.scratch import safe_settings
-from session_cluster.cluster.database_urls import address, database_name
+from session_cluster.commands.check.databases import configuration_of, refuse_site_database
+from session_cluster.commands.check.scratch import safe_settings
+from session_cluster.shared.cluster.database_urls import address, database_name
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.jars import write_app
 

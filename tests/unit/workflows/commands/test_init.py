@@ -11,8 +11,8 @@ from roles.app.artifact import read_artifact
 from roles.app.environment import COOKIE
 from roles.app.jobs import Job
 from session_cluster.command import cli
-from session_cluster.init import answers, database, writing
-from session_cluster.init.app import suggested_name
+from session_cluster.commands.init import answers, database, writing
+from session_cluster.commands.init.app import suggested_name
 from session_cluster.verify.target import open_target
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import ARTIFACT

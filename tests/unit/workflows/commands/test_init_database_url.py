@@ -3,7 +3,7 @@
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.init.database import _valid_url
+from session_cluster.commands.init.database import _valid_url
 
 
 @pytest.mark.parametrize(

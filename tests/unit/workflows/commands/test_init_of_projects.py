@@ -6,9 +6,9 @@ import pytest
 
 from roles.app.artifact import read_artifact
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.database import bypass_errors
-from session_cluster.init import writing
-from session_cluster.startup.local_files import with_files_of
+from session_cluster.commands.init import writing
+from session_cluster.shared.cluster.database import bypass_errors
+from session_cluster.shared.startup.local_files import with_files_of
 from tests.unit.doubles.environments import app_settings
 from tests.unit.doubles.jars import write_app
 from tests.unit.workflows.commands.test_init import HOSTS, LIBRARIES, init

@@ -7,7 +7,7 @@ from zipfile import ZipFile
 
 import pytest
 
-from session_cluster.old_site.java_command import JavaCommand, parse_command
+from session_cluster.adoption.old_site.java_command import JavaCommand, parse_command
 
 FILES = {"all": "-Da=1 -jar\nshop.jar --b=2", "some": "-Da=1 # -Dc=3\n--add-opens\na/b=c"}
 OPENS = "--add-opens=a/b=c"

@@ -5,7 +5,7 @@ import sys
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.cli.crontab import backup_line, inventory_in
+from session_cluster.commands.crontab import backup_line, inventory_in
 from tests.unit.doubles.own_folder import UNREACHED, OwnFolder
 
 slow = pytest.mark.thorough

@@ -6,8 +6,8 @@ import pytest
 
 from roles.agent.slots.candidate import file_lines
 from roles.app.own_files import read_app_files
-from session_cluster.comparison.guards import destruction_error
-from session_cluster.comparison.reading import app_changes
+from session_cluster.shared.comparison.guards import destruction_error
+from session_cluster.shared.comparison.reading import app_changes
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.role import FRESH_HOST

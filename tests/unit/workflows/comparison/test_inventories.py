@@ -2,8 +2,8 @@
 
 import pytest
 
-from session_cluster.comparison.front import ANY_NAME, Front
-from session_cluster.comparison.inventories import Deployed, is_another_site, name_of
+from session_cluster.shared.comparison.front import ANY_NAME, Front
+from session_cluster.shared.comparison.inventories import Deployed, is_another_site, name_of
 
 PRODUCTION = "a/production.py"
 # The inventories that exist, of which the last one runs; its host names; whether the app's

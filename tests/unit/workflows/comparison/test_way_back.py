@@ -3,8 +3,8 @@
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.comparison import guards
-from session_cluster.rollout import way_back
+from session_cluster.adoption import way_back
+from session_cluster.shared.comparison import guards
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.role import FRESH_HOST

@@ -5,9 +5,9 @@ from types import SimpleNamespace
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.drill.steps import refuse_unconfirmed
-from session_cluster.drill.visitors import watching
-from session_cluster.visits.walk import StepFailedError
+from session_cluster.commands.drill.steps import refuse_unconfirmed
+from session_cluster.commands.drill.visitors import watching
+from session_cluster.shared.visits.walk import StepFailedError
 from tests.unit.doubles.examples import cluster
 
 

@@ -14,9 +14,9 @@ from pyinfra.context import ctx_host
 
 from roles.engine.steps import holding
 from roles.engine.steps.lock import Lease
-from session_cluster.hooks import steps as before_roll
-from session_cluster.rollout.steps import announce
-from session_cluster.run.run import Run
+from session_cluster.commands.deploy.rollout import announce
+from session_cluster.shared.hooks import steps as before_roll
+from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.jars import write_jar
 

@@ -9,8 +9,8 @@ import gevent
 import pytest
 from gevent.event import Event
 
-from session_cluster.hooks import command
-from session_cluster.hooks.command import CommandEnd, run_command
+from session_cluster.shared.hooks import command
+from session_cluster.shared.hooks.command import CommandEnd, run_command
 
 ENVIRONMENT = {"PATH": os.environ["PATH"]}
 LIMIT = 20

@@ -45,7 +45,7 @@ from pyinfra.api.operation import operation
 from pyinfra.api.state import StateStage
 from pyinfra.context import host
 
-from session_cluster.hooks.command import run_command
+from session_cluster.shared.hooks.command import run_command
 
 
 @operation()

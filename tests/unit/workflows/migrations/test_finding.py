@@ -2,9 +2,9 @@
 
 import pytest
 
-from session_cluster.migrations.comparison import compare
-from session_cluster.migrations.stored import Stored
-from session_cluster.migrations.wording import planned
+from session_cluster.rollout.migrations.comparison import compare
+from session_cluster.rollout.migrations.stored import Stored
+from session_cluster.rollout.migrations.wording import planned
 from tests.unit.doubles.migrations import migrations_of
 
 FLYWAY, LIQUIBASE = "flyway-core-11.7.2", "liquibase-core-4.31.1"

@@ -5,8 +5,8 @@ import json
 import pytest
 
 from roles.app.migrations.migration import Migration
-from session_cluster.migrations.comparison import Changes, compare
-from session_cluster.migrations.stored import Stored, render_list
+from session_cluster.rollout.migrations.comparison import Changes, compare
+from session_cluster.rollout.migrations.stored import Stored, render_list
 from tests.unit.doubles.migrations import migrations_of
 from tests.unit.roles.app.migrations.test_liquibase import DROP, change_set, read, xml
 

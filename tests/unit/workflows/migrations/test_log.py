@@ -5,7 +5,14 @@ import re
 
 import pytest
 
-from session_cluster.migrations.log import FAILED, LINES, RAN, ROLLED_BACK, UNFINISHED, outcomes
+from session_cluster.rollout.migrations.log import (
+    FAILED,
+    LINES,
+    RAN,
+    ROLLED_BACK,
+    UNFINISHED,
+    outcomes,
+)
 
 ADD = 'Migrating schema "public" to version "2 - add"'
 DROP = 'Migrating schema `shop` to version "3 - drop" [non-transactional]'

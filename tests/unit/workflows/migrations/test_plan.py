@@ -10,13 +10,13 @@ from roles.app.jobs import Job
 from roles.engine.errors import RefusedError
 from roles.engine.scripts import script_text
 from roles.lb.steps import installed_files
-from session_cluster.migrations.comparison import changes_of
-from session_cluster.migrations.locations import desired_migrations
-from session_cluster.migrations.stored import render_list
-from session_cluster.migrations.wording import planned
+from session_cluster.commands.deploy.wiring import announcer_of, goal_of, runner_of
 from session_cluster.rollout import overlap
 from session_cluster.rollout.described import surprises
-from session_cluster.rollout.wiring import announcer_of, goal_of, runner_of
+from session_cluster.rollout.migrations.comparison import changes_of
+from session_cluster.rollout.migrations.locations import desired_migrations
+from session_cluster.rollout.migrations.stored import render_list
+from session_cluster.rollout.migrations.wording import planned
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST

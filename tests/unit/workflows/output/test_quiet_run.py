@@ -9,7 +9,7 @@ import pytest
 
 from lab.commands import printed_changes
 from lab.errors import LabError
-from session_cluster.output.quiet_run import summary
+from session_cluster.shared.output.quiet_run import summary
 from tests.unit.doubles.local_deploy import PYINFRA, Kit
 from tests.unit.doubles.role import PROJECT
 

@@ -7,7 +7,7 @@ from hashlib import sha256
 import pytest
 
 from roles.engine.scripts import script_text
-from session_cluster.patch.facts import read_updates
+from session_cluster.commands.patch.facts import read_updates
 
 DEBIAN, UBUNTU = "Label: Debian-Security", "Label: Ubuntu\nSuite: noble-security"
 ESM, MAIN = "Label: UbuntuESM\nSuite: noble-infra-security", "Label: Ubuntu\nSuite: noble-updates"

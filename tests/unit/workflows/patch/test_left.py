@@ -2,8 +2,8 @@
 
 import pytest
 
-from session_cluster.patch.facts import Updates
-from session_cluster.patch.left import notes, obstacles, undone
+from session_cluster.commands.patch.facts import Updates
+from session_cluster.commands.patch.left import notes, obstacles, undone
 
 
 def failures(found):

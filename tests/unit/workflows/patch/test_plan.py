@@ -5,11 +5,11 @@ from datetime import datetime
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.facts import parse_facts
-from session_cluster.patch import steps
-from session_cluster.patch.facts import Updates
-from session_cluster.patch.plan import patch_order, restart_error, sentences
-from session_cluster.status.health import refuse_unhealthy
+from session_cluster.commands.patch import steps
+from session_cluster.commands.patch.facts import Updates
+from session_cluster.commands.patch.plan import patch_order, restart_error, sentences
+from session_cluster.commands.status.health import refuse_unhealthy
+from session_cluster.shared.cluster.facts import parse_facts
 from tests.unit.doubles.examples import KEPT_REVISIONS, cluster, facts, site_of
 
 KERNEL = Updates(("linux-image-amd64",))

@@ -11,10 +11,10 @@ import pytest
 from roles.agent.entrance.requests import Entrance, Patience, Request, Response, responses
 from roles.agent.machine.commands import Ended
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.facts import parse_facts
-from session_cluster.proof.asking import ask_site
-from session_cluster.proof.comparison import Comparison
-from session_cluster.proof.questions import Questions, questions_for
+from session_cluster.adoption.comparison import Comparison
+from session_cluster.adoption.questions import Questions, questions_for
+from session_cluster.rollout.proof.asking import ask_site
+from session_cluster.shared.cluster.facts import parse_facts
 from tests.unit.doubles.certificates import make_certificate
 from tests.unit.doubles.loopback_nginx import reload_nginx, running_nginx, unused_port
 from tests.unit.doubles.loopback_site import Edge, edge

@@ -5,7 +5,12 @@ import json
 import pytest
 
 from roles.agent.entrance.requests import Entrance, Request, Response
-from session_cluster.proof.differences import changed_parts, common_parts, difference, parts_of
+from session_cluster.rollout.proof.differences import (
+    changed_parts,
+    common_parts,
+    difference,
+    parts_of,
+)
 
 REQUEST = Request(Entrance("shop.example", "127.0.0.1", 443, has_tls=True), "/account")
 LOGIN = "https://id.example/auth?client=s3cret&state={}&redirect_uri={}%3A%2F%2Fshop.example%2Fback"

@@ -4,9 +4,9 @@ from base64 import b64encode
 
 import pytest
 
-from session_cluster.cluster.facts import parse_facts
-from session_cluster.proof.differences import described
-from session_cluster.proof.questions import MOST_REQUESTS, questions_for
+from session_cluster.adoption.questions import MOST_REQUESTS, questions_for
+from session_cluster.rollout.proof.differences import described
+from session_cluster.shared.cluster.facts import parse_facts
 
 OLD_FILE, APP = "/etc/nginx/sites-enabled/shop", "proxy_pass http://APP;"
 TEST = "session-cluster-test"

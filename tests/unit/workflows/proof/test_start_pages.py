@@ -19,13 +19,13 @@ from roles.engine.installed_files import checksum
 from roles.lb.previous_site import previous_site
 from roles.lb.steps import Routing
 from roles.lb.upstream import ProxiedApp
-from session_cluster.cluster.facts import parse_facts
-from session_cluster.proof.asking import ask_site
-from session_cluster.proof.start_pages import StartPages, start_pages
 from session_cluster.rollout import visiting
+from session_cluster.rollout.model import Goal, Step
 from session_cluster.rollout.problems import StepError
-from session_cluster.rollout.site import Goal, Step
+from session_cluster.rollout.proof.asking import ask_site
+from session_cluster.rollout.proof.start_pages import StartPages, start_pages
 from session_cluster.rollout.visiting import VisitingRunner
+from session_cluster.shared.cluster.facts import parse_facts
 from tests.unit.doubles.examples import SENDING
 from tests.unit.doubles.loopback_site import edge
 from tests.unit.workflows.rollout.model import PORTS

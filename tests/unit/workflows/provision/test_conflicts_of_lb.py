@@ -8,7 +8,7 @@ from pyinfra.context import ctx_host
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.lb.existing_sites import NginxSite
-from session_cluster.provision.hosts import check_host
+from session_cluster.commands.deploy.hosts import check_host
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import cluster, facts, preflight_error
 from tests.unit.doubles.role import FRESH_HOST

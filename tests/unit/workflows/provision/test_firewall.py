@@ -3,7 +3,7 @@
 import pytest
 
 from roles.firewall import steps
-from session_cluster.provision.firewall import announced_firewall, shut_out
+from session_cluster.commands.deploy.firewall import announced_firewall, shut_out
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.role import FRESH_HOST
 

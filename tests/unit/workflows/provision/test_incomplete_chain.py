@@ -6,7 +6,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 
 from roles.certificates.pem import missing_issuer
-from session_cluster.provision.warnings import announced_doubts
+from session_cluster.commands.deploy.warnings import announced_doubts
 from tests.unit.doubles.jars import write_jar
 
 NAME = "shop.example"

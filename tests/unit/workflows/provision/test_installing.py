@@ -5,9 +5,9 @@ from types import SimpleNamespace
 import pytest
 from pyinfra.api.command import PyinfraCommand
 
-from session_cluster.cluster.packages import packages
-from session_cluster.provision.hosts import install_packages, install_python
-from session_cluster.run.run import Run
+from session_cluster.commands.deploy.hosts import install_packages, install_python
+from session_cluster.shared.cluster.packages import packages
+from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.role import FRESH_HOST

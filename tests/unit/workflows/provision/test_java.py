@@ -6,9 +6,9 @@ import pytest
 from pyinfra.context import ctx_host
 
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.packages import packages
-from session_cluster.provision import hosts as base
-from session_cluster.run.run import Work
+from session_cluster.commands.deploy import hosts as base
+from session_cluster.shared.cluster.packages import packages
+from session_cluster.shared.run.run import Work
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import KEPT_REVISIONS, cluster
 from tests.unit.doubles.jars import write_jar

@@ -12,11 +12,11 @@ from roles.lb.existing_sites import NginxSite
 from roles.redis.facts import FoundRedis
 from roles.system.entries import read_entries
 from roles.system.facts import Listener
-from session_cluster.cluster.paths import Paths
-from session_cluster.provision import hosts as checks
-from session_cluster.provision.ownership import ownership_errors
-from session_cluster.provision.preflight import preflight_errors
-from session_cluster.provision.warnings import announced_doubts
+from session_cluster.commands.deploy import hosts as checks
+from session_cluster.commands.deploy.ownership import ownership_errors
+from session_cluster.commands.deploy.preflight import preflight_errors
+from session_cluster.commands.deploy.warnings import announced_doubts
+from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.examples import KEPT_REVISIONS, cluster, facts
 from tests.unit.doubles.retired_host import MARK, SITE, RetiredHost
 from tests.unit.doubles.role import FRESH_HOST

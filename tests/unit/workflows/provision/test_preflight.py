@@ -7,7 +7,7 @@ import pytest
 from roles.app.artifact import Artifact
 from roles.system.facts import CONTAINER, Listener, Neighbour
 from roles.system.preflight import untested
-from session_cluster.cluster.cluster import Cluster
+from session_cluster.shared.cluster.cluster import Cluster
 from tests.unit.doubles.examples import cluster, facts, preflight_error
 from tests.unit.doubles.role import ARTIFACT
 

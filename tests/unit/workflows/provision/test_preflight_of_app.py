@@ -7,7 +7,7 @@ from zipfile import ZipFile
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.provision.warnings import announced_doubts
+from session_cluster.commands.deploy.warnings import announced_doubts
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import UPLOAD
 from tests.unit.doubles.jars import write_jar

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from roles.system.facts import Neighbour
-from session_cluster.cluster.cluster import Cluster
+from session_cluster.shared.cluster.cluster import Cluster
 from tests.unit.doubles.certificates import make_certificate
 from tests.unit.doubles.examples import cluster, facts, preflight_error
 

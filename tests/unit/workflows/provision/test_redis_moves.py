@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from session_cluster.provision.redis_moves import moved_redis
+from session_cluster.commands.deploy.redis_moves import moved_redis
 from tests.unit.doubles.examples import cluster, facts, site_of
 
 RUNNING: dict[str, Any] = {

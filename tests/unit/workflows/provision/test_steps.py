@@ -8,8 +8,8 @@ from pyinfra.context import ctx_host
 from roles.app.artifact import read_artifact
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from session_cluster.provision.hosts import check_host
-from session_cluster.run.run import Run, Work
+from session_cluster.commands.deploy.hosts import check_host
+from session_cluster.shared.run.run import Run, Work
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import KEPT_REVISIONS
 from tests.unit.doubles.jars import write_jar

@@ -9,8 +9,8 @@ from roles.app.facts import AppFacts
 from roles.app.files import SANDBOX, render_unit
 from roles.engine.errors import RefusedError
 from roles.engine.scripts import script_text
-from session_cluster.cluster.validation import build_settings
-from session_cluster.provision.surroundings import announced_surroundings, surroundings_error
+from session_cluster.commands.deploy.surroundings import announced_surroundings, surroundings_error
+from session_cluster.shared.cluster.validation import build_settings
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import defaults
 

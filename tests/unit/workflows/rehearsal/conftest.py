@@ -2,7 +2,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from session_cluster.check.redis import local_redis
+from session_cluster.commands.check.redis import local_redis
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.rehearsing_site import RehearsingSite
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from session_cluster.rehearsal.plan import without_veto
+from session_cluster.rollout.rehearsal.plan import without_veto
 from tests.unit.doubles.rehearsing_site import CART, SESSIONS
 
 PRIVATE = "shop.Cart of Alice"

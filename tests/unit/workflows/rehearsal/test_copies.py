@@ -4,8 +4,8 @@ from uuid import uuid4
 
 import pytest
 
-from session_cluster.rehearsal import copies
-from session_cluster.rehearsal.copies import RehearsalError, delete_copies, make_copies
+from session_cluster.rollout.rehearsal import copies
+from session_cluster.rollout.rehearsal.copies import RehearsalError, delete_copies, make_copies
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.rehearsing_site import SESSIONS
 

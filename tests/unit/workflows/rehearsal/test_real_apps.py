@@ -5,12 +5,12 @@ import pytest
 
 from lab.topology import PROJECT
 from roles.engine.member import Member
-from session_cluster.cluster.journey import read_journey
-from session_cluster.rehearsal.comparison import Comparison
-from session_cluster.rehearsal.pages import Instance, Pages
-from session_cluster.rehearsal.steps import rehearse_with_copies
-from session_cluster.visits.sessions import session_keys
-from session_cluster.visits.visitor import Visitor, cookie_jar
+from session_cluster.rollout.rehearsal.comparison import Comparison
+from session_cluster.rollout.rehearsal.pages import Instance, Pages
+from session_cluster.rollout.rehearsal.steps import rehearse_with_copies
+from session_cluster.shared.cluster.journey import read_journey
+from session_cluster.shared.visits.sessions import session_keys
+from session_cluster.shared.visits.visitor import Visitor, cookie_jar
 from tests.apps.local_app import local_app
 from tests.unit.doubles.examples import UPLOAD
 

@@ -9,10 +9,10 @@ from time import time
 import pytest
 
 from roles.engine.steps.run import Outcome
-from session_cluster.reports.record import Check, record_of
-from session_cluster.reports.requests import sort_requests
-from session_cluster.reports.steps import write_report
-from session_cluster.reports.timeline import timeline
+from session_cluster.shared.reports.record import Check, record_of
+from session_cluster.shared.reports.requests import sort_requests
+from session_cluster.shared.reports.steps import write_report
+from session_cluster.shared.reports.timeline import timeline
 from tests.unit.doubles.access_logs import requests
 from tests.unit.doubles.held_lock import HELD
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.retired_host import SITE
 
 OWN = "written by hand\n"

@@ -3,7 +3,7 @@
 import pytest
 
 from roles.redis.paths import RedisPaths
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.retired_host import ADMIN, BLOG, MARK, SITE, RetiredHost
 
 REMAINING_FILES = {

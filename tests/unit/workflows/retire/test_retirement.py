@@ -4,7 +4,7 @@ import pytest
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import InventoryHost
-from session_cluster.retire.settings import build_retirement
+from session_cluster.commands.retire.settings import build_retirement
 
 
 def hosts(*groups: str, **data: object) -> list[InventoryHost]:

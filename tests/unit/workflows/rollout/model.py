@@ -5,10 +5,10 @@ from dataclasses import replace
 
 from roles.agent.limits import LATEST_RESTART
 from session_cluster.rollout.goals import recovery_goal
+from session_cluster.rollout.model import AFTER_LINGER, Goal, Server, Site
 from session_cluster.rollout.observing import slot_of
 from session_cluster.rollout.planner import plan_rollout
 from session_cluster.rollout.servers import may_decline
-from session_cluster.rollout.site import AFTER_LINGER, Goal, Server, Site
 from tests.unit.doubles.running_site import RunningSite
 from tests.unit.doubles.tomcat import App
 

@@ -5,11 +5,11 @@ from dataclasses import replace
 import pytest
 
 from roles.engine.errors import RefusedError
+from session_cluster.adoption import way_back
 from session_cluster.adoption.state import adoption_errors, is_pending
-from session_cluster.reports.record import record_of
-from session_cluster.rollout import way_back
-from session_cluster.rollout.old_site import Switch, announced_adoption
-from session_cluster.rollout.wiring import goal_of, runner_of
+from session_cluster.adoption.switch import Switch, announced_adoption
+from session_cluster.commands.deploy.wiring import goal_of, runner_of
+from session_cluster.shared.reports.record import record_of
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST

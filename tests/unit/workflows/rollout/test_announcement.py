@@ -3,8 +3,8 @@
 import pytest
 
 from roles.app.jobs import Job
+from session_cluster.commands.deploy.wiring import announcer_of, goal_of, runner_of
 from session_cluster.rollout import overlap
-from session_cluster.rollout.wiring import announcer_of, goal_of, runner_of
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST

@@ -14,8 +14,8 @@ from roles.engine.scripts import script_text
 from roles.engine.steps.holding import render_rotation
 from roles.lb import steps as lb
 from roles.lb.upstream import ProxiedApp
-from session_cluster.provision.differences import show_differences
-from session_cluster.run.run import Run
+from session_cluster.commands.deploy.differences import show_differences
+from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.lb import backends

@@ -5,9 +5,9 @@ from collections import defaultdict
 import pytest
 
 from roles.app.facts import SlotFacts
-from session_cluster.reports.record import Record
+from session_cluster.rollout.model import Slot
 from session_cluster.rollout.progress import count_lost_sessions
-from session_cluster.rollout.site import Slot
+from session_cluster.shared.reports.record import Record
 
 
 @pytest.mark.parametrize("actions", [["start", "accept"], ["revert"], ["stop"]])

@@ -11,9 +11,9 @@ from pyinfra.context import ctx_host
 
 from roles.engine.steps import locking
 from roles.engine.steps.lock import new_lock
+from session_cluster.commands.deploy.rollout import announce, print_new_plan, roll_out
 from session_cluster.rollout.runner import Runner
-from session_cluster.rollout.steps import announce, print_new_plan, roll_out
-from session_cluster.run.run import Run
+from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import LockedSite
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING, SENDING
 from tests.unit.doubles.locking_runs import wait_until

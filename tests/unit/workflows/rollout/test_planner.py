@@ -3,7 +3,7 @@
 import pytest
 
 from session_cluster.rollout.goals import batch_and_kept
-from session_cluster.rollout.site import Goal
+from session_cluster.rollout.model import Goal
 from tests.unit.doubles.examples import cluster
 from tests.unit.workflows.rollout.model import LINGER, Model
 

@@ -4,8 +4,8 @@ import re
 from pathlib import Path
 
 from roles.lb.steps import Routing, installed_files
-from session_cluster.rollout.wiring import router_of
-from session_cluster.run.run import Run
+from session_cluster.commands.deploy.wiring import router_of
+from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import KEPT_REVISIONS
 from tests.unit.doubles.jars import write_jar

@@ -4,8 +4,8 @@ import logging
 
 import pytest
 
-from session_cluster.rollout.steps import announce
-from session_cluster.run.run import Run, Work
+from session_cluster.commands.deploy.rollout import announce
+from session_cluster.shared.run.run import Run, Work
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import KEPT_REVISIONS
 from tests.unit.doubles.role import FRESH_HOST

@@ -7,9 +7,9 @@ import pytest
 
 from roles.agent.steps.slot import HAVE_OPEN_REQUESTS
 from session_cluster.rollout.handing_over import hand_over
+from session_cluster.rollout.model import Goal, Slot, Step
 from session_cluster.rollout.problems import Problem, StepError
 from session_cluster.rollout.runner import NO_SLOT_IS_FREE, Runner
-from session_cluster.rollout.site import Goal, Slot, Step
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import site_after
 

@@ -6,7 +6,7 @@ from roles.app.facts import Revision
 from roles.lb.facts import FoundServer
 from roles.redis.facts import RedisUser
 from roles.system.facts import Listener, Neighbour
-from session_cluster.cluster.facts import parse_facts
+from session_cluster.shared.cluster.facts import parse_facts
 
 OUTPUT = """\
 system debian

@@ -12,7 +12,7 @@ from roles.app.artifact import JAR
 from roles.app.files import render_environment, render_properties, render_unit
 from roles.redis.access import redis_places
 from roles.redis.sentinel_files import follower_sum, render_follower
-from session_cluster.cluster.peers import app_peers
+from session_cluster.shared.cluster.peers import app_peers
 from tests.unit.doubles.examples import cluster, site_of
 from tests.unit.doubles.fake_app import READINESS, FakeApp
 from tests.unit.doubles.folder_host import FolderHost

@@ -4,7 +4,7 @@ from pathlib import Path
 
 from roles.baseline.files import baseline_files
 from roles.engine.installed_files import checksum
-from session_cluster.cluster.paths import Paths
+from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.folder_host import FolderHost
 
 

@@ -9,8 +9,8 @@ from roles.certificates.certificate import read_certificate
 from roles.certificates.facts import FoundAcme
 from roles.certificates.plan import certificate_drift, shown_or_found, shows_another
 from roles.certificates.settings import LETS_ENCRYPT
-from session_cluster.check.processes import unused_port
-from session_cluster.cluster.paths import Paths
+from session_cluster.commands.check.processes import unused_port
+from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.certificates import make_certificate
 from tests.unit.doubles.folder_host import FolderHost
 from tests.unit.doubles.named_server import named_server

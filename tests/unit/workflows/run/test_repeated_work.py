@@ -16,7 +16,7 @@ from lab.topology import PROJECT
 from roles.engine import pyinfra_internals
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps import run as engine_run
-from session_cluster.rollout.steps import _planned
+from session_cluster.commands.deploy.rollout import _planned
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.jars import write_jar
 
@@ -58,7 +58,7 @@ def test_run_keeps_its_bytecode_for_the_next_run(tmp_path: Path) -> None:
         capture_output=True,
         check=True,
     )
-    assert list(tmp_path.rglob("session_cluster/output/quiet_run.*.pyc"))
+    assert list(tmp_path.rglob("session_cluster/shared/output/quiet_run.*.pyc"))
 
 
 def test_plan_is_made_once_if_all_hosts_request_it_at_once(

@@ -25,17 +25,17 @@ from roles.redis import cache_eviction
 from roles.redis import steps as redis
 from roles.redis import tls_steps as redis_tls
 from roles.system import steps as package_lists
-from session_cluster.cluster.connections import opening_advice
-from session_cluster.cluster.paths import Paths
-from session_cluster.cluster.peers import services
-from session_cluster.migrations.stored import read_list
-from session_cluster.provision import differences
-from session_cluster.provision.surroundings import surroundings_error
-from session_cluster.retire import steps as retiring
-from session_cluster.retire.settings import Retirement
-from session_cluster.visits import in_redis
-from session_cluster.visits.journeys import journeys_of
-from session_cluster.watch.witness import Watched, look_at
+from session_cluster.commands.deploy import differences
+from session_cluster.commands.deploy.surroundings import surroundings_error
+from session_cluster.commands.retire import steps as retiring
+from session_cluster.commands.retire.settings import Retirement
+from session_cluster.rollout.migrations.stored import read_list
+from session_cluster.rollout.watch.witness import Watched, look_at
+from session_cluster.shared.cluster.connections import opening_advice
+from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.cluster.peers import services
+from session_cluster.shared.visits import in_redis
+from session_cluster.shared.visits.journeys import journeys_of
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.lb import backends

@@ -15,8 +15,16 @@ from roles.redis.password_rotation import RenewalStep
 from roles.redis.restart import HOLDS, OCCUPIES, RESTART
 from roles.redis.variables import RedisAction
 from roles.system import steps as package_lists
-from session_cluster.backups.restoring import READY, WHOLE
-from session_cluster.retire.steps import DELETE, KNOWS, LEFT, OTHER, SERVES, USER, RetireAction
+from session_cluster.commands.backups.restoring import READY, WHOLE
+from session_cluster.commands.retire.steps import (
+    DELETE,
+    KNOWS,
+    LEFT,
+    OTHER,
+    SERVES,
+    USER,
+    RetireAction,
+)
 
 
 def text_of(script: str) -> str:

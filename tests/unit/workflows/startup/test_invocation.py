@@ -9,7 +9,7 @@ import click
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.startup.invocation import ASKING_FLAGS, refuse_unsafe_invocation
+from session_cluster.shared.startup.invocation import ASKING_FLAGS, refuse_unsafe_invocation
 from tests.unit.doubles.examples import INVENTORY
 from tests.unit.doubles.role import PROJECT
 

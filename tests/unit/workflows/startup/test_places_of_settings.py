@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from session_cluster.cluster.settings import Settings
+from session_cluster.shared.cluster.settings import Settings
 from setup.setting_examples import EXAMPLES
 from tests.unit.doubles.own_folder import OwnFolder
 

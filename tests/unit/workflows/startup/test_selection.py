@@ -3,7 +3,7 @@
 import pytest
 from pyinfra.api import Config, Inventory, State
 
-from session_cluster.startup.selection import exclude_hosts
+from session_cluster.shared.startup.selection import exclude_hosts
 from tests.unit.doubles.scripted_hosts import NAMES
 
 

@@ -7,10 +7,10 @@ from time import time
 import pytest
 
 from lab.commands import BIN
-from session_cluster.cli.monitoring import summary
-from session_cluster.cluster.facts import parse_facts
-from session_cluster.status.rows import status_rows
-from session_cluster.status.states import with_states
+from session_cluster.commands.monitoring import summary
+from session_cluster.commands.status.rows import status_rows
+from session_cluster.commands.status.states import with_states
+from session_cluster.shared.cluster.facts import parse_facts
 from tests.unit.doubles.examples import SENDING, cluster
 
 READY = ["active active", "fresh yes", "answered 200"]

@@ -12,8 +12,8 @@ from roles.engine.errors import RefusedError, UnreachableError
 from roles.engine.member import Member
 from roles.lb.facts import FoundServer
 from roles.redis.facts import FoundReplication
-from session_cluster.cluster.facts import HostFacts
-from session_cluster.status.rows import StatusRow, status_rows
+from session_cluster.commands.status.rows import StatusRow, status_rows
+from session_cluster.shared.cluster.facts import HostFacts
 from tests.unit.doubles.certificates import make_certificate
 from tests.unit.doubles.examples import cluster, facts
 

@@ -6,8 +6,8 @@ import pytest
 
 from roles.system.facts import HostAddress
 from roles.virtual_ip.facts import FoundKeepalived
-from session_cluster.cluster.facts import HostFacts
-from session_cluster.status.rows import status_rows
+from session_cluster.commands.status.rows import status_rows
+from session_cluster.shared.cluster.facts import HostFacts
 from tests.unit.doubles.examples import facts, site_of
 
 ADDRESS = "192.0.2.10"

@@ -10,8 +10,13 @@ from hypothesis import strategies as st
 from pydantic import ValidationError
 
 from roles.app.limits import MB
-from session_cluster.cluster.host_data import data_error
-from session_cluster.cluster.journey import METHODS, journey_sentence, read_journey, substitute
+from session_cluster.shared.cluster.host_data import data_error
+from session_cluster.shared.cluster.journey import (
+    METHODS,
+    journey_sentence,
+    read_journey,
+    substitute,
+)
 
 TEXTS = st.text(max_size=5) | st.sampled_from(
     ["/", "{unique}", "{a}", "(.)", "(" * 2000, "\ud800", "x" * 5000, f"{{{'x' * 5000}}}"]

@@ -5,9 +5,9 @@ from contextlib import ExitStack
 import pytest
 
 from roles.redis.access import RedisAccess
-from session_cluster.check.redis import local_redis
-from session_cluster.visits import in_redis
-from session_cluster.visits.in_redis import clear_caches
+from session_cluster.commands.check.redis import local_redis
+from session_cluster.shared.visits import in_redis
+from session_cluster.shared.visits.in_redis import clear_caches
 from tests.unit.doubles.rehearsing_site import RehearsingSite
 
 PREFIXES = ["blocks::", "cache:", "cache:locks:", "locks:", "codes:"]

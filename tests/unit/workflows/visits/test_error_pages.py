@@ -4,7 +4,7 @@ import httpx
 import pytest
 
 from roles.app.log import MISSING_PAGE
-from session_cluster.visits.walk import StepFailedError
+from session_cluster.shared.visits.walk import StepFailedError
 from tests.unit.doubles.fake_site import page, visitor
 
 LOANS = {"get": "/app/loans", "shows": "reader"}

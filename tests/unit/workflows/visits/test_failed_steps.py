@@ -3,7 +3,7 @@
 import httpx
 import pytest
 
-from session_cluster.visits.walk import StepFailedError
+from session_cluster.shared.visits.walk import StepFailedError
 from tests.unit.doubles.fake_site import page, visitor
 
 

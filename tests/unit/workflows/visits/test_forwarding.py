@@ -11,9 +11,9 @@ import httpx
 import pytest
 
 from roles.engine.member import Member
-from session_cluster.check.processes import unused_port
-from session_cluster.visits.clients import server_client
-from session_cluster.visits.forwarding import forwarding_refusal
+from session_cluster.commands.check.processes import unused_port
+from session_cluster.shared.visits.clients import server_client
+from session_cluster.shared.visits.forwarding import forwarding_refusal
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.lb import site_text
 from tests.unit.doubles.loopback_transport import LoopbackTransport

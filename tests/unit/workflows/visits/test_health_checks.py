@@ -6,13 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from session_cluster.cluster.journey import StartPage
-from session_cluster.run.run import Run
-from session_cluster.visits import health_checks as visits
-from session_cluster.visits.health_checks import Visits, is_warm
-from session_cluster.visits.in_redis import Forgotten, forget
-from session_cluster.visits.retrying import keep_trying
-from session_cluster.visits.walk import StepFailedError
+from session_cluster.shared.cluster.journey import StartPage
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits import health_checks as visits
+from session_cluster.shared.visits.health_checks import Visits, is_warm
+from session_cluster.shared.visits.in_redis import Forgotten, forget
+from session_cluster.shared.visits.retrying import keep_trying
+from session_cluster.shared.visits.walk import StepFailedError
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import UPLOAD
 from tests.unit.doubles.fake_app import FakeApp, ReleaseHandler
@@ -226,7 +226,7 @@ def test_server_is_warm_when_it_no_longer_gets_faster(seconds: list[float], warm
 def test_wrong_answer_is_retried_only_if_a_page_stands_in_for_actuator(
     site, path, is_retried, monkeypatch
 ):
-    monkeypatch.setattr("session_cluster.visits.retrying.STARTING_RETRY_SECONDS", 0.1)
+    monkeypatch.setattr("session_cluster.shared.visits.retrying.STARTING_RETRY_SECONDS", 0.1)
     site.play("r1", "refuses")
     failure = site.visits(readiness_path=path, smoke_timeout=3).failed_check(keeps_in_redis=False)
     assert "found status 403" in failure and ("; tried" in failure) == is_retried

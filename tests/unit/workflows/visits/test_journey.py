@@ -5,9 +5,9 @@ from typing import Any
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.cluster.journey import proves_sessions, variables
-from session_cluster.cluster.secrets import journey_secrets
-from session_cluster.cluster.validation import build_settings
+from session_cluster.shared.cluster.journey import proves_sessions, variables
+from session_cluster.shared.cluster.secrets import journey_secrets
+from session_cluster.shared.cluster.validation import build_settings
 from tests.unit.doubles.examples import defaults
 
 

@@ -8,15 +8,15 @@ import pytest
 from pyinfra.api.host import Host
 
 from roles.agent.machine.network import TEST_HEADER
-from session_cluster.cluster.journey import read_journey
-from session_cluster.cluster.stored_journey import stored_text
-from session_cluster.reports.record import record_of
+from session_cluster.commands.deploy.wiring import _checks, slot_actions_of
+from session_cluster.rollout.model import Plan, Slot, Step
 from session_cluster.rollout.servers import Servers
-from session_cluster.rollout.site import Plan, Slot, Step
-from session_cluster.rollout.wiring import _checks, slot_actions_of
-from session_cluster.visits import health_checks
-from session_cluster.visits.in_redis import Forgotten
-from session_cluster.watch.witness import Watched
+from session_cluster.rollout.watch.witness import Watched
+from session_cluster.shared.cluster.journey import read_journey
+from session_cluster.shared.cluster.stored_journey import stored_text
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.visits import health_checks
+from session_cluster.shared.visits.in_redis import Forgotten
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.loopback_transport import LoopbackTransport
 

@@ -8,7 +8,7 @@ from pyinfra.api.host import Host
 
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps import run as engine_run
-from session_cluster.visits.in_redis import refused_sessions
+from session_cluster.shared.visits.in_redis import refused_sessions
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 
 REFUSED = {

@@ -2,7 +2,7 @@
 
 import pytest
 
-from session_cluster.visits import virtual_ip
+from session_cluster.shared.visits import virtual_ip
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 
 ADDRESS = "192.0.2.9"

@@ -5,7 +5,7 @@ from urllib.parse import parse_qs
 import httpx
 import pytest
 
-from session_cluster.visits.walk import StepFailedError
+from session_cluster.shared.visits.walk import StepFailedError
 from tests.unit.doubles.fake_site import page, visitor
 
 LOGIN = """<title>Please sign in</title>

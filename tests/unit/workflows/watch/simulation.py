@@ -4,8 +4,8 @@ from collections import Counter
 from dataclasses import dataclass
 from random import Random
 
-from session_cluster.watch.error_rates import Tally
-from session_cluster.watch.judge import Judge
+from session_cluster.rollout.watch.error_rates import Tally
+from session_cluster.rollout.watch.judge import Judge
 from tests.unit.doubles.access_logs import requests
 
 PAGES = [f"/page{number}" for number in range(10)]

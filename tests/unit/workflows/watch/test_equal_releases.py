@@ -6,8 +6,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from session_cluster.watch.error_rates import Tally
-from session_cluster.watch.judge import Judge
+from session_cluster.rollout.watch.error_rates import Tally
+from session_cluster.rollout.watch.judge import Judge
 from tests.unit.doubles.access_logs import requests
 
 ERROR_PAGE = "/_errors/502.html"

@@ -4,8 +4,8 @@ from random import Random
 
 import pytest
 
-from session_cluster.watch.error_rates import Tally, chance
-from session_cluster.watch.judge import Judge
+from session_cluster.rollout.watch.error_rates import Tally, chance
+from session_cluster.rollout.watch.judge import Judge
 from tests.unit.workflows.watch.simulation import CLIENTS, PAGES, Site, always
 
 HEALTHY = always(0)

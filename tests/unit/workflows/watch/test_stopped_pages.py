@@ -9,9 +9,9 @@ from roles.agent.entry import call
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import machine_of
-from session_cluster.cluster.facts import parse_facts
-from session_cluster.reports.requests import counts_of, sort_requests
-from session_cluster.watch.comparison import Comparison
+from session_cluster.rollout.watch.comparison import Comparison
+from session_cluster.shared.cluster.facts import parse_facts
+from session_cluster.shared.reports.requests import counts_of, sort_requests
 from tests.unit.doubles.access_logs import line, requests
 
 REMOVED = ["/old/*"]

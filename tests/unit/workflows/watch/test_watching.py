@@ -7,9 +7,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from session_cluster.reports.record import record_of
-from session_cluster.watch import watching
-from session_cluster.watch.witness import Look, Watched
+from session_cluster.rollout.watch import watching
+from session_cluster.rollout.watch.witness import Look, Watched
+from session_cluster.shared.reports.record import record_of
 from tests.unit.doubles.access_logs import requests
 
 SERVER = Mock(url_address="192.0.2.11")

@@ -1,0 +1,72 @@
+"""Moves the JVMs of formats 1 and 2 into slots, without a restart: they can't save sessions."""
+
+import signal
+from collections.abc import Iterator
+from contextlib import contextmanager
+from fnmatch import fnmatch
+from os.path import dirname
+
+from roles.agent.earlier_formats.single_unit import PORT_OPTION, Instance, instances
+from roles.agent.machine.errors import FailedError
+from roles.agent.machine.machine import Machine
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.revisions import read_list, write_list
+from roles.agent.slots.slot import Slot, read_slot, with_record
+
+TRANSIENT_UNITS = "/run/systemd/system"
+ACCEPT_SECONDS = 10
+
+
+def leave_old_unit(machine: Machine, layout: Layout) -> list[Instance]:
+    """Record each JVM as a slot, and stop the unit without its processes."""
+    files = machine.files
+    machine.systemd.stop(f"session-cluster-{layout.app_name}-previous")
+    found = instances(machine, layout)
+    for slot, _ in found:
+        files.remove(dirname(slot.path("checked")))
+        files.copy_folder(slot.files, slot.path("checked"))
+        with_record(files, slot._replace(files=slot.path("checked")), slot.record)
+    # The candidate of an interrupted run.
+    jvms = machine.commands.output("pgrep", "-u", layout.app_name, "-f", "--", PORT_OPTION)
+    for stray in set(map(int, jvms.split())) - {each.process for each in found}:
+        machine.processes.send(stray, signal.SIGKILL)
+    # Format 1 has a private /tmp, which systemd would delete.
+    for name in files.names("/tmp"):
+        if fnmatch(name, f"systemd-private-*-{layout.unit}-*"):
+            files.move(f"/tmp/{name}", f"/tmp/{name}.kept")
+    with _overridden(machine, layout.unit, "KillMode=none", "ExecStop=", "ExecStopPost="):
+        machine.systemd.stop(layout.unit)
+    files.link(layout.active_link, found[-1].slot.name)
+    old_files = (f"{layout.state}/{name}" for name in ("old-instance", "starting", "started-from"))
+    files.remove(f"{layout.configuration}/instance.env", *old_files)
+    # Only the names of revisions contain a dot.
+    revisions = [name for name in read_list(files, layout, "history") if "." in name]
+    write_list(files, layout, "history", revisions)
+    return [Instance(read_slot(files, layout, slot.name), process) for slot, process in found]
+
+
+def move_into_slot(machine: Machine, slot: Slot, process: int) -> None:
+    """Start the unit with a placeholder, and then make the JVM its main process."""
+    systemd, placeholder_command = machine.systemd, "ExecStart=/bin/sleep infinity"
+    with _overridden(machine, slot.unit, "ExecStart=", placeholder_command, "NotifyAccess=all"):
+        systemd.require_start(slot.unit)
+        placeholder = systemd.main_process(slot.unit)
+        machine.processes.join_unit(process, slot.unit, member=placeholder)
+        notify = ("NOTIFY_SOCKET=/run/systemd/notify", "systemd-notify", f"--pid={process}")
+        machine.commands.require("env", *notify)
+        if not machine.clock.wait_for(
+            lambda: systemd.main_process(slot.unit) == process, ACCEPT_SECONDS
+        ):
+            raise FailedError(f"systemd did not accept process {process} for {slot.unit}")
+        machine.processes.send(placeholder, signal.SIGTERM)
+
+
+@contextmanager
+def _overridden(machine: Machine, unit: str, *options: str) -> Iterator[None]:
+    path = f"{TRANSIENT_UNITS}/{unit}.d/zzz-upgrade.conf"
+    machine.files.make_folder(dirname(path))
+    machine.files.write(path, "\n".join(["[Service]", *options, ""]), 0o644)
+    machine.systemd.reload()
+    yield
+    machine.files.remove(path)
+    machine.systemd.reload()

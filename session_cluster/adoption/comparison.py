@@ -1,0 +1,127 @@
+"""Compares the old site of a load balancer with the one that an adoption has put in its place."""
+
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from roles.agent.entrance.requests import NO_RESPONSE, TIMED_OUT, Patience, Request, Response
+from roles.engine.member import Member
+from session_cluster.adoption.questions import MOST_REQUESTS, Questions
+from session_cluster.rollout.proof.asking import Ask
+from session_cluster.rollout.proof.differences import (
+    VARIES,
+    Difference,
+    Parts,
+    changed_parts,
+    common_parts,
+    difference,
+    parts_of,
+)
+from session_cluster.shared.cluster.settings import Settings
+
+# The new JVM is still cold, so it gets more time.
+WITH_OLD, WITH_NEW = Patience(4, 30), Patience(15, 60)
+# The seconds before each round. A time in a URL has changed after them, and a hiccup may be over.
+PAUSES_OF_OLD, PAUSES_OF_NEW = (0, 1), (0, 1, 2)
+# With these, the old site hasn't shown what it answers.
+UNANSWERED = (TIMED_OUT, 429, 502, 503, 504)
+MOST_NAMED = 5
+
+
+@dataclass
+class Comparison:
+    """The comparison on one load balancer. Its methods raise RefusedError if that can't ask."""
+
+    settings: Settings
+    lb: Member
+    questions: Questions
+    ask: Ask
+    sleep: Callable[[float], object]
+    # The old site's responses, for the requests that can be compared.
+    _before: dict[Request, Parts] = field(default_factory=dict)
+    _asked_old: int = 0
+    _compared: int = 0
+
+    def ask_old_site(self) -> None:
+        """Ask twice, to learn what varies."""
+        requests, seen = self.questions.requests, defaultdict[Request, list[Response]](list)
+        for pause in PAUSES_OF_OLD:
+            self.sleep(pause)
+            found = self.ask(self.lb, requests, WITH_OLD)
+            for request, response in found.items():
+                seen[request].append(response)
+            requests = list(found)
+        self._asked_old = len(requests)
+        if all(each.status == NO_RESPONSE for request in requests for each in seen[request]):
+            return
+        for request in requests:
+            parts = common_parts(seen[request])
+            unanswered = (*UNANSWERED, self.questions.refusals.get(request))
+            if parts["status"] != VARIES and seen[request][0].status not in unanswered:
+                self._before[request] = parts
+
+    def differences(self) -> list[Difference]:
+        """Ask the new site; return the differences that the plan doesn't name, and that last."""
+        requests, seen = list(self._before), defaultdict[Request, list[Response]](list)
+        for pause in PAUSES_OF_NEW:
+            if not requests:
+                break
+            self.sleep(pause)
+            found = self.ask(self.lb, requests, WITH_NEW)
+            for request, response in found.items():
+                seen[request].append(response)
+            requests = [each for each in requests if seen[each] and self._differs(each, seen[each])]
+        self._compared = sum(not self._is_refused(r, seen[r][-1]) for r in seen if seen[r])
+        return [difference(r, self._before[r], self._after(r, seen[r])) for r in requests]
+
+    def _after(self, request: Request, responses: Sequence[Response]) -> Parts:
+        parts = common_parts([each for each in responses if each.status == responses[-1].status])
+        if request in self.questions.to_old_app:
+            parts["note"] = "but from the old app, which will stop: nginx_site still names its port"
+        return parts
+
+    def _differs(self, request: Request, responses: Sequence[Response]) -> bool:
+        last = responses[-1]
+        if self._is_refused(request, last) or self._is_named(request, last):
+            return False
+        is_changed = bool(changed_parts(self._before[request], parts_of(last)))
+        return is_changed or request in self.questions.to_old_app
+
+    def _is_refused(self, request: Request, response: Response) -> bool:
+        in_maintenance = self.settings.maintenance and response.status == 503
+        return in_maintenance or response.status == self.questions.refusals.get(request)
+
+    def _is_named(self, request: Request, response: Response) -> bool:
+        """The plan says that Actuator's paths get 404, except for `public_endpoints`."""
+        settings, actuator = self.settings, self.settings.actuator
+        if response.status != 404 or actuator.has_own_port:
+            return False
+        path, base = request.path.partition("?")[0], settings.public_path(actuator.base)
+        is_public = path in (f"{base}/{name}" for name in settings.public_endpoints)
+        return f"{path}/".startswith((f"{base}/", f"{actuator.base}/")) and not is_public
+
+    def summary(self, accepted: int) -> Iterator[str]:
+        """Describe a comparison that has passed."""
+        result = f"accepted differences: {accepted}" if accepted else "no unplanned difference"
+        if self._compared:
+            yield f"compared {self._compared} requests with the old site; {result}"
+        else:
+            yield "nothing could be compared with the old site"
+        for reason, count in self._omissions().items():
+            if count:
+                yield f"requests that were not compared, {reason}: {count}"
+        if locations := sorted(self.questions.left_out):
+            more = len(locations) - MOST_NAMED
+            named = ", ".join(locations[:MOST_NAMED]) + (f" and {more} more" if more > 0 else "")
+            yield f"locations for which no request is known to be harmless: {named}"
+
+    def _omissions(self) -> Mapping[str, int]:
+        questions, before = self.questions, len(self._before)
+        unsent = len(questions.requests) - self._asked_old
+        return {
+            f"beyond the limit of {MOST_REQUESTS}": questions.beyond_limit,
+            f"beyond the limit of {WITH_OLD.round_seconds} s or for another host's address": unsent,
+            "because the old site had no steady response": self._asked_old - before,
+            f"because of a rate limit, maintenance mode or the limit of "
+            f"{WITH_NEW.round_seconds} s": before - self._compared,
+        }

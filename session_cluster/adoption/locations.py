@@ -1,0 +1,125 @@
+"""What a request to a location of nginx would reach, and which request is harmless there."""
+
+import re
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass
+from functools import cached_property
+from urllib.parse import quote
+
+from roles.agent.entrance.requests import NO_RESPONSE
+from roles.lb.own_routes import kind_of, matches_pattern
+from roles.lb.syntax import Directive
+from session_cluster.rollout.proof.entrances import MADE_UP
+
+# These run a program, or send a copy, whatever the path and the method are.
+RUNS_SOMETHING = re.compile(
+    r"(fastcgi|uwsgi|scgi|grpc|memcached)_pass|content_by_lua\w*|js_content|perl|mirror"
+)
+ON_THIS_HOST = re.compile(r"unix:.*|(127\.[\d.]+|localhost|\[::1\]|0\.0\.0\.0)(:\d+)?")
+# In a regular expression: a group without further groups, and any text.
+INNERMOST_GROUP = re.compile(r"(?<!\\)\((?:\?:|\?P?<\w+>)?([^()|]*)[^()]*\)")
+ANY_TEXT = re.compile(r"(?:(?<!\\)\.|\\w|\[[^]]*\])[*+]")
+RATE = re.compile(r"rate=([1-9]\d{0,8})r/([sm])")
+# nginx closes the connection instead of sending this status.
+CLOSES = 444
+
+
+def harmless_requests(location: Directive) -> list[tuple[str, str]]:
+    """Return methods and paths. A real path gets a GET only if nginx answers it by itself."""
+    modifier, text = kind_of(location)
+    path = _example(text) if modifier.startswith("~") else text
+    if not path.startswith("/"):
+        return []
+    is_passed_on = bool(location.named("proxy_pass"))
+    if modifier == "=":
+        is_nginxs = not is_passed_on and not location.named("rewrite", "try_files")
+        return [("GET" if is_nginxs else "OPTIONS", _encoded(path))]
+    made_up = path if MADE_UP in path else f"{path.removesuffix('/')}/{MADE_UP}"
+    if modifier.startswith("~") and not matches_pattern(location, path):
+        return []
+    # A rewrite may turn every path into one that does something.
+    is_fixed = is_passed_on and any(
+        "$" not in "".join(r.values[1:]) for r in location.named("rewrite")
+    )
+    if is_fixed or (modifier.startswith("~") and not matches_pattern(location, made_up)):
+        return [("OPTIONS", _encoded(path))]
+    return [("GET", _encoded(made_up)), ("OPTIONS", _encoded(path))]
+
+
+def _encoded(path: str) -> str:
+    return quote(path, safe="/:@!$&'()*+,;=", errors="replace")
+
+
+def _example(pattern: str) -> str:
+    """Return a path that a simple regular expression may match."""
+    text = pattern
+    while INNERMOST_GROUP.search(text):
+        text = INNERMOST_GROUP.sub(r"\1", text)
+    text = ANY_TEXT.sub(MADE_UP, text.partition("|")[0]).replace(r"\d", "0")
+    text = re.sub(r"[\\^$?+*]", "", text)
+    if text.startswith("/"):
+        return text
+    return f"/{text}" if text.startswith(MADE_UP) else f"/{MADE_UP}{text}"
+
+
+@dataclass(frozen=True)
+class RateLimit:
+    """The seconds between two requests, and the status for those that come sooner."""
+
+    interval: float
+    status: int
+
+
+@dataclass(frozen=True)
+class Configuration:
+    """The content of nginx's http block."""
+
+    http: Directive
+
+    @cached_property
+    def _upstreams(self) -> Mapping[str, list[str]]:
+        upstreams = self.http.named("upstream")
+        return {each.value: [server.value for server in each.named("server")] for each in upstreams}
+
+    @cached_property
+    def _intervals(self) -> Mapping[str, float]:
+        return {
+            _zone(each): {"s": 1, "m": 60}[rate[2]] / int(rate[1])
+            for each in self.http.named("limit_req_zone")
+            if (rate := RATE.search(" ".join(each.values)))
+        }
+
+    def backends(self, block: Directive) -> list[str]:
+        """Return the addresses, or names, to which a location passes its requests."""
+        urls = (each.value for each in _handlers(block) if each.name == "proxy_pass")
+        hosts = (re.sub(r"^https?://|(?<=[\w\]])[/$].*", "", url) for url in urls)
+        return [address for host in hosts for address in self._upstreams.get(host, [host])]
+
+    def leaves_the_site(self, block: Directive, known: Collection[str]) -> bool:
+        """Return whether requests may run a program, or reach a machine that is not `known`."""
+        if any(RUNS_SOMETHING.fullmatch(each.name) for each in _handlers(block)):
+            return True
+        return not all(
+            ON_THIS_HOST.fullmatch(each) or re.sub(r":\d+$", "", each) in known
+            for each in self.backends(block)
+        )
+
+    def rate_limit(self, block: Directive) -> RateLimit:
+        zones = map(_zone, block.inherited("limit_req"))
+        interval = max((self._intervals.get(zone, 0) for zone in zones), default=0)
+        statuses = (each.value for each in block.inherited("limit_req_status"))
+        status = next((int(each) for each in statuses if each.isdecimal()), 503)
+        return RateLimit(interval, NO_RESPONSE if status == CLOSES else status)
+
+
+def _zone(directive: Directive) -> str:
+    return next((each.partition(":")[0] for each in directive.values if "zone=" in each), "")
+
+
+def _handlers(block: Directive) -> Iterator[Directive]:
+    """Yield a block's directives, also those in its `if` and in the location that it falls to."""
+    server = block.around("server")
+    names = {each.values[-1] for each in block.named("try_files") if each.values}
+    named = [e for e in server.named("location") if e.value in names] if server and names else []
+    for each in (block, *block.named("if"), *(e for e in named if e.value.startswith("@"))):
+        yield from each.children

@@ -1,0 +1,79 @@
+"""The files of an adopted site besides its settings: nginx's, and the private ones."""
+
+import re
+from collections.abc import Mapping
+from os.path import lexists, relpath
+from pathlib import Path
+
+from roles.app.environment import render_lines
+from roles.engine.errors import RefusedError
+from session_cluster.adoption.old_site.carrying import Carried
+from session_cluster.adoption.old_site.finding import OldSite
+
+# A directive that seems to have a password for another backend.
+NGINX_SECRET = re.compile(r"(?im)^[^#]*(authorization|api.?key|token|secret)[^;$]*;")
+
+
+class SiteFiles:
+    """Contents by their paths from the inventory's folder. Adding some returns their settings."""
+
+    def __init__(self, inventory: Path) -> None:
+        self.inventory, self.private = inventory, Path("private", inventory.stem)
+        self.files: dict[Path, bytes] = {}
+
+    def add_jar(self, name: str, content: bytes) -> str:
+        """It is private, because a JAR may contain passwords."""
+        self.files[self.private / name] = content
+        return str(self.private / name)
+
+    def add_secrets(self, carried: Carried) -> dict[str, object]:
+        paths = {name: self.private / "files" / name for name in carried.files}
+        self.files |= {paths[name]: content for name, content in carried.files.items()}
+        found: dict[str, object] = (
+            {"app_files": {n: str(path) for n, path in paths.items()}} if paths else {}
+        )
+        if carried.variables:
+            self.files[self.private / "app.env"] = render_env_file(carried.variables).encode()
+            found["app_env_file"] = str(self.private / "app.env")
+        return found
+
+    def add_nginx(self, old: OldSite, name: str) -> dict[str, object]:
+        text = old.front.own_file(old.routes[old.front], name)
+        path = (
+            self.private if NGINX_SECRET.search(text) else Path("nginx")
+        ) / f"{self.inventory.stem}.conf"
+        self.files[path] = text.encode()
+        files = (file for front, routes in old.routes.items() for file in front.files_of(routes))
+        return {
+            "nginx_site": str(path),
+            "adopt_nginx": list(dict.fromkeys(files)),
+            "adopt_apps": list(dict.fromkeys(each.endpoint for each in old.instances)),
+        }
+
+    def write(self, folder: Path) -> None:
+        """Write the files; only their owner can read the private ones, and Git ignores them."""
+        for path in (self.private, *self.files):
+            if lexists(folder / path):
+                raise RefusedError(
+                    f"{folder / path} exists and stays as it is: delete it to start again."
+                )
+        (folder / self.private).mkdir(mode=0o700, parents=True)
+        for path, content in {self.private / ".gitignore": b"*\n", **self.files}.items():
+            (folder / path).parent.mkdir(parents=True, exist_ok=True)
+            (folder / path).touch(mode=0o600 if path.is_relative_to(self.private) else 0o666)
+            (folder / path).write_bytes(content)
+
+    @property
+    def written(self) -> str:
+        folder = self.inventory.parent
+        public = [
+            relpath(folder / path) for path in self.files if not path.is_relative_to(self.private)
+        ]
+        return (
+            f"Wrote {' and '.join([*public, f'{relpath(folder / self.private)}/'])}, which has the "
+            "secrets. Git ignores that folder: keep a copy elsewhere."
+        )
+
+
+def render_env_file(variables: Mapping[str, str]) -> str:
+    return f"{render_lines(variables)}\n"

@@ -1,0 +1,240 @@
+"""Chooses the site to adopt among all that runs on the hosts."""
+
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from roles.engine.errors import RefusedError
+from roles.lb.own_site import public_listens
+from roles.lb.syntax import Directive, files_in, parse
+from session_cluster.adoption.old_site.front import Front, Instance, Route
+from session_cluster.adoption.old_site.survey import OldHost
+from session_cluster.adoption.old_site.targets import URL
+from session_cluster.verify.target import open_target
+
+# They would start the app again after the kit has stopped it.
+SUPERVISORS = ("supervisord", "runsv", "s6-supervise", "PM2", "monit")
+ACTUATOR = re.compile(r"actuator|manage|metrics|health|prometheus")
+IN_CONTAINERS = "The guide for such sites has the steps: session-cluster docs containers"
+BY_HAND = (
+    "Run `init` without --adopt for the same JAR, with another name and app_port. Copy your nginx "
+    "file to nginx_site, with `proxy_pass http://<app_name>;`, and the variables to app_env_file. "
+    "Then set adopt_nginx to the old nginx file, deploy, and stop the old app yourself: "
+    "session-cluster docs moving-in"
+)
+
+
+@dataclass(frozen=True)
+class OldSite:
+    """The load balancers with their routes to the app; the first one's files are carried over.
+
+    `other_ports` lead to the same JVMs, but not to their site: usually to Actuator.
+    """
+
+    routes: dict[Front, list[Route]]
+    other_ports: Sequence[Route] = ()
+
+    @property
+    def front(self) -> Front:
+        return next(iter(self.routes))
+
+    @property
+    def instances(self) -> list[Instance]:
+        """The app's JVMs, in the order of nginx's upstream."""
+        found = (each for routes in self.routes.values() for r in routes for each in r.instances)
+        return list({(each.host.name, each.port): each for each in found}.values())
+
+    @property
+    def has_both_schemes(self) -> bool:
+        """Whether server blocks for the app listen with TLS and without."""
+        servers = (route.directive.around("server") for route in self.routes[self.front])
+        listens = (each for server in filter(None, servers) for each in public_listens(server))
+        return len({"ssl" in each.options for each in listens}) > 1
+
+    def sentences(self) -> Iterator[str]:
+        for each in self.instances:
+            yield f"Found {each.process} on {each.host.name}, at port {each.port}."
+        for front, routes in self.routes.items():
+            yield f"Found its nginx site on {front.host.name}: {', '.join(front.files_of(routes))}."
+
+    def nginx_notes(self) -> Iterator[str]:
+        yield from self.front.notes(self.routes[self.front])
+        first, *others = (front.own_file(routes, "app") for front, routes in self.routes.items())
+        if any(text != first for text in others):
+            yield (
+                f"The load balancers' nginx files differ. All get those of {self.front.host.name}."
+            )
+
+    def nginx_to_do(self) -> Iterator[str]:
+        for route in self.other_ports:
+            yield (
+                f"{route} leads to another port of the old app, and will fail once that has "
+                "stopped. If it is Actuator's, remove the location from nginx_site, and let the "
+                "monitoring ask the new app (session-cluster docs monitoring). If it is the "
+                f"site's, run this again with --old-app {route.instances[0].port}."
+            )
+
+
+def find_site(hosts: Sequence[OldHost], domains: Sequence[str], old_app: str = "") -> OldSite:
+    """Return the Java app that nginx serves; raises RefusedError.
+
+    `domains` choose among several, and so does `old_app`, a port with or without its address.
+    """
+    fronts = [Front(host, hosts) for host in hosts]
+    apps = _by_app([route for front in fronts for route in front.routes])
+    apps = [app for app in apps if any(_is_for(route, domains) for route in app)]
+    if not apps:
+        raise RefusedError(_nothing_found(hosts, domains))
+    app = _chosen(apps, domains, old_app)
+    to_site, other_ports = _by_port(app, old_app)
+    site = OldSite(
+        {f: own for f in fronts if (own := [r for r in f.routes if r.directive in to_site])},
+        other_ports,
+    )
+    _refuse_unknown_parts(site)
+    return site
+
+
+def _is_for(route: Route, domains: Sequence[str]) -> bool:
+    return not domains or not set(domains).isdisjoint(route.names)
+
+
+def _is_at(route: Route, old_app: str) -> bool:
+    return any(old_app in (str(each.port), each.endpoint) for each in route.instances)
+
+
+def _by_app(routes: Sequence[Route]) -> list[list[Route]]:
+    """Group routes that share a JVM. Each load balancer may have its own copy on loopback."""
+    apps: list[tuple[set[object], list[Route]]] = []
+    for route in routes:
+        marks: set[object] = {(each.host.name, each.process.id) for each in route.instances}
+        marks |= {(route.jar, each.port) for each in route.instances if each.is_local}
+        joined = [app for app in apps if app[0] & marks]
+        apps = [app for app in apps if not app[0] & marks]
+        marks.update(*(own for own, _ in joined))
+        apps.append((marks, [*(each for _, own in joined for each in own), route]))
+    return [own for _, own in apps]
+
+
+def _chosen(apps: Sequence[list[Route]], domains: Sequence[str], old_app: str) -> list[Route]:
+    if old_app:
+        chosen = [app for app in apps if any(_is_at(route, old_app) for route in app)]
+    elif len(apps) > 1:
+        chosen = [app for app in apps if any(r.is_root and _is_for(r, domains) for r in app)]
+    else:
+        chosen = list(apps)
+    if len(chosen) == 1:
+        return chosen[0]
+    found = sorted(
+        f"{app[0].jar} at {app[0].instances[0].endpoint} for {' '.join(app[0].names) or 'any name'}"
+        for app in apps
+    )
+    problem = "several apps" if chosen or not old_app else f"no app at {old_app}, but"
+    raise RefusedError(
+        f"nginx serves {problem}: {', '.join(found)}. Choose one with --old-app and its address, "
+        "or with --domain."
+    )
+
+
+def _by_port(app: Sequence[Route], old_app: str) -> tuple[set[Directive], list[Route]]:
+    """Return the directives that lead to the port of the JVMs' site, and the other routes."""
+
+    def likelihood(route: Route) -> tuple[bool, bool, bool, int]:
+        location = route.directive.around("location") or route.directive
+        is_actuator = ACTUATOR.search(" ".join([*location.values, route.directive.value]))
+        return _is_at(route, old_app), not is_actuator, route.is_root, -route.instances[0].port
+
+    ports: dict[tuple[str, str], int] = {}
+    for route in sorted(app, key=likelihood, reverse=True):
+        for each in route.instances:
+            ports.setdefault((each.host.name, each.process.id), each.port)
+    others = [
+        route
+        for route in app
+        if any(ports[each.host.name, each.process.id] != each.port for each in route.instances)
+    ]
+    return {each.directive for each in app} - {each.directive for each in others}, others
+
+
+def running_site(inventory: Path) -> str | None:
+    """Describe the site that runs on an inventory's hosts, if one can be adopted."""
+    with suppress(RefusedError), open_target(str(inventory)) as target:
+        if not target.connect():
+            hosts = [OldHost(target, member) for member in target.cluster.members]
+            first = find_site(hosts, ()).instances[0]
+            return f"{first.host.name} already serves {first.process}."
+    return None
+
+
+def _nothing_found(hosts: Sequence[OldHost], domains: Sequence[str]) -> str:
+    running = [(host.name, process) for host in hosts for process in host.survey.processes]
+    for name, process in running:
+        if process.is_in_container:
+            return (
+                f"{name}: the app runs in a container, which the kit can't read or stop. "
+                f"{IN_CONTAINERS}"
+            )
+    names = ", ".join(host.name for host in hosts)
+    if not running:
+        return (
+            f"No Java app that was set up by hand runs on {names}. Start it, add its host with "
+            "--host, or run `init` without --adopt."
+        )
+    apps = ", ".join(f"{process} on {name}" for name, process in running)
+    for host in hosts:
+        for file, text in files_in(host.survey.nginx).items():
+            for each in parse(text).below("proxy_pass"):
+                if not (found := URL.fullmatch(each.value)) or found[2].startswith("unix:"):
+                    return (
+                        f"Found {apps}, but can't tell where `proxy_pass {each.value}` in {file} "
+                        f"on {host.name} leads. If that is the app, write its address and port "
+                        "there, such as http://127.0.0.1:8080, reload nginx, and run this again."
+                    )
+    return (
+        f"Found {apps}, but no nginx on {names} has a proxy_pass to it"
+        f"{f' for {domains[0]}' if domains else ''}. Add nginx's host with --host, and check that "
+        "`nginx -t` passes there; or run `init` without --adopt."
+    )
+
+
+def _helpful_edit(route: Route) -> str:
+    """Return why the kit can't take a proxy_pass over, and what to change; "" if it can."""
+    endpoint = route.upstream[1].value if route.upstream else route.instances[0].endpoint
+    if not route.target:
+        return (
+            f"may lead to the app, but the kit can't follow its variables. Write `proxy_pass "
+            f"http://{endpoint};` where requests should reach the app, if need be in an `if`"
+        )
+    if route.target.scheme == "https":
+        return (
+            "reaches the app over HTTPS, and the kit's nginx speaks HTTP to it. Start the app "
+            f"with --server.ssl.enabled=false, write `proxy_pass http://{endpoint}"
+            f"{route.target.rest};`"
+        )
+    return ""
+
+
+def _refuse_unknown_parts(site: OldSite) -> None:
+    for front, routes in site.routes.items():
+        for route in routes:
+            if edit := _helpful_edit(route):
+                raise RefusedError(
+                    f"{front.host.name}: {route} {edit}, reload nginx, and run this again."
+                )
+        for place in (place for route in routes for place in route.strangers):
+            raise RefusedError(
+                f"{front.host.name}: nginx also sends visitors to {place}, where no app was found. "
+                "Add that host with --host, or start the app there, or mark it `down` in nginx."
+            )
+    for each in site.instances:
+        where = f"{each.host.name}: {each.process}"
+        if each.process.is_in_container:
+            raise RefusedError(
+                f"{where} runs in a container, which the kit can't stop. {IN_CONTAINERS}"
+            )
+        if not each.process.jar:
+            raise RefusedError(f"{where} was not started with `java -jar`. {BY_HAND}")
+        if each.process.parent.startswith(SUPERVISORS):
+            raise RefusedError(f"{where} is kept running by {each.process.parent}. {BY_HAND}")

@@ -1,0 +1,257 @@
+"""Finds the app behind nginx, and turns its server blocks into the operator's nginx file."""
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from functools import cache
+from ipaddress import ip_address
+from posixpath import basename, dirname
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import url_address
+from roles.lb.editing import Edit, edited, replacing
+from roles.lb.existing_sites import PLACE, PORT, http_blocks, names_of
+from roles.lb.includes import http_block, in_configuration, matches, pattern_of
+from roles.lb.old_files import must_exist
+from roles.lb.paths import LbPaths
+from roles.lb.syntax import Directive, files_in, parse, word
+from session_cluster.adoption.old_site.as_before import as_before
+from session_cluster.adoption.old_site.survey import OldHost, Process
+from session_cluster.adoption.old_site.targets import URL, Target, possible_urls, target_of
+
+MOST_INCLUDES = 5
+# Options of an upstream's server that change which one ip_hash chooses.
+WEIGHTS = re.compile(r"weight=(?!1$)|down$")
+
+
+@dataclass(frozen=True)
+class Instance:
+    """A JVM that nginx passes requests to, at `endpoint`."""
+
+    host: OldHost
+    process: Process
+    address: str
+    port: int
+
+    @property
+    def endpoint(self) -> str:
+        return f"{url_address(self.address)}:{self.port}"
+
+    @property
+    def is_local(self) -> bool:
+        return ip_address(self.address).is_loopback
+
+
+@dataclass(frozen=True)
+class Route:
+    """A proxy_pass to Java apps. `strangers` are servers of its upstream that weren't found.
+
+    It has no `target` if it only may lead to them, depending on its variables.
+    """
+
+    file: str
+    directive: Directive
+    target: Target | None
+    upstream: tuple[str, Directive] | None
+    instances: list[Instance]
+    strangers: list[str]
+
+    def __str__(self) -> str:
+        return f"`proxy_pass {self.directive.value}` in {self.file}"
+
+    @property
+    def jar(self) -> str:
+        return basename(self.instances[0].process.jar)
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        server = self.directive.around("server")
+        return names_of(server) if server else ()
+
+    @property
+    def is_root(self) -> bool:
+        location = self.directive.around("location")
+        return bool(location and location.values == ["/"])
+
+
+class Front:
+    """The nginx of one host; `hosts` are all that its apps may run on."""
+
+    def __init__(self, host: OldHost, hosts: Sequence[OldHost]) -> None:
+        self.host, self._hosts = host, hosts
+        self._files = files_in(host.survey.nginx)
+        self._configuration = tuple(self._files.items())
+        self._instance_at = cache(self._instance)
+        own = {f: text for f, text in self._files.items() if "Made by the deploy" not in text}
+        self._upstreams = {
+            block.value: (file, block)
+            for file, text in own.items()
+            for block in http_blocks(parse(text), "upstream")
+        }
+        self.texts = {file: self._movable(file, text) for file, text in own.items()}
+        self.trees = {
+            file: in_configuration(text, self._configuration, self._leaving(file))
+            for file, text in self.texts.items()
+        }
+        self.routes = [route for route in self._routes() if route.instances]
+
+    def upstream_names(self) -> set[str]:
+        """Return the names of the upstreams that stay where they are."""
+        return {name for name, (file, _) in self._upstreams.items() if not self._leaving(file)}
+
+    def _leaving(self, file: str) -> str:
+        """Return the file if an adoption would remove it, and "" if only its server blocks go."""
+        return "" if must_exist(file, self._configuration) else file
+
+    def _movable(self, file: str, text: str) -> str:
+        if not self._leaving(file):
+            text = "\n\n".join(map(_unindented, http_blocks(parse(text), "server")))
+        return self._with_includes(text).rstrip() + "\n"
+
+    def _with_includes(self, text: str, depth: int = 0) -> str:
+        """Put in those included files that the kit must see, to complete the locations."""
+        edits = []
+        for include in parse(text).below("include") if depth < MOST_INCLUDES else ():
+            pattern = pattern_of(include)
+            names = sorted(name for name in self._files if matches(pattern, name))
+            content = self._with_includes("".join(map(self._files.__getitem__, names)), depth + 1)
+            is_needed = re.search(
+                r"(?m)^[^#]*\b(proxy_|listen|server_name|ssl_certificate)", content
+            )
+            is_inside = depth or include.around("server")
+            is_debians = pattern.endswith("proxy_params") and not parse(content).named("proxy_pass")
+            if is_needed and is_inside and not is_debians:
+                edits.append(replacing(include, f"# From {include.value}:\n{content.strip()}\n"))
+        return edited(text, edits)[0]
+
+    def _servers(self, file: str) -> list[Directive]:
+        return [each for each in http_blocks(self.trees[file], "server") if not each.file]
+
+    def _routes(self) -> Iterator[Route]:
+        for file in self.trees:
+            for directive in (d for s in self._servers(file) for d in s.below("proxy_pass")):
+                if target := target_of(directive):
+                    yield self._route(file, directive, target, target.host)
+                    continue
+                for url in filter(None, map(URL.fullmatch, possible_urls(directive))):
+                    yield self._route(file, directive, None, url[2])
+
+    def _route(self, file: str, directive: Directive, target: Target | None, host: str) -> Route:
+        upstream = self._upstreams.get(host)
+        servers = upstream[1].named("server") if upstream else []
+        places = [each.value for each in servers if "down" not in each.values] or [host]
+        found = {place: self._instance_at(place) for place in places}
+        strangers = [place for place in places if not found[place]]
+        return Route(file, directive, target, upstream, [*filter(None, found.values())], strangers)
+
+    def _instance(self, place: str) -> Instance | None:
+        parts = PLACE.fullmatch(place)
+        name, port = (parts["address"] or "", int(parts["at"] or PORT)) if parts else ("", 0)
+        if not any(port in p.ports for host in self._hosts for p in host.survey.processes):
+            return None
+        if not (address := self.host.address_of(name.strip("[]"))):
+            return None
+        if ip_address(address).is_unspecified:
+            address = "127.0.0.1"
+        is_local = ip_address(address).is_loopback
+        for host in [self.host] if is_local else self._hosts:
+            for process in (
+                host.survey.processes if is_local or address in host.survey.addresses else ()
+            ):
+                if port in process.ports:
+                    return Instance(host, process, address, port)
+        return None
+
+    def files_of(self, routes: Sequence[Route]) -> list[str]:
+        """Return the files with these routes, their upstreams, and other blocks for their names."""
+        names = {name for route in routes for name in route.names} - {"_", ""}
+        used = {route.file for route in routes}
+        used |= {self._leaving(route.upstream[0]) for route in routes if route.upstream}
+        files = [
+            file
+            for file in self.trees
+            if file in used or any(names & {*names_of(each)} for each in self._servers(file))
+        ]
+        for file in files:
+            if not file.startswith(f"{dirname(LbPaths.nginx_conf)}/"):
+                raise RefusedError(
+                    f"{self.host.name}: a part of the site is in {file}, and the kit changes only "
+                    "files in /etc/nginx. Move its server and upstream blocks to a file there, "
+                    "reload nginx, and run this again."
+                )
+        return files
+
+    def own_file(self, routes: Sequence[Route], app_name: str) -> str:
+        """Return the files as one, in which the routes lead to the kit's upstream."""
+        parts = []
+        upstreams = {route.upstream[1].value for route in routes if route.upstream}
+        for file in self.files_of(routes):
+            blocks = self.trees[file].named("upstream")
+            edits = [
+                replacing(each) for each in blocks if not each.file and each.value in upstreams
+            ]
+            edits += _to_app([route for route in routes if route.file == file], app_name)
+            edits += self._default_servers(file)
+            text = edited(self.texts[file], edits)[0].strip()
+            parts.append(f"# From {file}. http://{app_name} is the app.\n{text}\n")
+        return "\n".join(parts)
+
+    def _default_servers(self, file: str) -> Iterator[Edit]:
+        """Mark the blocks that get unknown host names because nginx reads them first."""
+        everywhere = http_block(self._configuration).named("server")
+        sharing: dict[str, list[Directive]] = {}
+        for listen in (each for server in everywhere for each in server.named("listen")):
+            sharing.setdefault(_socket(listen), []).append(listen)
+        own = [each for server in self._servers(file) for each in server.named("listen")]
+        for socket, listens in sharing.items():
+            files = [each.parent.file for each in listens if each.parent]
+            is_stated = any({"default_server", "default"} & {*each.values} for each in listens)
+            if files[0] == file and len(set(files)) > 1 and not is_stated:
+                first = next(each for each in own if _socket(each) == socket)
+                yield Edit(first.end - 1, first.end - 1, " default_server")
+
+    def notes(self, routes: Sequence[Route]) -> Iterator[str]:
+        """Yield what the file doesn't carry over, or needs on each load balancer."""
+        trees = [parse(self.texts[file]) for file in self.files_of(routes)]
+        paths = ("root", "alias", "include", "ssl_certificate", "auth_basic_user_file")
+        if needed := sorted({each.value for tree in trees for each in tree.below(*paths)}):
+            yield (
+                f"nginx goes on reading {', '.join(needed)}. Another load balancer needs them too."
+            )
+        for route in routes:
+            if route.target and route.target.host not in route.directive.value:
+                yield (
+                    f"{route} now always leads to the kit's app. A script that changes its "
+                    "variable has no effect any more."
+                )
+        for _, block in {route.upstream for route in routes if route.upstream}:
+            options = (option for each in block.named("server") for option in each.values)
+            if block.named("hash") or any(map(WEIGHTS.match, options)):
+                yield (
+                    f"The upstream {block.value} doesn't choose its servers by a plain ip_hash, as "
+                    "the kit does for their visitors. Sessions in their memory may be lost."
+                )
+
+
+def _unindented(block: Directive) -> str:
+    """Return a block's text without the indent of its first line."""
+    line = block.source[block.source.rfind("\n", 0, block.start) + 1 : block.start]
+    return block.written.replace(f"\n{line}", "\n") if line.isspace() else block.written
+
+
+def _socket(listen: Directive) -> str:
+    """Return the same text for `80`, `*:80` and `0.0.0.0:80`."""
+    return re.sub(r"^(\*|0\.0\.0\.0):", "", listen.value)
+
+
+def _to_app(routes: Sequence[Route], app_name: str) -> Iterator[Edit]:
+    """Yield the edits after which routes lead to the kit's upstream, and mean what they did."""
+    locations = {route.directive.around("location"): route for route in routes}
+    of_app = set(filter(None, locations))
+    for route in routes:
+        if route.target:
+            url = word(f"http://{app_name}{route.target.rest}")
+            yield replacing(route.directive, f"proxy_pass {url};")
+    for route in locations.values():
+        if route.target:
+            yield from as_before(route.directive, route.target.host, of_app)

@@ -1,0 +1,128 @@
+"""Follows Spring through the old app's configuration files on its host, and through their imports.
+
+The files stay there, and the new app reads them too. `init` needs them for the kit's own settings.
+"""
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from posixpath import basename, dirname, join, normpath, splitext
+
+from roles.app.configuration import Configuration
+from roles.app.documents import IMPORT, KINDS, Document
+from roles.app.limits import MOST_CONFIGURATION_FILES
+from roles.app.own_files import configuration_in
+from roles.engine.errors import RefusedError
+from session_cluster.adoption.old_site.front import Instance
+
+LOCATION, MORE_LOCATIONS = "spring.config.location", "spring.config.additional-location"
+# Commas separate groups. In a group, the files of profiles override all others.
+DEFAULT_LOCATIONS = (
+    "optional:classpath:/;optional:classpath:/config/,"
+    "optional:file:./;optional:file:./config/;optional:file:./config/*/"
+)
+# Such as file:.env[.properties]
+PLACE = re.compile(r"(?:optional:)?(?:([A-Za-z][\w-]*):(?://(?=/))?)?(.*?)(?:\[(\.\w+)\])?")
+# A later one overrides an earlier one.
+KIND_ORDER = (".yaml", ".yml", ".properties")
+TREE_DEPTH = 10
+# Returns the properties that apply with these documents.
+Configure = Callable[[Sequence[Document]], Configuration]
+
+
+class SpringFiles:
+    """`documents` has those of the JAR and of the host, for all profiles; later ones win.
+
+    `unread` are the kinds of sources that only the app can read, such as configserver.
+    """
+
+    def __init__(
+        self, instance: Instance, packaged: Sequence[Document], configure: Configure
+    ) -> None:
+        self._host, self._process, self._configure = instance.host, instance.process, configure
+        self.documents: list[Document] = []
+        self.unread: set[str] = set()
+        self._count = 0
+        given = configure(())
+        self._names = given.values("spring.config.name") or ["application"]
+        locations = given.value(LOCATION) or DEFAULT_LOCATIONS
+        if "classpath:" in locations:
+            self._add(packaged)
+        for groups in (locations, given.value(MORE_LOCATIONS), given.value("spring.config.import")):
+            for group in filter(None, groups.split(",")):
+                self._add(self._read_group(group, None))
+
+    def _add(self, documents: Sequence[Document]) -> None:
+        for document in documents:
+            self.documents.append(document)
+            for group in document.values(IMPORT):
+                resolved = self._configure(self.documents).resolved(group)
+                self._add(self._read_group(resolved, document))
+
+    def _read_group(self, group: str, importer: Document | None) -> list[Document]:
+        found = [each for place in group.split(";") for each in self._read(place.strip(), importer)]
+        # Imports may form a circle.
+        new = (each for each in found if each.file not in _files_leading_to(importer))
+        plain_first = sorted(new, key=lambda document: bool(document.profile))
+        return [replace(document, imported_by=importer) for document in plain_first]
+
+    def _read(self, place: str, importer: Document | None) -> Iterator[Document]:
+        parts = PLACE.fullmatch(place)
+        source, written, hint = parts.groups("") if parts else ("", "", "")
+        folder = self._process.folder
+        if source not in ("", "file", "configtree", "classpath"):
+            self.unread.add(source)
+            return
+        if importer and not source and not written.startswith("/"):
+            # Relative to the importing file, which may be in the JAR.
+            folder = dirname(importer.file)
+        if not written or source == "classpath" or not folder.startswith("/"):
+            return
+        path = normpath(join(folder, written))
+        if source == "configtree":
+            yield from self._read_tree(path)
+        elif written.endswith("/"):
+            for name in self._names:
+                yield from self._read_files(path, name, {kind: kind for kind in KIND_ORDER})
+        else:
+            stem, ending = (basename(path), "") if hint else splitext(basename(path))
+            yield from self._read_files(dirname(path), stem, {ending: hint or ending})
+
+    def _read_files(self, folder: str, stem: str, kinds: dict[str, str]) -> Iterator[Document]:
+        """Read a file with those of its profiles; `kinds` has the format for each ending."""
+        paths = self._files_in(folder, depth=1)
+        for ending, kind in kinds.items():
+            name = re.compile(f"{re.escape(stem)}(?:-(.+))?{re.escape(ending)}")
+            for path in paths:
+                if kind in KINDS and (found := name.fullmatch(basename(path))):
+                    for document in configuration_in({f"application{kind}": self._content(path)}):
+                        yield replace(document, file=path, profile=found[1] or "")
+
+    def _read_tree(self, folder: str) -> Iterator[Document]:
+        """In a tree, each file is one property."""
+        above = len(folder.split("/"))
+        properties = tuple(
+            (".".join(path.split("/")[above:]), content.decode(errors="replace").rstrip("\r\n"))
+            for path in self._files_in(folder, TREE_DEPTH)
+            if (content := self._content(path))
+        )
+        yield Document(folder, "", properties)
+
+    def _files_in(self, folder: str, depth: int) -> list[str]:
+        """Return the files down to a depth; the folder's name may be * for all folders there."""
+        if basename(folder) != "*":
+            return self._host.files_of(self._process, folder, 1, depth)
+        return self._host.files_of(self._process, dirname(folder), 2, depth + 1)
+
+    def _content(self, path: str) -> bytes:
+        self._count += 1
+        if self._count > MOST_CONFIGURATION_FILES:
+            raise RefusedError(
+                f"{self._host.name}: the app's configuration has more than "
+                f"{MOST_CONFIGURATION_FILES:,} files, such as {path}: import fewer."
+            )
+        return self._host.read_as(self._process, path) or b""
+
+
+def _files_leading_to(document: Document | None) -> list[str]:
+    return [document.file, *_files_leading_to(document.imported_by)] if document else []

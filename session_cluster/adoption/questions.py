@@ -1,0 +1,167 @@
+"""Chooses the requests with which an adoption compares the old site and the new one."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from urllib.parse import unquote
+
+from roles.agent.entrance.requests import Entrance, Request
+from roles.lb.existing_sites import http_blocks
+from roles.lb.facts import LbFacts
+from roles.lb.includes import http_block, in_configuration
+from roles.lb.old_files import remaining_files
+from roles.lb.own_routes import location_for
+from roles.lb.syntax import Directive
+from session_cluster.adoption.locations import Configuration, RateLimit, harmless_requests
+from session_cluster.rollout.proof.entrances import LOOPBACK, MADE_UP, Entrances
+from session_cluster.shared.cluster.settings import Settings
+
+MOST_REQUESTS = 300
+UNKNOWN_HOST = f"{MADE_UP}.invalid"
+# No request waits longer for a rate limit, in seconds. The margin is for nginx's clock.
+LONGEST_INTERVAL, MARGIN = 1, 1.1
+
+
+@dataclass
+class Questions:
+    """The requests for one load balancer, the most important first."""
+
+    requests: list[Request] = field(default_factory=list)
+    # The status with which a rate limit may refuse a request although it has waited.
+    refusals: dict[Request, int] = field(default_factory=dict)
+    # nginx_site still passes these to an app of `adopt_apps`.
+    to_old_app: set[Request] = field(default_factory=set)
+    # The locations that get no request, as they are written.
+    left_out: set[str] = field(default_factory=set)
+    beyond_limit: int = 0
+
+
+@dataclass(frozen=True)
+class Block:
+    """A server block of the old site or of nginx_site."""
+
+    server: Directive
+    configuration: Configuration
+    entrances: Sequence[Entrance]
+    is_new: bool
+
+    def handler(self, path: str) -> Directive:
+        return location_for(self.server, unquote(path.partition("?")[0])) or self.server
+
+
+def questions_for(settings: Settings, facts: LbFacts, addresses: Sequence[str]) -> Questions:
+    """Return those for a load balancer; `addresses` are those of the site's own hosts."""
+    return _Chooser(settings, _blocks(settings, facts), addresses).choose()
+
+
+def _blocks(settings: Settings, facts: LbFacts) -> list[Block]:
+    old = http_block(tuple(facts.nginx_files.items()))
+    text = settings.own_site.text if settings.own_site else ""
+    new = in_configuration(text, remaining_files(settings, facts))
+    old_servers, new_servers = http_blocks(old, "server"), http_blocks(new, "server")
+    adopted = [each for each in old_servers if each.file in settings.adopt_nginx]
+    others = [each for each in old_servers if each.file not in settings.adopt_nginx]
+    before, after = Entrances(old_servers), Entrances([*others, *new_servers])
+    old_site, new_site = Configuration(old), Configuration(new)
+    return [
+        *(Block(each, old_site, before.of(each), is_new=False) for each in adopted),
+        *(Block(each, new_site, after.of(each), is_new=True) for each in new_servers),
+    ]
+
+
+class _Chooser:
+    def __init__(
+        self, settings: Settings, blocks: Sequence[Block], addresses: Sequence[str]
+    ) -> None:
+        self.settings, self.blocks, self.found = settings, blocks, Questions()
+        self.known = {settings.app_name, *addresses}
+        self.known.update(each.rpartition(":")[0] for each in settings.adopt_apps)
+        self.blocks_at: dict[Entrance, list[Block]] = {}
+        for block in blocks:
+            for entrance in block.entrances:
+                self.blocks_at.setdefault(entrance, []).append(block)
+
+    def choose(self) -> Questions:
+        wanted = list(dict.fromkeys([*self._start_pages(), *self._other_pages()]))
+        for number, request in enumerate(wanted):
+            if len(self.found.requests) == MOST_REQUESTS:
+                self.found.beyond_limit = len(wanted) - number
+                break
+            self._add(request)
+        return self.found
+
+    def _start_pages(self) -> Iterator[Request]:
+        for entrance in self.blocks_at:
+            yield Request(entrance, "/")
+        for entrance in _one_per_port(list(self.blocks_at)):
+            yield Request(entrance._replace(host=UNKNOWN_HOST), "/")
+
+    def _other_pages(self) -> list[Request]:
+        """Return those of each block's first name before those of its other names."""
+        first, others = list[Request](), list[Request]()
+        for block in (each for each in self.blocks if each.entrances):
+            pages = list(self._pages_of(block))
+            for host in dict.fromkeys(each.host for each in block.entrances):
+                entrances = _one_per_port([each for each in block.entrances if each.host == host])
+                requests = first if host == block.entrances[0].host else others
+                requests += (Request(e, path, method) for method, path in pages for e in entrances)
+        return [*first, *others]
+
+    def _pages_of(self, block: Block) -> Iterator[tuple[str, str]]:
+        locations = list(block.server.below("location"))
+        if block.is_new and any(self._is_apps(block, each) for each in locations):
+            yield from (("GET", path) for path in _app_pages(self.settings))
+        for location in (each for each in locations if not each.value.startswith("@")):
+            if not (requests := harmless_requests(location)):
+                self.found.left_out.add(" ".join(location.values))
+            yield from requests
+
+    def _is_apps(self, block: Block, handler: Directive) -> bool:
+        return block.is_new and self.settings.app_name in block.configuration.backends(handler)
+
+    def _add(self, request: Request) -> None:
+        blocks = self.blocks_at.get(request.entrance, [])
+        handlers = [(block, block.handler(request.path)) for block in blocks]
+        leaving = [h for block, h in handlers if block.configuration.leaves_the_site(h, self.known)]
+        # The old file may name the app in a way that only nginx understands.
+        is_apps = any(self._is_apps(block, handler) for block, handler in handlers)
+        is_start_page = (request.method, request.path) == ("GET", "/")
+        if leaving and not is_apps and not is_start_page:
+            self.found.left_out.add(" ".join(leaving[0].values))
+            return
+        limits = self._rate_limits(request)
+        interval = max((each.interval for each in limits), default=0)
+        request = request._replace(as_browser=True, pause=MARGIN * min(interval, LONGEST_INTERVAL))
+        self.found.requests.append(request)
+        for limit in (each for each in limits if each.interval > LONGEST_INTERVAL):
+            self.found.refusals[request] = limit.status
+        if any(self._is_old_apps(block, handler) for block, handler in handlers):
+            self.found.to_old_app.add(request)
+
+    def _rate_limits(self, request: Request) -> list[RateLimit]:
+        """Any block at its port may get a request for an unknown name."""
+        port = request.entrance.port
+        at_port = (b for b in self.blocks if any(each.port == port for each in b.entrances))
+        blocks = self.blocks_at.get(request.entrance, at_port)
+        return [each.configuration.rate_limit(each.handler(request.path)) for each in blocks]
+
+    def _is_old_apps(self, block: Block, handler: Directive) -> bool:
+        backends = block.configuration.backends(handler) if block.is_new else []
+        addresses = (each.replace("localhost", LOOPBACK) for each in backends)
+        return any(each in self.settings.adopt_apps for each in addresses)
+
+
+def _one_per_port(entrances: Sequence[Entrance]) -> list[Entrance]:
+    first: dict[int, Entrance] = {}
+    for each in entrances:
+        first.setdefault(each.port, each)
+    return list(first.values())
+
+
+def _app_pages(settings: Settings) -> list[str]:
+    """Return where visitors find the app's start page, the journey's pages and the health."""
+    actuator = settings.actuator
+    journey = [step.path for step in settings.journey if step.method == "GET"]
+    endpoints = [f"{actuator.base}/{name}" for name in ("health", *settings.public_endpoints)]
+    health = [] if actuator.has_own_port else [actuator.readiness, *endpoints]
+    paths = (f"{actuator.site}/", *journey, *health)
+    return [settings.public_path(path) for path in paths if "{" not in path]

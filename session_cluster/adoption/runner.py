@@ -1,0 +1,188 @@
+"""The first deploy to a site that was set up by hand, as a blue-green release.
+
+It is on trial until its watch has ended. If the run dies, the hosts bring the old site back.
+"""
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+from time import monotonic
+from typing import TYPE_CHECKING, TypeVar
+
+from gevent.pool import Group
+from pyinfra import logger
+
+from roles.app.revisions import ORIGINAL
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.steps.run import PHASE
+from roles.lb.backends import ADOPTED, Backend
+from roles.lb.steps import Routing
+from session_cluster.adoption.switch import UNSEEN, Switch, lost_by_adoption
+from session_cluster.rollout.model import Plan, Step
+from session_cluster.rollout.problems import Problem, StepError
+from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.visiting import problems_with
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.startup.invocation import command_for
+
+if TYPE_CHECKING:
+    from session_cluster.adoption.comparison import Comparison
+    from session_cluster.shared.visits.visitor import Visitor
+
+Result = TypeVar("Result")
+
+
+@dataclass(eq=False)
+class AdoptingRunner(Runner):
+    """A rollout during which the old site serves, until all servers have passed their checks."""
+
+    switch: Switch
+    make_comparisons: Callable[[], list["Comparison"]]
+    _has_cut_over: bool = False
+    _probe: "Visitor | None" = None
+
+    @property
+    def _cluster(self) -> Cluster:
+        return self.switch.cluster
+
+    @property
+    def _in_memory(self) -> bool:
+        return self._cluster.settings.session_profile != "clustered"
+
+    @property
+    def _hosts(self) -> list[Member]:
+        with_old_apps = (each.member for each in self.old_site.apps)
+        return list(dict.fromkeys([*self._cluster.lb, *self._cluster.app, *with_old_apps]))
+
+    def _plan(self) -> Plan:
+        plan = super()._plan()
+        plan.losses |= dict.fromkeys(lost_by_adoption(self._cluster.settings, self.old_site))
+        # An interrupted run may have left slots that need no change, and have had no watch.
+        if self.goal.watches and not plan.slots("watch"):
+            plan.steps.append(Step("watch", self.final_slots(plan)))
+        return plan
+
+    def changes(self, member: Member) -> bool:
+        return member in self._hosts
+
+    def routing(self, step: Step) -> Routing:
+        old = self.old_site
+        # The old app stops after this, and may not finish its requests then.
+        routing = replace(super().routing(step), drains=not old.stopping)
+        if all(each.member in old.stopping for each in old.apps):
+            return replace(routing, backends=[b for b in routing.backends if b.state != ADOPTED])
+        return routing
+
+    def roll_out(self) -> None:
+        """Carry out the rollout on trial, and confirm it; raises StepError."""
+        last = self.plan.steps[-1]
+        self._comparisons = self.make_comparisons()
+        try:
+            self.switch.act("begin", self._hosts)
+            self._on_each(lambda comparison: comparison.ask_old_site(), "Ask the old site")
+            self._write_probe()
+            self.carry_out()
+            self.switch.confirm(self._hosts)
+        except RefusedError as error:
+            host, _, reason = str(error).partition(": ")
+            raise StepError(replace(last, action="accept"), [Problem(host, reason)]) from None
+        if UNSEEN in self.plan.losses:
+            self.progress.record.lost_sessions.append(None)
+        Group().map(self.observer.refresh, self._hosts)
+        way_back = command_for("rollback", "--data", f"release={ORIGINAL}")
+        logger.info(f"The old site's files are kept. To bring it back: {way_back}")
+
+    def _carry_out(self, step: Step) -> list[Problem]:
+        if step.action == "route" and not (step.is_final or self._has_cut_over):
+            return []
+        if step.action == "watch":
+            still_running = [] if self.old_site.stopping else list(self.old_site.apps)
+            return self.servers.checks.watch(step.slots, (), still_running[:1])
+        if step.action == "start" and (problems := self._make_room(step)):
+            return problems
+        if step.action == "route":
+            self._has_cut_over = self.progress.record.has_visitors = True
+        problems = super()._carry_out(step)
+        if step.is_final and self._comparisons and not problems:
+            self._compare()
+        return problems or (self._unread_session(step) if step.action == "check" else [])
+
+    def _on_each(self, work: Callable[["Comparison"], Result], title: str) -> list[Result]:
+        """Work on all load balancers at once; raises RefusedError."""
+
+        def on(comparison: "Comparison") -> Result | RefusedError:
+            try:
+                return work(comparison)
+            except RefusedError as error:
+                return error
+
+        self.progress.phase_begins(title)
+        results = []
+        for result in Group().map(on, self._comparisons):
+            if isinstance(result, RefusedError):
+                raise result
+            results.append(result)
+        return results
+
+    def _compare(self) -> None:
+        """Raise StepError if the new site differs from the old one."""
+        began, title = monotonic(), "Compare the new site with the old one"
+        differences = self._on_each(lambda comparison: comparison.differences(), title)
+        found = {each.lb: own for each, own in zip(self._comparisons, differences, strict=True)}
+        problems = problems_with(found, self._cluster.settings.accept_differences.split(","))
+        for each in self._comparisons:
+            has_passed = each.lb.name not in (problem.host for problem in problems)
+            self.progress.record.note_check(each.lb.name, "comparison", began, has_passed)
+        if problems:
+            self.progress.step_failed()
+            raise StepError(Step("visit"), problems)
+        for each in self._comparisons:
+            self.progress.say(each.lb.name, each.summary(accepted=len(found[each.lb])))
+        self._comparisons = []
+
+    def _make_room(self, start: Step) -> list[Problem]:
+        """Stop old apps that leave no room for these slots; hold the requests if none is left."""
+        starting = {slot.server for slot in start.slots}
+        members = [each for each in self.old_site.stopping if each.name in starting]
+        if members and not self._has_cut_over:
+            held = tuple(
+                Backend(s.id, f"{host}:{s.port}", s.store, held_by=self.goal.run)
+                for s in start.slots
+                for host in [self._cluster.member(s.server).url_address]
+            )
+            self._has_cut_over = True
+            if problems := super()._carry_out(Step("route", backends=held)):
+                return problems
+        self.switch.act("stop_old", members)
+        self.progress.record.lost_sessions += [None] * len(members) * self._in_memory
+        return []
+
+    def _write_probe(self) -> None:
+        if self.old_site.apps and not self._in_memory:
+            first = next(iter(self.old_site.apps))
+            self._probe = self.servers.checks.visitors.session_of_old_app(first)
+
+    def _unread_session(self, check: Step) -> list[Problem]:
+        probe, self._probe, slot = self._probe, None, check.slots[0]
+        if not (error := probe and self.servers.checks.visitors.unreadable(slot, probe)):
+            return []
+        reason = (
+            f"sessions: a session of the old app can't be read ({error}). If that app keeps them "
+            'in memory, adopt it with session_profile = "sticky". Otherwise give the new one the '
+            "same Redis (redis_address) and session_namespace"
+        )
+        return [Problem(slot.server, reason)]
+
+    def recover(self, error: StepError) -> Iterator[str]:
+        """Bring the old site back, and describe the result."""
+        logger.info("- Bring the old site back", extra={PHASE: "Bring the old site back"})
+        self.observer.read_again()
+        crowded = [m for m in self.old_site.stopping if self.observer.facts(m).old_stopped]
+        try:
+            self.switch.bring_back(self._hosts, crowded)
+        except RefusedError as again:
+            yield f"The old site is not back yet ({again}). The hosts go on trying by themselves."
+            return
+        yield "The old site serves as before."
+        if error.problems[0].obstacle:
+            yield 'To stop the old app before the new one starts, set restarts = "in_place".'

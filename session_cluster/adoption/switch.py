@@ -1,0 +1,101 @@
+"""The site that was set up by hand: its state, and the switch between it and the slots."""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from gevent.pool import Group
+
+from roles.engine.member import Member
+from roles.lb.backends import Backend
+from session_cluster.rollout.second_jvm import reason_to_stop_first
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import FactsOf
+from session_cluster.shared.cluster.old_apps import OldApp
+from session_cluster.shared.cluster.settings import Settings
+
+UNSEEN = "in the old app, which adopt_apps doesn't name"
+
+
+@dataclass(frozen=True)
+class OldSite:
+    """The old apps that run, with their names; `backends` if they keep their visitors."""
+
+    apps: Mapping[OldApp, str]
+    backends: Sequence[Backend]
+    # The servers where they can't run next to the new app, with the reason.
+    stopping: Mapping[Member, str]
+    is_adopted: bool
+
+
+def stopping_first(cluster: Cluster, facts: FactsOf, apps: Iterable[OldApp]) -> dict[Member, str]:
+    servers = (each.member for each in apps if each.member in cluster.app)
+    return {m: why for m in servers if (why := reason_to_stop_first(cluster.settings, facts(m)))}
+
+
+def lost_by_adoption(settings: Settings, old: OldSite) -> list[str]:
+    """Return where an unknown number of sessions ends."""
+    in_memory = old.apps.items() if settings.session_profile != "clustered" else ()
+    stopped = [f"in {name}" for app, name in in_memory if app.member in old.stopping]
+    return stopped if settings.adopt_apps else [UNSEEN]
+
+
+def announced_adoption(settings: Settings, old: OldSite) -> Iterator[str]:
+    yield f"Replaces {' and '.join(settings.adopt_nginx)} by {settings.nginx_site}."
+    for app, name in old.apps.items():
+        if reason := old.stopping.get(app.member):
+            yield (
+                f"Stops {name} before the new app starts, because {reason}. Requests wait for "
+                "that start, and for the old app's if it fails. If this run is killed, the "
+                "site may be down for a minute plus one start."
+            )
+        elif settings.session_profile != "clustered":
+            yield (
+                f"Visitors with a session stay with {name}, which stops when it has had no "
+                f"request for {settings.session_timeout}."
+            )
+        else:
+            yield f"Stops {name} when the new app has passed its checks and its watch."
+    yield (
+        "Compares the new site with the old one: the status, redirect and content type for each "
+        "host name and location. A difference that this plan doesn't name is a failure."
+    )
+    yield "If anything fails, the old site comes back."
+
+
+@dataclass(frozen=True)
+class Switch:
+    """Moves the hosts between the old site and the slots; its methods raise RefusedError.
+
+    `act` runs an action of the adoption on hosts. `route` tries to load backends on one load
+    balancer: if that fails, requests fail for a while instead of waiting.
+    """
+
+    cluster: Cluster
+    lock_id: str
+    old_backends: Sequence[Backend]
+    act: Callable[[str, Iterable[Member]], None]
+    route: Callable[[Member, Sequence[Backend]], object]
+
+    def confirm(self, hosts: Sequence[Member]) -> None:
+        # The load balancers last: as long as they may go back, the old app must stay.
+        self.act("confirm", [each for each in hosts if each not in self.cluster.lb])
+        self.act("confirm", self.cluster.lb)
+
+    def bring_back(self, hosts: Sequence[Member], crowded: Sequence[Member]) -> None:
+        """Start the old apps, restore nginx's files and stop the slots.
+
+        On `crowded` hosts, the slots stop first.
+        """
+        if crowded:
+            self._route([replace(each, held_by=self.lock_id) for each in self.old_backends])
+            self.act("stop_slots", crowded)
+        self.act("start_old", hosts)
+        if crowded:
+            # This ends the hold.
+            self._route(self.old_backends)
+        self.act("restore_nginx", self.cluster.lb)
+        self.act("stop_slots", self.cluster.app)
+        self.act("end", hosts)
+
+    def _route(self, backends: Sequence[Backend]) -> None:
+        Group().map(lambda lb: self.route(lb, backends), self.cluster.lb if backends else ())

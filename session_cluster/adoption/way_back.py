@@ -1,0 +1,98 @@
+"""Brings back the site that was set up by hand, on request."""
+
+from collections.abc import Iterator
+
+from pyinfra import logger
+from pyinfra.api import FunctionCommand, Host
+from pyinfra.api.state import State
+
+from roles.agent.slots.names import SLOTS
+from roles.app.revisions import ORIGINAL
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.steps.changes import Commands, refuse, step
+from roles.engine.steps.run import PLAN
+from session_cluster.commands.deploy.wiring import switch_of
+from session_cluster.rollout.second_jvm import RESERVE_MB
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import FactsOf, HostFacts
+from session_cluster.shared.comparison.guards import destruction_error
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.run import Run
+
+
+def _crowded(cluster: Cluster, facts_of: FactsOf) -> list[Member]:
+    def has_room(facts: HostFacts) -> bool:
+        is_enough = facts.available_mb >= sum(facts.old_stopped.values()) + RESERVE_MB
+        return not facts.old_stopped or (is_enough and cluster.settings.restarts != "in_place")
+
+    return [member for member in cluster.app if not has_room(facts_of(member))]
+
+
+def _adopted_hosts(cluster: Cluster, facts: FactsOf) -> list[Member]:
+    return [member for member in cluster.members if facts(member).adoption]
+
+
+def _in_memory(cluster: Cluster, facts: FactsOf) -> list[int | None]:
+    """Return the sessions of each slot that keeps them in memory; None is unknown."""
+    slots = (slot for member in cluster.app for slot in facts(member).slots)
+    return [slot.sessions for slot in slots if slot.store == "sticky"]
+
+
+def _sentences(cluster: Cluster, facts: FactsOf) -> Iterator[str]:
+    settings = cluster.settings
+    yield f"Brings back the old app and its nginx files, and stops {settings.app_name}."
+    if crowded := _crowded(cluster, facts):
+        names = " and ".join(member.name for member in crowded)
+        yield f"Requests wait for its start, because only one app can run on {names}."
+    counts = _in_memory(cluster, facts)
+    if any(count != 0 for count in counts):
+        total = "all" if None in counts else sum(filter(None, counts))
+        yield f"Sessions that end in the memory of {settings.app_name}: {total}."
+    if settings.session_profile == "clustered":
+        yield "Sessions in Redis stay valid if the old app uses the same Redis, and can read them."
+    yield "The database stays as it is, with all migrations since the adoption."
+
+
+def _go_back(state: State, host: Host, run: Run) -> bool:
+    record = record_of(run)
+    record.has_visitors = True
+    record.changed.update((member.name, slot) for member in run.cluster.app for slot in SLOTS)
+    in_memory = _in_memory(run.cluster, run.facts)
+    hosts, crowded = _adopted_hosts(run.cluster, run.facts), _crowded(run.cluster, run.facts)
+    try:
+        switch_of(run).bring_back(hosts, crowded)
+    except RefusedError as error:
+        # The slots may have stopped or not.
+        record.lost_sessions += [None for count in in_memory if count != 0]
+        return refuse(state, host, f"{error}. Fix that, and run the same command again.")
+    record.lost_sessions += in_memory
+    return True
+
+
+@step("Bring the old site back")
+def go_back(run: Run, member: Member) -> Commands:
+    if member != run.members[0]:
+        return
+    # Another inventory may have deployed between the plan and the lock.
+    if destruction := destruction_error(run):
+        yield FunctionCommand(refuse, (destruction,), {})
+    else:
+        yield FunctionCommand(_go_back, (run,), {})
+
+
+def apply(run: Run, member: Member) -> None:
+    """Plan the way back; every host calls this.
+
+    Raises RefusedError if there is none, or if the site is another inventory's.
+    """
+    if not _adopted_hosts(run.cluster, run.facts) or not run.settings.adopt_nginx:
+        raise RefusedError(
+            f'release is "{ORIGINAL}", which is the site from before `init --adopt`, but the hosts '
+            "have none that the kit has replaced, or adopt_nginx is no longer set."
+        )
+    if destruction := destruction_error(run):
+        raise RefusedError(destruction)
+    go_back(run, member)
+    for sentence in _sentences(run.cluster, run.facts) if member == run.members[0] else ():
+        logger.info(f"    {sentence}", extra={PLAN: True})

@@ -1,1 +1,0 @@
-"""Commands that run pyinfra, cron or a monitoring check."""

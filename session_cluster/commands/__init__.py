@@ -1,0 +1,1 @@
+"""What the commands do: a folder for each large one, and a file for each small one."""

@@ -1,0 +1,194 @@
+"""The format of a backup: a tar with a manifest, the Redis snapshot and the certificates.
+
+It is read and written in pieces, so that large backups need little memory.
+"""
+
+import io
+import tarfile
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from datetime import datetime
+from hashlib import sha256
+from pathlib import Path
+from time import time
+from typing import IO, Annotated, Protocol
+
+from gevent import sleep
+from pydantic import BaseModel, ConfigDict, StringConstraints, ValidationError
+
+from roles.engine.errors import RefusedError
+from session_cluster.commands.backups.encryption import opened
+
+Sha256 = Annotated[str, StringConstraints(pattern=r"^[0-9a-f]{64}$")]
+MANIFEST, SESSIONS, CERTIFICATES = "manifest.json", "sessions.rdb", "certificates/"
+CHUNK = 2**20
+
+
+class Snapshot(BaseModel):
+    """A snapshot of a whole Redis, in its own format (RDB).
+
+    `format` is the file's first word with its version, `memory` what Redis used, in bytes.
+    """
+
+    model_config = ConfigDict(frozen=True)
+
+    host: str
+    taken: datetime
+    bytes: int
+    sha256: Sha256
+    format: Annotated[str, StringConstraints(pattern=r"^REDIS[0-9]{4}$")]
+    redis: str
+    memory: int
+    # The app's sessions that an empty Redis has restored from it; None if it wasn't tested.
+    restored: int | None = None
+
+
+class Manifest(BaseModel):
+    """A backup's app and content; `certificates` has a checksum for each load balancer."""
+
+    model_config = ConfigDict(frozen=True)
+
+    app_name: str
+    sessions: Snapshot | None
+    certificates: dict[str, Sha256]
+
+
+def read_snapshot(host: str, lines: list[str]) -> Snapshot:
+    """Read the lines that give_sessions.sh prints before a snapshot."""
+    said = dict(line.split(" ", 1) for line in lines)
+    return Snapshot.model_validate(
+        {
+            "host": host,
+            "taken": int(said["ctime"]),
+            "bytes": int(said["bytes"]),
+            "sha256": said["sha256"],
+            "format": said["format"],
+            "redis": said["redis-ver"],
+            "memory": int(said["used-mem"]),
+            "restored": said.get("sessions"),
+        }
+    )
+
+
+class Readable(Protocol):
+    """A stream that can be read once."""
+
+    def read(self, size: int = ..., /) -> bytes:
+        """Return `size` bytes; fewer only at the end."""
+
+
+class Summed:
+    """A stream with the checksum of what was read; each read lets other greenlets run."""
+
+    def __init__(self, content: Readable) -> None:
+        self.content, self.sum = content, sha256()
+
+    def read(self, size: int = -1, /) -> bytes:
+        """Return `size` bytes, or the rest."""
+        sleep(0)
+        data = self.content.read(size)
+        self.sum.update(data)
+        return data
+
+
+def write_archive(
+    output: IO[bytes],
+    manifest: Manifest,
+    sessions: Readable | None,
+    certificates: Mapping[str, bytes],
+) -> None:
+    """Write a backup; raises RefusedError if the sessions don't match the manifest."""
+    with tarfile.open(fileobj=output, mode="w|") as archive:
+
+        def add(name: str, size: int, content: Readable) -> None:
+            entry = tarfile.TarInfo(name)
+            entry.size, entry.mode, entry.mtime = size, 0o600, int(time())
+            archive.addfile(entry, content)
+
+        text = manifest.model_dump_json(indent=2).encode()
+        add(MANIFEST, len(text), io.BytesIO(text))
+        for host, copy in certificates.items():
+            add(f"{CERTIFICATES}{host}.tar", len(copy), io.BytesIO(copy))
+        if manifest.sessions and sessions:
+            summed = Summed(sessions)
+            try:
+                add(SESSIONS, manifest.sessions.bytes, summed)
+            except OSError as error:
+                # Errors with a number are from this machine's disk; tarfile's have none.
+                if error.errno:
+                    raise
+                raise RefusedError(
+                    f"The connection to {manifest.sessions.host} was lost: {error}"
+                ) from None
+            if summed.sum.hexdigest() != manifest.sessions.sha256:
+                raise RefusedError(
+                    f"{manifest.sessions.host}: the snapshot doesn't match its checksum."
+                )
+
+
+@contextmanager
+def _entries(file: Path, private_key: Path | None) -> Iterator[Iterator[tuple[str, Summed]]]:
+    """Yield the entries of a backup; raises RefusedError if it is damaged."""
+    fault = None
+    with opened(file, private_key) as content:
+        try:
+            with tarfile.open(fileobj=content, mode="r|", bufsize=CHUNK) as archive:
+                yield (
+                    (entry.name, Summed(part))
+                    for entry in archive
+                    if (part := archive.extractfile(entry))
+                )
+        except tarfile.TarError as error:
+            fault = error
+        # `opened` detects damage only at the end.
+        while content.read(CHUNK):
+            sleep(0)
+    if fault:
+        raise RefusedError(f"{file} is damaged, or not a backup of this kit: {fault}.")
+
+
+def read_archive(file: Path, private_key: Path | None) -> tuple[Manifest, dict[str, bytes]]:
+    """Read a whole backup; return its manifest and the certificates of each load balancer.
+
+    Raises RefusedError if its content doesn't match the manifest.
+    """
+    manifest, sums, certificates = None, dict[str, str](), dict[str, bytes]()
+    with _entries(file, private_key) as entries:
+        for name, part in entries:
+            if name == MANIFEST:
+                manifest = _manifest(file, part.read())
+            elif name.startswith(CERTIFICATES):
+                host = name.removeprefix(CERTIFICATES).removesuffix(".tar")
+                certificates[host] = part.read()
+            while part.read(CHUNK):
+                pass
+            sums[name] = part.sum.hexdigest()
+    if manifest is None:
+        raise RefusedError(f"{file} is not a backup of this kit: it has no {MANIFEST}.")
+    expected = {f"{CERTIFICATES}{host}.tar": sum for host, sum in manifest.certificates.items()}
+    if manifest.sessions:
+        expected[SESSIONS] = manifest.sessions.sha256
+    for name, sum in expected.items():
+        if sums.get(name) != sum:
+            raise RefusedError(
+                f"{file} is damaged: {name} doesn't match its checksum. Use another backup."
+            )
+    return manifest, certificates
+
+
+def give_sessions(file: Path, private_key: Path | None, send: Callable[[bytes], None]) -> None:
+    """Send a backup's Redis snapshot, piece by piece."""
+    with _entries(file, private_key) as entries:
+        for name, part in entries:
+            while name == SESSIONS and (data := part.read(CHUNK)):
+                send(data)
+
+
+def _manifest(file: Path, text: bytes) -> Manifest:
+    try:
+        return Manifest.model_validate_json(text)
+    except ValidationError as error:
+        raise RefusedError(
+            f"This version of the kit can't read {MANIFEST} in {file}: use the version that wrote "
+            f"it ({error.errors()[0]['msg']})."
+        ) from None

@@ -1,0 +1,175 @@
+"""Backs up a snapshot of the sessions, and the certificates, to a file on this machine.
+
+This needs neither the deploy lock nor the app servers.
+"""
+
+from base64 import b64decode
+from collections.abc import Iterator
+from contextlib import contextmanager
+from datetime import UTC, datetime
+from functools import partial
+from hashlib import sha256
+from os.path import isfile
+from pathlib import Path
+from shutil import which
+
+from paramiko import ChannelFile, SSHException
+from pyinfra import logger
+
+from roles.agent.limits import BUSY_TIMEOUT
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.ssh.streaming import complaint, streaming_script
+from roles.engine.steps.once import Once, once
+from session_cluster.commands.backups.archive import (
+    Manifest,
+    Readable,
+    Snapshot,
+    read_snapshot,
+    write_archive,
+)
+from session_cluster.commands.backups.encryption import ENCRYPTED, NO_AGE, written
+from session_cluster.commands.backups.retention import remove_old
+from session_cluster.commands.backups.stored import (
+    Stored,
+    backed_up,
+    certificate_paths,
+    second_redis,
+)
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import HostFacts
+
+SCRIPT_TIMEOUT = 30
+# So many sessions may all end between the count and the snapshot.
+MAY_EXPIRE = 5
+
+
+def _certificates(stored: Stored, lb: Member) -> bytes:
+    stored.require_root(lb)
+    paths = " ".join(certificate_paths(stored.settings, stored.paths))
+    result = stored.ask(lb, "give_certificates", {"paths": paths}, SCRIPT_TIMEOUT)
+    if not result.succeeded:
+        reason = " / ".join(result.lines[-3:])
+        raise RefusedError(f"Can't read the certificates on {lb.name}: {reason}.")
+    return b64decode("".join(result.lines))
+
+
+@contextmanager
+def _sessions(stored: Stored) -> Iterator[tuple[Snapshot | None, Readable | None]]:
+    """Let Redis write a snapshot; yield its description and a stream with its content."""
+    if not stored.keeps_sessions:
+        yield None, None
+        return
+    source = stored.session_source()
+    stored.require_root(source)
+    variables = {
+        **stored.paths.variables,
+        **second_redis(stored.settings, "test"),
+        "busy_timeout": str(BUSY_TIMEOUT),
+    }
+    with streaming_script(stored.host(source), "give_sessions", variables) as channel:
+        channel.shutdown_write()
+        output = channel.makefile("rb")
+        try:
+            lines, has_snapshot = _head(output)
+            reason = "" if has_snapshot else " / ".join(lines) or complaint(channel)
+        except (OSError, SSHException) as error:
+            reason = f"no response ({error})"
+        if reason:
+            raise RefusedError(f"Can't read the sessions on {source.name}: {reason}.")
+        snapshot = read_snapshot(source.name, lines)
+        live = stored.facts(source).sessions_in_redis or 0
+        if snapshot.restored == 0 and live > MAY_EXPIRE:
+            raise RefusedError(
+                f"{source.name} has {live} sessions, but none could be restored from its snapshot: "
+                "see Redis's log there."
+            )
+        yield snapshot, output
+
+
+def _head(output: ChannelFile) -> tuple[list[str], bool]:
+    """Return the lines before the snapshot, and whether a snapshot follows."""
+    lines = []
+    while (line := output.readline()) not in (b"\n", b""):
+        lines.append(line.decode(errors="replace").rstrip("\n"))
+    return lines, line == b"\n"
+
+
+def backup_error(cluster: Cluster) -> str | None:
+    """Report why no backup can be made, as far as this machine knows without the hosts."""
+    key = cluster.settings.backup_public_key
+    if not backed_up(cluster):
+        return (
+            "There is nothing to back up: the load balancers have no certificates, and the "
+            "sessions are in the app servers' memory or in an external Redis."
+        )
+    if key and not isfile(key):
+        return f"backup_public_key is {key!r}, but this machine has no such file."
+    return NO_AGE if key and not which("age") else None
+
+
+def plan(stored: Stored) -> str:
+    """Describe the backup in one sentence; raises RefusedError if none can be made."""
+    if error := backup_error(stored.cluster):
+        raise RefusedError(error)
+    settings, key = stored.settings, stored.settings.backup_public_key
+    parts = [f"the sessions from {stored.session_source().name}"] if stored.keeps_sessions else []
+    if settings.uses_tls:
+        names = " and ".join(lb.name for lb in stored.cluster.lb)
+        parts.append(f"the certificates of {names}")
+    return (
+        f"Copies {' and '.join(parts)} to {settings.backup_folder}, "
+        f"{f'encrypted for {key}' if key else 'not encrypted (backup_public_key)'}."
+    )
+
+
+@once
+def back_up(stored: Stored) -> str:
+    """Make a backup and describe it; raises RefusedError if any part of it is missing."""
+    try:
+        file, moment, snapshot = _write(stored)
+    except RefusedError as error:
+        _note(stored, error=str(error))
+        raise
+    said = f"{file}: {file.stat().st_size / 2**20:.1f} MB, taken at {moment:%H:%M:%S} UTC."
+    is_untested = snapshot is not None and snapshot.restored is None
+    _note(stored, file.name, is_untested)
+    if snapshot and is_untested:
+        said += f" Only its format was tested: {snapshot.host} lacks the memory for a restore."
+    elif snapshot:
+        said += f" An empty Redis has restored {snapshot.restored} sessions from it."
+    known = map(stored.facts_or_error, stored.members)
+    try:
+        return " ".join([said, *remove_old(stored.settings, known, file)])
+    except RefusedError as error:
+        raise RefusedError(f"{said} {error}") from None
+
+
+def _note(stored: Stored, name: str = "", is_untested: bool = False, error: str = "") -> None:
+    """Tell the hosts; one that misses it reports an overdue backup later."""
+    variables = {"name": name, "untested": "yes" * is_untested, "error": error}
+    for member in backed_up(stored.cluster):
+        if isinstance(stored.facts_or_error(member), HostFacts):
+            stored.ask(member, "note_backup", variables, SCRIPT_TIMEOUT)
+
+
+def _write(stored: Stored) -> tuple[Path, datetime, Snapshot | None]:
+    logger.info(f"    {plan(stored)}")
+    settings = stored.settings
+    copying = {
+        lb.name: Once(partial(_certificates, stored, lb))
+        for lb in stored.cluster.lb
+        if settings.uses_tls
+    }
+    certificates = {name: copy.get() for name, copy in copying.items()}
+    sums = {name: sha256(copy).hexdigest() for name, copy in certificates.items()}
+    folder, key = Path(settings.backup_folder), settings.backup_public_key
+    public_key = Path(key) if key else None
+    with _sessions(stored) as (snapshot, sessions):
+        moment = snapshot.taken if snapshot else datetime.now(UTC)
+        name = f"{settings.app_name}-{moment:%Y%m%dT%H%M%SZ}.tar{ENCRYPTED if key else ''}"
+        file, part = folder / name, folder / f"{settings.app_name}.part"
+        manifest = Manifest(app_name=settings.app_name, sessions=snapshot, certificates=sums)
+        with written(file, part, public_key) as output:
+            write_archive(output, manifest, sessions, certificates)
+    return file, moment, snapshot

@@ -1,0 +1,203 @@
+"""Restores a backup: existing sessions and certificates are newer, and stay."""
+
+from base64 import b64encode
+from collections.abc import Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+from paramiko import SSHException
+from pyinfra import logger
+from pyinfra.api import FunctionCommand, Host, State
+
+from roles.agent.limits import BUSY_TIMEOUT
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.scripts import ScriptResult, run_script, script_file
+from roles.engine.ssh.streaming import complaint, streaming_script
+from roles.engine.steps.changes import Commands, refuse, show, step
+from roles.engine.steps.holding import under_own_lock
+from roles.engine.steps.lock import Lock
+from roles.engine.steps.once import once
+from roles.engine.steps.run import PLAN
+from roles.redis.run import primary_of
+from session_cluster.commands.backups.archive import Manifest, give_sessions, read_archive
+from session_cluster.commands.backups.encryption import ENCRYPTED
+from session_cluster.commands.backups.stored import Stored, certificate_paths, second_redis
+from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.cluster.settings import Settings
+
+# receive_sessions.sh prints them before and after it receives the snapshot.
+READY, WHOLE = "ready", "whole"
+COPY_TIMEOUT = 1800
+
+
+@dataclass(frozen=True, eq=False)
+class Backup:
+    """A complete backup; `certificates` has an archive for each load balancer, by its name."""
+
+    file: Path
+    private_key: Path | None
+    manifest: Manifest
+    certificates: dict[str, bytes]
+
+
+def read_backup(settings: Settings) -> Backup:
+    """Read the configured backup; raises RefusedError if it can't be restored."""
+    if not settings.backup:
+        raise RefusedError("No backup given, and nothing was changed: add --data backup=FILE.")
+    file = _file("backup", settings.backup)
+    key = settings.backup_private_key
+    private_key = _file("backup_private_key", key) if key else None
+    if file.suffix == ENCRYPTED and private_key is None:
+        raise RefusedError(
+            f"{file} is encrypted: add its private key, --data backup_private_key=FILE."
+        )
+    manifest, certificates = read_archive(file, private_key)
+    if manifest.app_name != settings.app_name:
+        raise RefusedError(
+            f"{file} is a backup of {manifest.app_name}, but this inventory's app is "
+            f"{settings.app_name}."
+        )
+    return Backup(file, private_key, manifest, certificates)
+
+
+def _file(setting: str, path: str) -> Path:
+    file = Path(path)
+    if not file.is_file():
+        raise RefusedError(f"{setting} is {path!r}, but this machine has no such file.")
+    return file
+
+
+def send_sessions(host: Host, paths: Paths, folder: str, backup: Backup) -> None:
+    """Upload the snapshot to a folder on the host; raises RefusedError if that fails."""
+    sessions = backup.manifest.sessions
+    assert sessions is not None
+    variables = {
+        **paths.variables,
+        "folder": folder,
+        "format": sessions.format,
+        "version": sessions.redis,
+        "bytes": str(sessions.bytes),
+        "sha256": sessions.sha256,
+        "memory": str(sessions.memory),
+    }
+    try:
+        with streaming_script(host, "receive_sessions", variables) as channel:
+            output = channel.makefile("r")
+            answer = output.readline().strip()
+            if answer == READY:
+                give_sessions(backup.file, backup.private_key, channel.sendall)
+                channel.shutdown_write()
+                answer = output.readline().strip()
+            answer = answer or complaint(channel)
+    except (OSError, SSHException) as error:
+        raise RefusedError(f"The connection to {host.name} was lost: {error}") from None
+    if answer != WHOLE:
+        raise RefusedError(f"Can't restore the sessions: {answer}.")
+
+
+@once
+def _backup_of(stored: Stored) -> Backup:
+    return read_backup(stored.settings)
+
+
+def _redis(stored: Stored, backup: Backup) -> Member | None:
+    """Return the Redis primary, which gets the sessions; None if there are none to restore.
+
+    Raises RefusedError if it doesn't respond.
+    """
+    if not backup.manifest.sessions or not stored.keeps_sessions:
+        return None
+    found = [stored.facts(member) for member in stored.cluster.redis]
+    if all(facts.redis is None for facts in found):
+        return None
+    primary = primary_of(stored.cluster.redis_group, stored.facts, stored.used_redis())
+    replication = stored.facts(primary).redis_replication
+    if replication is None or not replication.leads:
+        raise RefusedError(
+            f"Nothing was changed. {primary.name}: Redis doesn't respond, or isn't the primary. "
+            "See `session-cluster status`, and deploy first."
+        )
+    return primary
+
+
+def _plan(stored: Stored, backup: Backup) -> list[str]:
+    manifest, redis, said = backup.manifest, _redis(stored, backup), []
+    if redis and manifest.sessions:
+        taken = f"{manifest.sessions.taken:%Y-%m-%d %H:%M:%S} UTC"
+        said.append(
+            f"Restores the sessions of {taken} on {redis.name}, with the time that they had left "
+            "then. Existing sessions stay."
+        )
+    elif manifest.sessions and stored.keeps_sessions:
+        said.append(
+            "There is no Redis yet for the sessions: deploy, then run this again to restore them."
+        )
+    if names := [lb.name for lb in stored.cluster.lb if lb.name in backup.certificates]:
+        said.append(f"Restores missing certificates on {' and '.join(names)}.")
+    if not redis and not names:
+        nothing = "Nothing was changed: the backup has nothing for these hosts."
+        raise RefusedError(" ".join([nothing, *said]))
+    return said
+
+
+@step("Restore missing certificates")
+def restore_certificates(stored: Stored, member: Member) -> Commands:
+    copy = _backup_of(stored).certificates.get(member.name)
+    if member in stored.cluster.lb and copy:
+        variables = {
+            "paths": " ".join(certificate_paths(stored.settings, stored.paths)),
+            "copy": b64encode(copy).decode(),
+        }
+        yield FunctionCommand(_run, (stored, "restore_certificates", variables), {})
+
+
+@step("Restore the sessions")
+def restore_sessions(stored: Stored, member: Member) -> Commands:
+    backup = _backup_of(stored)
+    if member in stored.cluster.redis and member == _redis(stored, backup):
+        yield FunctionCommand(_restore_sessions, (stored, backup), {})
+
+
+def upload_sessions(host: Host, settings: Settings, backup: Backup) -> dict[str, str]:
+    """Upload the snapshot, and return the variables of restore_sessions.sh; raises RefusedError."""
+    sessions = backup.manifest.sessions
+    assert sessions is not None
+    variables = second_redis(settings, "restore")
+    send_sessions(host, settings.paths, variables["folder"], backup)
+    return {
+        **variables,
+        "taken": str(int(sessions.taken.timestamp())),
+        "move": script_file("move_sessions.lua").read_text(encoding="utf-8"),
+    }
+
+
+def _restore_sessions(state: State, host: Host, stored: Stored, backup: Backup) -> bool:
+    try:
+        variables = upload_sessions(host, stored.settings, backup)
+    except RefusedError as error:
+        return refuse(state, host, str(error))
+    return _run(state, host, stored, "restore_sessions", variables)
+
+
+def _run(
+    state: State, host: Host, stored: Stored, script: str, variables: Mapping[str, str]
+) -> bool:
+    def work(lock: Lock) -> ScriptResult:
+        locked = {"lock_id": lock.id, "busy_timeout": str(BUSY_TIMEOUT)}
+        supplied = {**stored.paths.variables, **variables, **locked}
+        return run_script(host, script, supplied, COPY_TIMEOUT)
+
+    return show(host, under_own_lock(host, stored.paths, "restore", work))
+
+
+def apply(stored: Stored, member: Member) -> None:
+    """Restore a backup; every host calls this. Raises RefusedError if that is impossible."""
+    stored.require_root(member)
+    backup = _backup_of(stored)
+    said = _plan(stored, backup)
+    if member == stored.cluster.members[0]:
+        for sentence in said:
+            logger.info(f"    {sentence}", extra={PLAN: True})
+    restore_certificates(stored, member)
+    restore_sessions(stored, member)

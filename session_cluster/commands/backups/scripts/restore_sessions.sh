@@ -1,0 +1,40 @@
+# shellcheck shell=sh
+# Copies an app's sessions from a snapshot into the running Redis. A second Redis, which only this script can
+# reach, loads the snapshot. So the one in use keeps running, with its replicas and its existing sessions.
+. engine/scripts/parts/common.sh
+. redis/scripts/parts/redis_cli.sh
+. commands/backups/scripts/parts/second_redis.sh
+interval=0.1
+# How many bytes a replica may lag behind before the next batch: a replica that lags too far needs a full
+# resync, and a primary without replicas rejects writes.
+at_once=$((8 * 1024 * 1024))
+
+# Prints how many bytes the slowest replica lags behind.
+behind() {
+    ask_redis info replication | tr ':,=' '   ' | awk '
+        /^slave[0-9]+ .* online / { for (i = 1; i < NF; i++) if ($i == "offset") has[$1] = $(i + 1) }
+        /^master_repl_offset / { taken = $2 }
+        END { for (each in has) if (taken - has[each] > most) most = taken - has[each]; print most + 0 }'
+}
+
+wait_for_other_runs "$redis_state" "$busy_timeout"
+[ "$(ask_redis role | head -n 1)" = master ] ||
+    give_up "Redis is not the primary here or does not answer: see session-cluster status, then run the restore again"
+load
+evicted=$(redis_says stats evicted_keys)
+came=0 were=0 left=1
+tls_port=$(of_redis_tls tls-port)
+while [ "$left" != 0 ]; do
+    said=$(ask_second -x eval "$move" 0 "${tls_port:-$port}" "$at_once" <"$redis_admin_password_file")
+    case "$said" in
+    [0-9]*) ;;
+    *) give_up "Redis stopped accepting sessions after $came: $said. Run the restore again to continue" ;;
+    esac
+    # shellcheck disable=SC2086
+    set -- $said
+    came=$((came + $1)) were=$((were + $2)) left=$3
+    until [ "$(behind)" -lt "$at_once" ]; do rest; done
+done
+say "$came sessions restored$([ "$were" = 0 ] || echo "; $were others already existed and did not change")"
+evicted=$(($(redis_says stats evicted_keys) - evicted))
+[ "$evicted" = 0 ] || say "Redis is full (redis_memory_percent): evicted the $evicted keys closest to expiry"

@@ -1,0 +1,89 @@
+"""Finds on the hosts what a backup contains, and when the last one was made."""
+
+from datetime import datetime
+from functools import cache
+
+from pyinfra.api import Inventory
+
+from roles.certificates.paths import CertificatePaths
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.scripts import script_file
+from roles.engine.steps.lock import new_id
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.run.hosts import ClusterHosts
+
+
+class Stored(ClusterHosts):
+    """The hosts of an inventory, with the data that a backup needs."""
+
+    @property
+    def keeps_sessions(self) -> bool:
+        return self.cluster.settings.session_profile == "clustered" and bool(self.cluster.redis)
+
+    def session_source(self) -> Member:
+        """Return the Redis host to read from: a replica if possible, to keep load off the primary.
+
+        Raises RefusedError if no Redis responds.
+        """
+        found = {member: self.facts_or_error(member) for member in self.cluster.redis}
+        running = {
+            member: facts.redis_replication
+            for member, facts in found.items()
+            if isinstance(facts, HostFacts) and facts.redis_replication
+        }
+        replicas = [member for member, redis in running.items() if redis.hears and not redis.leads]
+        primaries = [member for member, redis in running.items() if redis.leads]
+        if sources := replicas + primaries:
+            return sources[0]
+        errors = dict.fromkeys(
+            str(each) for each in found.values() if isinstance(each, RefusedError)
+        )
+        names = " and ".join(member.name for member in found)
+        raise RefusedError(" ".join([f"No Redis responds on {names}.", *errors]))
+
+
+@cache
+def stored_of(inventory: Inventory) -> Stored:
+    """Return the data of an inventory's hosts; all of them share one object."""
+    return Stored(inventory)
+
+
+def certificate_paths(settings: Settings, paths: Paths) -> list[str]:
+    """Return the folders of a load balancer's certificates, keys and ACME account."""
+    certbots = [
+        f"{CertificatePaths.letsencrypt}/accounts",
+        f"{CertificatePaths.letsencrypt}/archive/{paths.lineage}",
+        f"{CertificatePaths.letsencrypt}/live/{paths.lineage}",
+        paths.renewal_file,
+    ]
+    own = settings.certificate_files(paths.certificate_file)
+    return [*filter(None, dict.fromkeys(own)), *(certbots if settings.tls == "acme" else ())]
+
+
+def second_redis(settings: Settings, purpose: str) -> dict[str, str]:
+    """Return the variables of a script that loads a snapshot (parts/second_redis.sh)."""
+    return {
+        "folder": f"{settings.paths.redis_state}/{purpose}-{new_id()}",
+        "sessions": settings.session_keys,
+        "renew": script_file("renew_sessions.lua").read_text(encoding="utf-8"),
+        "port": str(settings.redis_port),
+    }
+
+
+def backed_up(cluster: Cluster) -> list[Member]:
+    """Return the hosts with data that belongs in a backup."""
+    redis = cluster.redis if cluster.settings.session_profile == "clustered" else ()
+    return list(dict.fromkeys([*redis, *(cluster.lb if cluster.settings.uses_tls else ())]))
+
+
+def backup_problem(settings: Settings, facts: HostFacts, now: datetime) -> str | None:
+    if facts.backup_error:
+        return f"the last backup failed: {facts.backup_error}"
+    hours = (now.timestamp() - facts.backup_time) / 3600
+    if not settings.backup_max_hours or hours <= settings.backup_max_hours:
+        return "the last backup was not restored as a test" if facts.backup_untested else None
+    return f"the last backup is {hours:.0f} hours old" if facts.backup_time else "no backup yet"

@@ -1,0 +1,61 @@
+"""Finds session attributes that can't be serialized, or whose changes aren't saved."""
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from session_cluster.commands.check.instance import Instance
+from session_cluster.commands.check.report import Finding
+
+
+class Use(NamedTuple):
+    """One request's use of an attribute (probe/WatchedRequest.java).
+
+    `before` and `after` are checksums of its content; `before` is "" if it was set without being
+    read. `saved_by` is "set", or "read" if the repository saves all that was read, or "".
+    """
+
+    tag: str
+    request: str
+    attribute: str
+    class_name: str
+    before: str
+    after: str
+    changed_field: str
+    saved_by: str
+    place: str
+    error: str
+
+    @property
+    def changes(self) -> bool:
+        return self.before != self.after
+
+    @property
+    def subject(self) -> str:
+        return f'attribute "{self.attribute}" ({self.class_name})'
+
+
+def read_uses(instances: Sequence[Instance]) -> list[Use]:
+    return [Use(*row) for instance in instances for row in instance.ask("uses")]
+
+
+def attribute_findings(uses: Sequence[Use]) -> Iterator[Finding]:
+    # Spring keeps each session-scoped bean a second time, to destroy it.
+    own = [use for use in uses if ".DESTRUCTION_CALLBACK." not in use.attribute]
+    for use in sorted(own, key=lambda use: not use.saved_by):
+        if use.error:
+            yield Finding(
+                "serialization",
+                f"The {use.subject} can't be stored in Redis: {use.error}.",
+                "Make that class serializable, mark the field transient, or keep only an ID in "
+                "the session.",
+                use.place,
+            )
+        if use.changes and not use.saved_by:
+            field = f"{use.changed_field} in " if use.changed_field else ""
+            yield Finding(
+                "unsaved",
+                f"{use.request} changes {field}the {use.subject} but doesn't set it again, so the "
+                "change never reaches Redis.",
+                f'Call session.setAttribute("{use.attribute}", …) after the change.',
+                use.place,
+            )

@@ -1,0 +1,79 @@
+"""A test visitor of the local site who keeps all responses."""
+
+import ssl
+from statistics import median
+from time import perf_counter
+
+import httpx
+
+from session_cluster.commands.check.processes import LOOPBACK
+from session_cluster.shared.cluster.journey import StartPage
+from session_cluster.shared.cluster.secrets import journey_secrets
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.visits.clients import LoadBalancer, SiteTransport, trusting
+from session_cluster.shared.visits.sessions import session_cookies
+from session_cluster.shared.visits.visitor import REQUEST_ID, Visitor, cookie_jar
+from session_cluster.shared.visits.walk import StepFailedError
+
+# The probe watches requests with this header (probe/Watcher.java).
+TAG = "X-Probe-Tag"
+RESPONSE_SECONDS = 30
+# With round robin, each server gets the last step twice.
+LOOKS = 4
+TIMED_LOOKS = 20
+
+
+class Browser(Visitor):
+    """Sends all requests for a URL to a port of this machine, whatever their host is."""
+
+    def __init__(self, settings: Settings, url: str, port: int) -> None:
+        self.settings, self.is_watched = settings, True
+        self.responses: list[httpx.Response] = []
+        # The check has just started this nginx itself.
+        context = trusting(None)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        client = httpx.Client(
+            base_url=url,
+            headers={"Origin": url},
+            cookies=cookie_jar(),
+            transport=SiteTransport(LoadBalancer(LOOPBACK, port), context),
+            timeout=RESPONSE_SECONDS,
+        )
+        super().__init__(client, settings.journey, journey_secrets(settings.journey))
+        client.event_hooks = {"request": [self._tag], "response": [self._keep]}
+
+    def _tag(self, request: httpx.Request) -> None:
+        if self.is_watched and REQUEST_ID in request.headers:
+            request.headers[TAG] = request.headers[REQUEST_ID]
+
+    def _keep(self, response: httpx.Response) -> None:
+        if self.is_watched and REQUEST_ID in response.request.headers:
+            response.read()
+            self.responses.append(response)
+
+    def visit(self) -> None:
+        """Run the journey, and repeat its last step; raises StepFailedError."""
+        self.arrive()
+        last, session = self.journey[-1], session_cookies(self.settings, self.cookies)
+        for _ in range(LOOKS):
+            self.look()
+        if isinstance(last, StartPage) and session != session_cookies(self.settings, self.cookies):
+            raise StepFailedError(1, last, "the same session", "a new one", is_passing=False)
+
+    def visit_for_sure(self) -> None:
+        """Like visit, but also fail on error pages with status 200."""
+        self.visit()
+        # What the app does for a missing page is no finding.
+        self.is_watched = False
+        self.rule_out_error_page()
+        self.is_watched = True
+
+    def milliseconds(self) -> float:
+        """Return the median duration of the last step without the probe; raises StepFailedError."""
+        self.is_watched, seconds = False, []
+        for _ in range(TIMED_LOOKS):
+            began = perf_counter()
+            self.look()
+            seconds.append(perf_counter() - began)
+        self.is_watched = True
+        return round(1000 * median(seconds), 1)

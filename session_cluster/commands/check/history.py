@@ -1,0 +1,65 @@
+"""Reads from the scratch database which migrations it has (probe/History.java)."""
+
+import subprocess
+from collections.abc import Sequence
+
+from roles.app.log import masked, root_cause
+from roles.app.migrations.class_path import on_class_path
+from roles.app.migrations.migration import Migration
+from roles.engine.errors import RefusedError
+from session_cluster.commands.check.databases import configuration_of
+from session_cluster.commands.check.processes import program
+from session_cluster.commands.check.scratch import scratch_password
+from session_cluster.shared.cluster.database_urls import address, password_in
+from session_cluster.shared.cluster.settings import Settings
+
+HISTORY = "sessioncluster.probe.History"
+TABLES = {
+    "spring.flyway.table": "flyway_schema_history",
+    "spring.liquibase.database-change-log-table": "databasechangelog",
+}
+READ_SECONDS = 120
+
+
+def applied(
+    migrations: Sequence[Migration], settings: Settings, arguments: Sequence[str]
+) -> list[Migration]:
+    """Return those that the database has; `arguments` start the app. Raises RefusedError."""
+    if not migrations:
+        return []
+    rows = _read_history(settings, arguments)
+    return [each for each in migrations if any(_is_of(each, row) for row in rows)]
+
+
+def _is_of(migration: Migration, row: str) -> bool:
+    if "::" in row:
+        return on_class_path(row) == migration.key
+    return f"/{row}".endswith((f"/{migration.name}", f".{migration.name}"))
+
+
+def _read_history(settings: Settings, arguments: Sequence[str]) -> set[str]:
+    """Return the paths or classes of Flyway's migrations, and Liquibase's file::id::author."""
+    configuration, url = configuration_of(settings), settings.scratch_database_url
+    tables = [configuration.value(name) or default for name, default in TABLES.items()]
+    password = scratch_password(settings)
+    try:
+        ended = subprocess.run(
+            # Instead of the app's main class.
+            [program("java"), "-XX:TieredStopAtLevel=1", *arguments[:-1], HISTORY, *tables],
+            env={"url": url, "user": settings.scratch_database_user, "password": password},
+            capture_output=True,
+            errors="replace",
+            timeout=READ_SECONDS,
+            check=True,
+        )
+    except subprocess.SubprocessError as error:
+        cause = f"no answer in {READ_SECONDS} s"
+        if isinstance(error, subprocess.CalledProcessError):
+            cause = root_cause(error.stderr)
+        raise RefusedError(
+            f"The scratch database at {address(url)} can't be read: "
+            f"{masked(cause, [password, password_in(url)])}. Start or create it, or correct "
+            "scratch_database_url, its user or its password."
+        ) from None
+    rows = (line.split("\t") for line in ended.stdout.splitlines())
+    return {"::".join(fields) for kind, *fields in rows if kind == "applied"}

@@ -1,0 +1,182 @@
+"""Runs the app on this machine with the environment that a deploy would give it."""
+
+import os
+import re
+import shlex
+import socket
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, chdir, contextmanager, suppress
+from pathlib import Path
+from select import select
+
+from roles.app.artifact import read_artifact
+from roles.app.dependencies import has_library
+from roles.app.environment import app_environment
+from roles.app.files import render_properties
+from roles.app.log import root_cause
+from roles.app.own_files import read_app_files
+from session_cluster.commands.check.databases import configuration_of
+from session_cluster.commands.check.processes import (
+    LOOPBACK,
+    program,
+    running,
+    unused_port,
+    wait_until,
+)
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.database_urls import (
+    DRIVERS,
+    EMBEDDED_DATABASE,
+    EMBEDDED_DRIVERS,
+    MONGO_DRIVER,
+    URL,
+    address,
+    databases,
+)
+from session_cluster.shared.cluster.peers import app_peers
+from session_cluster.shared.cluster.secrets import app_secrets
+
+REPLY_SECONDS = 60
+# Options that name files of the servers, or ports that two instances can't share.
+FOR_SERVERS = ("-javaagent", "-agent", "-Xlog", "-Xms", "-XX:", "-Dcom.sun.management", "@")
+# Java's own errors don't say where a connection was meant to go.
+UNREACHABLE = re.compile(r"java\.net\.(Connect|NoRouteToHost|SocketTimeout|UnknownHost)Exception")
+DRIVER_ERROR = re.compile(r"SQL\w*Exception|SQLServerException|CommunicationsException")
+REJECTED_HISTORY = re.compile(r"FlywayValidateException|liquibase.*ValidationFailedException")
+DATABASE_AT = "the database at"
+
+
+class AppError(Exception):
+    """The app did not start, or has ended."""
+
+    @property
+    def fix(self) -> str:
+        if DATABASE_AT in str(self):
+            return "Start that database, or correct its URL: docs/check.md."
+        if REJECTED_HISTORY.search(str(self)):
+            return (
+                "The database has other migrations than the JAR. If they are from an earlier "
+                "check, create the scratch database again."
+            )
+        return "Check spring_profiles, app_environment and app_secrets, and see docs/check.md."
+
+
+class Instance:
+    """One server: the app's process with its own `disk`, and the probe in it."""
+
+    def __init__(self, folder: Path, port: int, stack: ExitStack) -> None:
+        self.folder, self.port, self._stack = folder, port, stack
+        self.disk, self._log = folder / "disk", folder / "output"
+        for name in ("state", "cache", "tmp", "home", "logs"):
+            (self.disk / name).mkdir(parents=True)
+        self._listener = stack.enter_context(socket.socket(socket.AF_UNIX))
+        # The path of a socket may have about 100 characters.
+        with chdir(folder):
+            self._listener.bind("socket")
+        self._listener.listen()
+
+    def start(self, cluster: Cluster, arguments: Sequence[str], redis_password: str) -> None:
+        self._settings = cluster.settings
+        own = list(map(self._with_own_files, shlex.split(cluster.settings.app_java_opts)))
+        command = [
+            *(program("java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"),
+            *(option for option in own if not option.startswith(FOR_SERVERS)),
+            f"-Djava.io.tmpdir={self.disk / 'tmp'}",
+            f"-Duser.home={self.disk / 'home'}",
+            "-Dprobe.socket=../../socket",
+            *arguments,
+        ]
+        environment = self._environment(cluster, redis_password)
+        process = running(command, self.disk / "state", self._log, environment)
+        self._process = self._stack.enter_context(process)
+
+    def _with_own_files(self, text: str) -> str:
+        """Replace the servers' folder of app_files by this instance's."""
+        return text.replace(self._settings.paths.app_files_folder, f"{self.folder}/files")
+
+    def _write_configuration(self) -> str:
+        """Write app_files and spring_properties; return their locations for Spring."""
+        files, properties = self.folder / "files", self.folder / "application.yml"
+        on_servers = self._settings.paths.app_files_folder.encode()
+        for name, content in read_app_files(self._settings.app_files).items():
+            (files / name).parent.mkdir(parents=True, exist_ok=True)
+            (files / name).write_bytes(content.replace(on_servers, bytes(files)))
+        text = self._with_own_files(render_properties(self._settings))
+        properties.write_text(text, encoding="utf-8")
+        return f"file:{files}/," * files.exists() + f"file:{properties}"
+
+    def _environment(self, cluster: Cluster, redis_password: str) -> dict[str, str]:
+        settings = cluster.settings
+        peers = app_peers(cluster, redis_password)
+        actuator = {
+            "MANAGEMENT_SERVER_PORT": str(unused_port()),
+            "MANAGEMENT_SERVER_ADDRESS": LOOPBACK,
+        }
+        variables = {
+            "PATH": os.environ.get("PATH", os.defpath),
+            "LANG": "C.UTF-8",
+            **{f"{n.upper()}_DIRECTORY": str(self.disk / n) for n in ("state", "cache", "logs")},
+            **app_environment(
+                settings, cluster.app[0], peers, read_artifact(settings.jar), app_secrets(settings)
+            ),
+            **(actuator if settings.actuator.has_own_port else {}),
+            "SERVER_PORT": str(self.port),
+            "SPRING_CONFIG_ADDITIONALLOCATION": self._write_configuration(),
+        }
+        return {name: self._with_own_files(value) for name, value in variables.items()}
+
+    def wait_until_ready(self, seconds: int) -> None:
+        """Wait for the probe, which connects when the app is ready; raises AppError."""
+
+        def connects() -> bool:
+            return bool(select([self._listener], [], [], 0)[0])
+
+        wait_until(lambda: connects() or self._process.poll() is not None, seconds)
+        if not connects():
+            is_slow = self._process.poll() is None
+            what = f"is not ready after {seconds} s" if is_slow else "does not start"
+            raise AppError(f"the app {what}: {self.last_error() or 'its log has no exception'}")
+        self._probe = self._stack.enter_context(self._listener.accept()[0])
+        self._probe.settimeout(REPLY_SECONDS)
+
+    def ask(self, command: str) -> list[list[str]]:
+        """Return the rows of the probe's reply (probe/Probe.java); raises AppError."""
+        rows: list[list[str]] = []
+        with suppress(OSError), self._probe.makefile(encoding="utf-8") as reply:
+            self._probe.sendall(f"{command}\n".encode())
+            for line in reply:
+                if line == "\n":
+                    return rows
+                rows.append(line.removesuffix("\n").split("\t"))
+        raise AppError(f"the app has stopped responding: {self.last_error()}")
+
+    def last_error(self) -> str:
+        """Return the root cause of the last exception in the app's log; "" if there is none."""
+        log = self._log.read_text("utf-8", errors="replace")
+        cause = root_cause(log)
+        if not (UNREACHABLE.match(cause) and DRIVER_ERROR.search(log)):
+            return cause
+        urls = filter(URL.search, databases(configuration_of(self._settings)).values())
+        servers = sorted({address(url) for url in urls if not EMBEDDED_DATABASE.match(url)})
+        return f"{cause} ({DATABASE_AT} {' or '.join(servers)})" if servers else cause
+
+
+@contextmanager
+def two_instances(
+    cluster: Cluster, arguments: Sequence[str], redis_password: str, folder: Path
+) -> Iterator[list[Instance]]:
+    """Run the app servers of a local cluster; raises AppError."""
+    settings = cluster.settings
+    with ExitStack() as stack:
+        ports = (settings.app_port, settings.second_port)
+        instances = [Instance(folder / str(port), port, stack) for port in ports]
+        # As in a deploy, one instance migrates and seeds a database before the other one starts.
+        has_database = has_library(
+            read_artifact(settings.jar), *DRIVERS, MONGO_DRIVER, *EMBEDDED_DRIVERS
+        )
+        for batch in [instances[:1], instances[1:]] if has_database else [instances]:
+            for instance in batch:
+                instance.start(cluster, arguments, redis_password)
+            for instance in batch:
+                instance.wait_until_ready(settings.readiness_timeout)
+        yield instances

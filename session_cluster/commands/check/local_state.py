@@ -1,0 +1,82 @@
+"""Finds state outside the session that only one server has."""
+
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from os.path import dirname, normpath
+from pathlib import Path
+
+from session_cluster.commands.check.instance import Instance
+from session_cluster.commands.check.report import Finding
+from session_cluster.shared.cluster.database_urls import EMBEDDED_DATABASE
+
+LOCAL_CACHE = re.compile(r"ConcurrentMap|SimpleCacheManager|caffeine|ehcache|cache2k")
+# Logs, the probe's recording, compiled pages, and H2's files, which have their own finding.
+NO_STATE = re.compile(r"(^|/)logs?/|\.(log|jfr|class|java|so|mv\.db|trace\.db)$|/upload_\w+\.tmp$")
+# The app's folders, as it knows them.
+FOLDERS = {"state": ".", "tmp": "/tmp", "cache": "$CACHE_DIRECTORY", "home": "~"}
+
+
+class LocalState:
+    """The state of a server at one moment, to find out what visitors change afterwards."""
+
+    def __init__(self, instance: Instance) -> None:
+        self.instance = instance
+        instance.ask("record")
+        self._files = self._read_files()
+        self.note_fields()
+
+    def note_fields(self) -> None:
+        """Ignore the changes of fields until now, as many are set on their first use."""
+        self._fields = dict(self.instance.ask("fields"))
+
+    def _read_files(self) -> dict[Path, int]:
+        times = {}
+        for path in self.instance.disk.rglob("*"):
+            with suppress(FileNotFoundError):
+                times[path] = path.stat().st_mtime_ns
+        return times
+
+    def changed_fields(self) -> set[str]:
+        now = self.instance.ask("fields")
+        return {name for name, content in now if self._fields.get(name, content) != content}
+
+    def written_folders(self) -> dict[str, str]:
+        """Return the folders with changed files, each with the app's line that wrote, if known."""
+        disk, folders = self.instance.disk, dict[str, str]()
+        # The recording misses files that were moved, as uploads are.
+        written = {path: "" for path, _ in self._read_files().items() - self._files.items()}
+        for path, place in sorted(self.instance.ask("writes")):
+            written[Path(normpath(disk / "state" / path))] = place
+        for file, place in written.items():
+            name = str(file)
+            if file.is_relative_to(disk):
+                first, *rest = file.relative_to(disk).parts
+                name = "/".join([FOLDERS.get(first, first), *rest])
+            if file.is_file() and not NO_STATE.search(name):
+                folders[dirname(name)] = place or folders.get(dirname(name), "")
+        return folders
+
+
+def state_findings(states: Sequence[LocalState]) -> Iterator[Finding]:
+    for state in states:
+        for name in sorted(state.changed_fields()):
+            yield _warning(f"Requests change the field {name}", "the session, Redis or a database")
+        for folder, place in state.written_folders().items():
+            yield _warning(f"Requests write files to {folder}/", "shared storage", place)
+        for kind, name, detail in sorted(state.instance.ask("components")):
+            if kind == "database" and EMBEDDED_DATABASE.match(name):
+                # Spring Boot gives a database in memory a random name.
+                url = re.sub(r":[0-9a-f-]{36}$", "", name)
+                yield _warning(f"The app uses the embedded database {url}", "a database server")
+            elif kind == "cache" and LOCAL_CACHE.search(detail):
+                shared = "Redis (spring.cache.type, redis_key_prefixes)"
+                yield _warning(f'The app uses the cache "{name}" in memory', shared)
+            elif kind == "broker":
+                shared = "an external broker (enableStompBrokerRelay)"
+                yield _warning("WebSocket messages go through a broker in memory", shared)
+
+
+def _warning(what: str, shared: str, place: str = "") -> Finding:
+    fix = f"If all servers must see the same, use {shared}."
+    return Finding("state", f"{what}, and each server has its own.", fix, place, "warning")

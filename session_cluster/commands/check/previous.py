@@ -1,0 +1,127 @@
+"""Lets the new release migrate the scratch database while the previous one runs on it."""
+
+from collections.abc import Callable, Sequence
+from contextlib import ExitStack
+
+import click
+
+from roles.app.artifact import read_artifact
+from roles.app.dependencies import session_starters
+from roles.engine.errors import RefusedError
+from session_cluster.commands.check.browser import Browser
+from session_cluster.commands.check.history import applied
+from session_cluster.commands.check.instance import AppError, Instance
+from session_cluster.commands.check.nginx import load_balancer
+from session_cluster.commands.check.report import Finding
+from session_cluster.commands.check.settings import local_cluster
+from session_cluster.commands.check.stages import Stages
+from session_cluster.commands.check.survival import answer, changes_between, failure_finding
+from session_cluster.commands.check.unpacking import unpack_with_probe
+from session_cluster.rollout.migrations.wording import names
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.database_urls import EMBEDDED_DATABASE
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.visits.walk import StepFailedError
+
+RECREATE = "create the scratch database again, empty or as a copy of the site's"
+UNFIT = f"If an earlier check has changed the schema, {RECREATE}."
+
+
+def try_previous(previous: Settings, stages: Stages) -> bool:
+    """Add the answer to the report, and return whether the new release has started.
+
+    Raises RefusedError if the scratch database can't give an answer.
+    """
+    settings, report, jar = stages.settings, stages.report, previous.jar.name
+    url = settings.scratch_database_url
+    if not url or EMBEDDED_DATABASE.match(url):
+        raise RefusedError(
+            "--previous needs a database server that both releases can use: set "
+            "scratch_database_url (docs/check.md)."
+        )
+    changes = changes_between(previous, settings)
+    new = [each.migration for each in changes.new if not each.migration.repeats]
+    if done := applied(new, settings, stages.arguments):
+        raise RefusedError(
+            f"The scratch database already has {names(done)}, so the check can't show what that "
+            f"does to {jar}. The kit undoes no migration: {RECREATE}."
+        )
+    with ExitStack() as stack:
+        trial = Trial(stages, stack)
+        if error := trial.start_previous(previous):
+            report.add([Finding("migration", f"Before any new migration, {jar} {error}", UNFIT)])
+            report.previous = answer(jar, None, changes)
+            return False
+        has_started = trial.start_new()
+        # Even a release that doesn't start may have migrated.
+        failure = trial.visit_again()
+    is_migrated = has_started and (not new or bool(applied(new, settings, stages.arguments)))
+    if failure:
+        report.add([failure_finding(jar, failure, changes)])
+    elif has_started and not is_migrated:
+        problem = f"The new release has started, but the scratch database lacks {names(new)}."
+        report.add([Finding("migration", problem, "Check that the app migrates when it starts.")])
+    report.previous = answer(jar, False if failure else is_migrated or None, changes)
+    return has_started
+
+
+class Trial:
+    """The previous release behind nginx, and the new one next to it, which gets no visitor."""
+
+    def __init__(self, stages: Stages, stack: ExitStack) -> None:
+        self.stages, self.stack, self.folder = stages, stack, stages.folder / "previous"
+
+    def start_previous(self, settings: Settings) -> str:
+        """Start it and run the journey; return what has failed, or ""."""
+        click.echo("Starting the previous release …", err=True)
+        self.folder.mkdir()
+        arguments = unpack_with_probe(read_artifact(settings.jar), self.folder)
+        cluster = self._cluster(settings)
+        try:
+            self._old = self._start(cluster, arguments)
+        except AppError as error:
+            return f"can't run: {error}"
+        self.stack.enter_context(load_balancer(cluster, self.folder))
+        local = cluster.settings
+        url = f"{local.scheme}://{local.site_host}"
+        self._early, self._late = (Browser(local, url, local.visitor_port) for _ in range(2))
+        for browser in (self._early, self._late):
+            self.stack.enter_context(browser.client)
+        failure = self._failure(self._early.visit_for_sure)
+        return failure and f"fails: {failure}"
+
+    def start_new(self) -> bool:
+        click.echo("Starting the new release, which migrates …", err=True)
+        try:
+            self._start(self._cluster(self.stages.settings), self.stages.arguments)
+        except AppError as error:
+            self.stages.report.add([Finding("start", f"In the new release, {error}", error.fix)])
+            return False
+        return True
+
+    def visit_again(self) -> str:
+        """Return what fails for a new visitor, or for the one from before; "" if nothing does."""
+        return self._failure(self._early.look) or self._failure(self._late.visit_for_sure)
+
+    def _cluster(self, settings: Settings) -> Cluster:
+        is_clustered = settings.session_profile == "clustered"
+        uses_redis = is_clustered and not session_starters(read_artifact(settings.jar))
+        port = self.stages.redis.port
+        cluster = local_cluster(settings, "clustered" if uses_redis else "sticky", port)
+        return Cluster(cluster.settings, cluster.lb, cluster.app[:1], cluster.redis)
+
+    def _start(self, cluster: Cluster, arguments: Sequence[str]) -> Instance:
+        port = cluster.settings.app_port
+        instance = Instance(self.folder / str(port), port, self.stack)
+        instance.start(cluster, arguments, self.stages.redis.password)
+        instance.wait_until_ready(cluster.settings.readiness_timeout)
+        return instance
+
+    def _failure(self, visit: Callable[[], None]) -> str:
+        earlier = self._old.last_error()
+        try:
+            visit()
+        except StepFailedError as error:
+            logged = self._old.last_error()
+            return f"{error}." + f" The app logged {logged}" * (logged != earlier)
+        return ""

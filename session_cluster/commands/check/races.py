@@ -1,0 +1,91 @@
+"""Finds requests of one session that overwrite each other's attributes.
+
+Each request works on its own copy of the session. The probe holds one request after it has loaded
+its copy, until another has saved a change, so the result doesn't depend on timing.
+"""
+
+from collections.abc import Iterator, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import suppress
+
+import httpx
+
+from session_cluster.commands.check.attributes import Use, read_uses
+from session_cluster.commands.check.browser import RESPONSE_SECONDS, TAG, Browser
+from session_cluster.commands.check.instance import Instance
+from session_cluster.commands.check.processes import wait_until
+from session_cluster.commands.check.report import Finding
+from session_cluster.shared.visits.visitor import REQUEST_ID, keep_cookies
+from session_cluster.shared.visits.walk import Unique
+
+# The app can't change how Spring uses its own attributes.
+SPRING = ("org.springframework.", "SPRING_SECURITY_")
+
+
+def suspects(uses: Sequence[Use]) -> list[tuple[Use, Use]]:
+    """Pair each request that reads and saves an attribute with the last one that changes it."""
+    saved = [use for use in uses if use.saved_by and not use.attribute.startswith(SPRING)]
+    changing = {use.attribute: use for use in saved if use.changes}
+    reading = {(use.attribute, use.request): use for use in saved if use.before}
+    return [(use, changing[name]) for (name, _), use in reading.items() if name in changing]
+
+
+def race_findings(browser: Browser, instances: Sequence[Instance]) -> Iterator[Finding]:
+    """Repeat suspicious requests of a visitor's journey, two at a time."""
+    sent = {each.request.headers[TAG]: each.request for each in browser.responses}
+    uses = read_uses(instances)
+    in_order = [use for tag in sent for use in uses if use.tag == tag]
+    for number, (slow, fast) in enumerate(suspects(in_order)):
+        tags = f"held-{number}", f"overtaking-{number}"
+        with ThreadPoolExecutor() as pool:
+            waiting = pool.submit(_repeat, browser, sent[slow.tag], tags[0])
+            _wait_until_held(waiting, instances)
+            _repeat(browser, sent[fast.tag], tags[1])
+            was_overtaken = any(each.ask("release") for each in instances)
+        found = {use.tag: use for use in read_uses(instances) if use.attribute == slow.attribute}
+        held, overtaking = map(found.get, tags)
+        if was_overtaken and held and overtaking and overwrites(held, overtaking):
+            yield _finding(held, overtaking)
+
+
+def overwrites(held: Use, overtaking: Use) -> bool:
+    """Return whether a request has saved an attribute without having seen another one's change."""
+    return bool(held.saved_by and overtaking.saved_by) and held.before not in ("", overtaking.after)
+
+
+def _wait_until_held(request: Future[None], instances: Sequence[Instance]) -> None:
+    wait_until(
+        lambda: request.done() or any(each.ask("holds") for each in instances), RESPONSE_SECONDS
+    )
+
+
+def _repeat(browser: Browser, sent: httpx.Request, tag: str) -> None:
+    """Send a request again with another unique text, which has the same length."""
+    old, new = browser.name, Unique().text
+    url, body = str(sent.url).replace(old, new), sent.read().replace(old.encode(), new.encode())
+    request = browser.client.build_request(sent.method, url, headers=sent.headers, content=body)
+    request.headers[TAG] = tag
+    del request.headers[REQUEST_ID]
+    keep_cookies(browser.client, request)
+    with suppress(httpx.HTTPError):
+        browser.client.send(request)
+
+
+def _finding(held: Use, overtaking: Use) -> Finding:
+    if not held.changes and held.saved_by == "set" and held.place:
+        return Finding(
+            "race",
+            f"{held.request} sets the {held.subject} without changing it, and so undoes the "
+            f"change of a concurrent {overtaking.request}.",
+            "Set the attribute only in requests that change it.",
+            held.place,
+        )
+    return Finding(
+        "race",
+        f"{held.request} overwrites the change that a concurrent {overtaking.request} makes to "
+        f"the {held.subject}.",
+        "If visitors send both at once (two tabs, scripts), use one attribute for each item, or "
+        "keep the data in a database.",
+        held.place,
+        "warning",
+    )

@@ -1,0 +1,80 @@
+"""Runs Redis on this machine, with the rights that a deploy would give the app."""
+
+import re
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from secrets import token_hex
+
+from roles.redis.files import redis_rights
+from roles.redis.paths import RedisPaths
+from session_cluster.commands.check.processes import (
+    LOOPBACK,
+    listens,
+    program,
+    serving,
+    unused_port,
+)
+from session_cluster.commands.check.report import Finding
+from session_cluster.shared.cluster.settings import Settings
+
+
+@dataclass(frozen=True)
+class LocalRedis:
+    """A running Redis, with the passwords of the app's user and of the default one."""
+
+    port: int
+    password: str
+    admin_password: str
+
+    def ask(self, *command: str) -> str:
+        return subprocess.run(
+            [program(RedisPaths.redis_cli), "-p", str(self.port), *command],
+            env={"REDISCLI_AUTH": self.admin_password},
+            capture_output=True,
+            errors="replace",
+            check=True,
+        ).stdout.strip()
+
+    def field_sizes(self, key: str) -> dict[str, int]:
+        fields = self.ask("hkeys", key).splitlines()
+        return {field: int(self.ask("hstrlen", key, field)) for field in fields}
+
+    def traffic(self) -> int:
+        """Return the bytes that Redis has received and sent since `config resetstat`."""
+        stats = self.ask("info", "stats")
+        return sum(map(int, re.findall(r"total_net_(?:in|out)put_bytes:(\d+)", stats)))
+
+    def refusals(self) -> Iterator[Finding]:
+        """Yield the keys that the app has tried to use without the right to."""
+        for key in re.findall(r"reason\nkey\ncontext\n.*\nobject\n(.*)", self.ask("acl", "log")):
+            namespace, is_session, _ = key.partition(":sessions:")
+            prefix = re.sub(r"(:+).*", r"\1", key)
+            yield Finding(
+                "redis",
+                f"Redis denies the app access to keys that start with {prefix}",
+                f'Set session_namespace to "{namespace}".'
+                if is_session
+                else f'Add "{prefix}" to redis_key_prefixes.',
+            )
+
+
+@contextmanager
+def local_redis(settings: Settings, folder: Path, sets_up: bool = False) -> Iterator[LocalRedis]:
+    """Run an empty Redis; `sets_up` is true for an app that configures Redis itself."""
+    redis = LocalRedis(unused_port(), token_hex(16), token_hex(16))
+    # The owner of an external Redis decides on the rights.
+    rights = "~* &* +@all" if settings.redis_address else redis_rights(settings, sets_up)
+    lines = [
+        f"bind {LOOPBACK}",
+        f"port {redis.port}",
+        'save ""',
+        "notify-keyspace-events gxE",
+        f"requirepass {redis.admin_password}",
+        f"user {settings.app_name} on >{redis.password} {rights}",
+    ]
+    (folder / "redis.conf").write_text("\n".join(lines))
+    with serving(RedisPaths.redis_server, ["./redis.conf"], folder, lambda: listens(redis.port)):
+        yield redis

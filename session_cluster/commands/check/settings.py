@@ -1,0 +1,99 @@
+"""The settings of a check: a site's own, or those that `init` would write for the JAR."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from os.path import expanduser
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from roles.agent.slots.names import second_port_of
+from roles.app.artifact import Artifact, read_artifact
+from roles.engine.errors import RefusedError
+from roles.engine.inventory_file import read_inventory
+from roles.engine.member import Member
+from roles.site import Profile
+from session_cluster.commands.check.processes import LOOPBACK, reserve, unused_port
+from session_cluster.commands.check.scratch import safe_settings
+from session_cluster.commands.init.app import is_fixed, own_places, own_profiles
+from session_cluster.shared.cluster.cluster import GROUPS, Cluster, build_cluster
+from session_cluster.shared.cluster.settings import Settings
+
+SITE_NAME = "site.example"
+PRODUCTION = "production.py"
+
+
+def own_inventory() -> str:
+    """Return the inventory that `init` has written to the current folder; "" if there is none.
+
+    Raises RefusedError if there are several, and none is production.py.
+    """
+    files = (file for file in Path("group_data").glob("*.py") if file.stem not in ("all", *GROUPS))
+    found = sorted(file.name for file in files if Path(file.name).is_file())
+    if PRODUCTION in found:
+        return PRODUCTION
+    if len(found) > 1:
+        raise RefusedError(
+            f"This folder has the inventories {', '.join(found)}: choose one with --inventory."
+        )
+    return "".join(found)
+
+
+def _artifact(jar: str) -> Artifact:
+    return read_artifact(Path(expanduser(jar)).absolute())
+
+
+def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
+    """Read the site as a deploy does; raises RefusedError."""
+    if jar:
+        data = [*data, f"app_jar={_artifact(jar).path}"]
+    if inventory:
+        return build_cluster(read_inventory(inventory, data))
+    artifact = _artifact(jar or "")
+    profiles = own_profiles(artifact)
+    places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
+    own = {
+        "spring_profiles": profiles if profiles and is_fixed(profiles) else None,
+        "spring_properties": places,
+        "tls": "self_signed",
+        "server_names": [SITE_NAME],
+    }
+    with TemporaryDirectory() as folder:
+        file = Path(folder, "check.py")
+        file.write_text(f"lb = app = redis = [{('192.0.2.1', own)!r}]\n", encoding="utf-8")
+        return build_cluster(read_inventory(str(file), data))
+
+
+def checked_site(jar: str | None, inventory: str, data: Sequence[str], allows: bool) -> Cluster:
+    """Return the site with the settings that the app is started with; raises RefusedError.
+
+    `allows` is --allow-database.
+    """
+    checked, others = _read_site(jar, inventory, data), _without_app_overrides(data)
+    site = checked if others == [*data] else _read_site(jar, inventory, others)
+    safe = safe_settings(site.settings, checked.settings, bool(inventory), allows)
+    return replace(checked, settings=safe)
+
+
+def _without_app_overrides(data: Sequence[str]) -> list[str]:
+    """Return the items of --data that can't name a database."""
+    overrides = ("spring_properties=", "app_environment=", "app_java_opts=")
+    return [item for item in data if not item.startswith(overrides)]
+
+
+def local_cluster(settings: Settings, profile: Profile, redis_port: int) -> Cluster:
+    """Return a site on this machine; its two servers use app_port and second_port."""
+    # A proxy in front of the site usually ends TLS.
+    uses_tls = settings.uses_tls or settings.trusted_proxies
+    local = {
+        "session_profile": profile,
+        "app_port": next(port for port in iter(unused_port, 0) if reserve(second_port_of(port))),
+        "http_port": unused_port(),
+        "https_port": unused_port(),
+        "tls": "self_signed" if uses_tls else "off",
+        "server_names": [settings.site_host or SITE_NAME],
+        "redis_port": redis_port,
+        **dict.fromkeys(("redis_address", "virtual_ip", "nginx_site"), ""),
+        **dict.fromkeys(("redis_tls", "proxy_protocol"), False),
+    }
+    lb, first, second, redis = (Member(name, LOOPBACK) for name in ("lb", "app1", "app2", "redis"))
+    return Cluster(settings.model_copy(update=local), (lb,), (first, second), (redis,))

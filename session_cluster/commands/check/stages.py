@@ -1,0 +1,135 @@
+"""Runs the journey with one server, in `sticky` and in `clustered`, and collects the findings."""
+
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+from dataclasses import replace
+from pathlib import Path
+
+import click
+
+from roles.app.artifact import read_artifact
+from roles.app.dependencies import session_starters
+from roles.site import Profile
+from session_cluster.commands.check import proxy, size
+from session_cluster.commands.check.attributes import attribute_findings, read_uses
+from session_cluster.commands.check.browser import Browser
+from session_cluster.commands.check.instance import AppError, Instance, two_instances
+from session_cluster.commands.check.local_state import LocalState, state_findings
+from session_cluster.commands.check.nginx import load_balancer
+from session_cluster.commands.check.races import race_findings
+from session_cluster.commands.check.redis import LocalRedis
+from session_cluster.commands.check.report import FAILED, PASSED, STAGES, Finding, Report
+from session_cluster.commands.check.settings import local_cluster
+from session_cluster.commands.check.unpacking import unpack_with_probe
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.visits.sessions import expects_session
+from session_cluster.shared.visits.walk import StepFailedError
+
+ALONE = STAGES[0]
+# The first two warm up both servers. The last one shows what each further visitor changes.
+VISITORS = 3
+# For the first stage that fails.
+FIXES = {
+    ALONE: "Check the journey and the app's settings: docs/journey.md.",
+    "sticky": "Look for something that depends on the site's URL or the client's address.",
+    "clustered": "Look for data that doesn't get from one server to the other.",
+}
+
+
+def _start_finding(settings: Settings, profile: Profile, error: AppError) -> Finding:
+    problem = f"In {profile}, {error}"
+    if profile == "sticky" and "org.springframework.session" in problem:
+        fix = "For sticky, make the beans that need Spring Session optional: docs/sessions.md."
+        is_unused = settings.session_profile == "clustered"
+        return Finding("start", problem, fix, severity="warning" if is_unused else "error")
+    return Finding("start", problem, error.fix)
+
+
+class Stages:
+    """The stages of one check, and what later ones compare their results with."""
+
+    def __init__(self, settings: Settings, report: Report, redis: LocalRedis, folder: Path) -> None:
+        self.settings, self.report, self.redis, self.folder = settings, report, redis, folder
+        artifact = read_artifact(settings.jar)
+        self.has_spring_session = not session_starters(artifact)
+        self.arguments = unpack_with_probe(artifact, folder)
+        self.direct_sockets: dict[str, int] = {}
+        self.sticky_ms: float | None = None
+
+    def run(self, profile: Profile) -> None:
+        """Start the site in a profile, and test it."""
+        click.echo(f"Starting two instances in {profile} …", err=True)
+        cluster = local_cluster(self.settings, profile, self.redis.port)
+        folder = self.folder / profile
+        local = cluster.settings
+        url = f"{local.scheme}://{local.site_host}"
+        try:
+            with ExitStack() as stack:
+                servers = two_instances(cluster, self.arguments, self.redis.password, folder)
+                instances = stack.enter_context(servers)
+                stack.enter_context(load_balancer(cluster, folder))
+                browsers = [Browser(local, url, local.visitor_port) for _ in range(VISITORS)]
+                for browser in browsers:
+                    stack.enter_context(browser.client)
+                if profile == "sticky":
+                    self._alone(instances[0])
+                self._behind_nginx(profile, browsers, instances)
+        except AppError as error:
+            self.report.add([_start_finding(self.settings, profile, error)])
+
+    @contextmanager
+    def _journey(self, stage: str, instances: Sequence[Instance]) -> Iterator[None]:
+        """Record whether the visitors in the block pass."""
+        earlier = {"", *(instance.last_error() for instance in instances)}
+        try:
+            yield
+            self.report.stages[stage] = PASSED
+        except StepFailedError as error:
+            self.report.stages[stage] = FAILED
+            logged = {instance.last_error() for instance in instances} - earlier
+            log = f" The app logged {min(logged)}" if logged else ""
+            first = next(name for name in STAGES if self.report.stages[name] == FAILED)
+            finding = Finding("journey", f"{stage}: {error}.{log}", FIXES[first])
+            # An app may need the site's real name, which it only has behind nginx.
+            self.report.add([replace(finding, severity="warning") if stage == ALONE else finding])
+
+    def _alone(self, instance: Instance) -> None:
+        """Visit one server as on a developer's laptop."""
+        url = f"http://localhost:{self.settings.app_port}"
+        browser = Browser(self.settings, url, instance.port)
+        with browser.client, self._journey(ALONE, [instance]):
+            browser.visit()
+            self.direct_sockets = proxy.socket_endpoints(browser, instance)
+
+    def _behind_nginx(
+        self, profile: Profile, browsers: Sequence[Browser], instances: Sequence[Instance]
+    ) -> None:
+        # Without Spring Session, `sticky` shows what would break with it.
+        looks_inside = profile == "clustered" or not self.has_spring_session
+        states = [LocalState(instance) for instance in instances] if looks_inside else []
+        add, (*first, last) = self.report.add, browsers
+        with self._journey(profile, instances):
+            for browser in first:
+                browser.visit_for_sure()
+            for state in states:
+                state.note_fields()
+            last.visit()
+            add(proxy.socket_findings(last, instances[0], self.direct_sockets))
+            if profile == "sticky":
+                self.sticky_ms = last.milliseconds()
+            else:
+                self._in_redis(last, instances)
+        for response in first[0].responses:
+            add(proxy.response_findings(response))
+        if looks_inside:
+            add(attribute_findings(read_uses(instances)))
+            add(state_findings(states))
+
+    def _in_redis(self, browser: Browser, instances: Sequence[Instance]) -> None:
+        if sizes := size.stored_sizes(browser, self.redis):
+            self.report.session = size.measure(browser, self.redis, self.sticky_ms)
+            self.report.add(size.size_findings(sizes, self.report.session))
+            self.report.add(race_findings(browser, instances))
+        elif expects_session(self.settings, browser.cookies):
+            fix = "Check that the journey creates a session, and that Spring Session is enabled."
+            self.report.add([Finding("redis", "The visitor has no session in Redis.", fix)])

@@ -1,0 +1,1 @@
+"""The steps of `deploy`, some of which `rollback`, `drain`, `rotate` and `patch` use too."""

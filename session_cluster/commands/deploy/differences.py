@@ -1,0 +1,99 @@
+"""Shows the changes in files for `--diff`."""
+
+from base64 import b64decode
+from collections.abc import Collection, Mapping
+
+import gevent
+from pyinfra import logger
+from pyinfra.api.output import format_text
+from pyinfra.operations.util.files import generate_color_diff
+
+from roles.app import steps as app
+from roles.baseline import steps as baseline
+from roles.engine.errors import RefusedError
+from roles.engine.installed_files import InstalledFile, compared, plain, plain_files
+from roles.engine.member import Member
+from roles.engine.steps.holding import render_rotation
+from roles.firewall import steps as firewall
+from roles.lb import steps as lb
+from roles.lb.paths import LbPaths
+from roles.redis import variables as redis_step
+from roles.virtual_ip import steps as virtual_ip
+from session_cluster.shared.cluster.peers import services
+from session_cluster.shared.comparison.reading import plain_variables
+from session_cluster.shared.run.run import Run
+
+READING_TIMEOUT = 30
+# files.sh prints nginx's future main file under this name.
+SIZED = "sized"
+
+
+def show_differences(run: Run, routing: lb.Routing) -> None:
+    """Show every host's differences, with masked secrets; without `--diff` do nothing.
+
+    Raises RefusedError if a host's files can't be read.
+    """
+    if not run.inventory.state.config.DIFF:
+        return
+    jobs = {
+        member: gevent.spawn(_differences, run, member, routing) for member in run.cluster.members
+    }
+    for member, job in jobs.items():
+        for title, lines in job.get():
+            run.host(member).log(title, logger.info)
+            for line in lines:
+                logger.info("  %s", line)
+            logger.info("")
+
+
+def _differences(run: Run, member: Member, routing: lb.Routing) -> list[tuple[str, list[str]]]:
+    """Return a title and coloured lines for each file that changes."""
+    files = _installed_files(run, member, routing)
+    found = _read(run, member, [file.path for file in files])
+    if SIZED in found:
+        files.append(InstalledFile(LbPaths.nginx_conf, found[SIZED], plain))
+    differences = []
+    for file in files:
+        before = found.get(file.path)
+        if before == file.text:
+            continue
+        lines = compared(file.mask(before or ""), file.mask(file.text))
+        what = "create" if before is None else "modify"
+        title = f"Will {what} {format_text(file.path, bold=True)}"
+        differences.append((title, list(generate_color_diff(*lines))))
+    return differences
+
+
+def _installed_files(run: Run, member: Member, routing: lb.Routing) -> list[InstalledFile]:
+    files = [InstalledFile(run.paths.rotation_file, render_rotation(run.paths), plain)]
+    if member in run.cluster.lb:
+        files += lb.installed_files(run, member, routing)
+    if run.work == "deploy":
+        files += baseline.installed_files(run)
+    if run.work == "deploy" and member in run.cluster.lb:
+        files += plain_files(virtual_ip.desired_files(run, member, run.cluster.every_lb))
+    # A rollback restores the files that the host has kept.
+    if run.work == "deploy" and member in run.cluster.app:
+        files += app.installed_files(
+            run, member, run.decision.app_files(member), plain_variables(run)
+        )
+    if run.work == "deploy" and run.cluster.redis_group.deploys(member):
+        files += redis_step.installed_files(run.redis, member)
+    if run.work == "deploy":
+        files += firewall.installed_files(run, member, services(run.cluster, member))
+    return files
+
+
+def _read(run: Run, member: Member, paths: Collection[str]) -> Mapping[str, str]:
+    sizes = dict.fromkeys(("connections", "open_files"), "")
+    if member in run.cluster.lb:
+        sizes = lb.worker_sizes(run, member)
+    variables = {"paths": "\n".join([*paths, LbPaths.nginx_conf]), **sizes}
+    result = run.ask(member, "files", variables, READING_TIMEOUT)
+    if not result.succeeded:
+        raise RefusedError(
+            f"{member.name}: can't read the files for --diff ({' / '.join(result.lines[-1:])}). "
+            "Nothing was changed. See `session-cluster status`, or run without --diff."
+        )
+    read = (line.partition(" ") for line in result.lines)
+    return {path: b64decode(content).decode(errors="replace") for path, _, content in read}

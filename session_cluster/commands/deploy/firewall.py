@@ -1,0 +1,53 @@
+"""The firewall's steps, with the connections of each host's roles."""
+
+from pyinfra.api.state import StateStage
+
+from roles.engine.member import Member
+from roles.firewall import steps as firewall
+from session_cluster.shared.cluster.peers import services
+from session_cluster.shared.run.run import Run
+
+
+def announced_firewall(run: Run) -> list[str]:
+    return firewall.announced_firewall(run, {m: services(run.cluster, m) for m in run.members})
+
+
+def let_in(run: Run, member: Member) -> None:
+    firewall.let_in(run, member, services(run.cluster, member))
+
+
+def shut_out(run: Run, member: Member) -> None:
+    def is_postponed() -> bool:
+        needs_redis = member in run.cluster.redis and _draining_slot_needs_redis(run)
+        return needs_redis or _still_needs_second_port(run, member)
+
+    firewall.shut_out(run, member, services(run.cluster, member), is_postponed)
+
+
+def _still_needs_second_port(run: Run, member: Member) -> bool:
+    """Return whether a server that restarts in place has two slots, because one still drains."""
+
+    def is_draining() -> bool:
+        return run.facts(member).slot("draining").state == "draining"
+
+    if run.settings.restarts != "in_place" or not is_draining():
+        return False
+    if run.stage == StateStage.Execute:
+        # The rollout may have ended it.
+        run.refresh(member)
+    return is_draining()
+
+
+def _draining_slot_needs_redis(run: Run) -> bool:
+    """Return whether only a previous release, which keeps its visitors, needs Redis."""
+
+    def has_such_slot(server: Member) -> bool:
+        return any(slot.store == "clustered" for slot in run.facts(server).slots)
+
+    if run.settings.uses_redis:
+        return False
+    if run.stage == StateStage.Execute:
+        # The rollout may have ended them.
+        for server in filter(has_such_slot, run.cluster.app):
+            run.refresh(server)
+    return any(map(has_such_slot, run.cluster.app))

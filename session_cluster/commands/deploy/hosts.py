@@ -1,0 +1,163 @@
+"""What every host gets: the preflight checks, its roles' packages, and the script for metrics."""
+
+import re
+
+from pyinfra import host, logger
+from pyinfra.api import FunctionCommand, Host
+from pyinfra.api.state import State, StateStage
+
+from roles.app.java import choose_java, java_error
+from roles.engine.agent import PYTHON_PACKAGE
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.pyinfra_internals import send_files_by_scp, transport_of
+from roles.engine.scripts import script_file, script_text
+from roles.engine.steps.changes import Commands, refuse, step
+from roles.engine.steps.once import once
+from roles.firewall.plan import has_firewall, lockout_error
+from roles.redis.tls_plan import tls_mismatch
+from roles.system import steps as system
+from roles.system.addresses import address_error
+from roles.system.entries import has_run
+from roles.system.preflight import untested
+from roles.virtual_ip.plan import address_in_use
+from session_cluster.adoption.state import adoption_errors
+from session_cluster.commands.backups.stored import backed_up
+from session_cluster.commands.deploy.ownership import ownership_errors
+from session_cluster.commands.deploy.preflight import needs_own_address, preflight_errors
+from session_cluster.commands.deploy.redis_moves import moved_redis
+from session_cluster.commands.deploy.surroundings import surroundings_error
+from session_cluster.shared.cluster.cluster import GROUPS
+from session_cluster.shared.cluster.packages import packages
+from session_cluster.shared.cluster.peers import services
+from session_cluster.shared.comparison.guards import destruction_error
+from session_cluster.shared.run.gathering import fact_variables
+from session_cluster.shared.run.run import Run
+
+
+@once
+def _forwarding_error(server: tuple[Run, Member]) -> str | None:
+    """Ask a server's sshd only once: paramiko mixes up the errors of two channels at a time."""
+    # Imported here because the HTTP client loads slowly, and most runs restart no server.
+    from session_cluster.shared.visits.forwarding import forwarding_refusal
+
+    run, member = server
+    return forwarding_refusal(transport_of(run.host(member)), member.address, run.settings.app_port)
+
+
+def _obstacles(run: Run, member: Member) -> list[str]:
+    """Return all reasons why the run can't work on a host."""
+    cluster, facts = run.cluster, run.facts(member)
+    if member == run.members[0] and (error := destruction_error(run)):
+        return [error]
+    if run.work in ("drain", "patch", "drill"):
+        # They install nothing new, but write the files of the slots and of nginx again.
+        return [*ownership_errors(cluster, member, facts), *adoption_errors(run, member)]
+    upload = None if run.decision.release in facts.whole else run.decision.artifact
+    reasons = [*preflight_errors(cluster, member, facts, upload), _java_error(run, member)]
+    reasons += adoption_errors(run, member)
+    if run.needs_update(member):
+        reasons.append(_forwarding_error((run, member)))
+    if run.work != "rollback":
+        reasons.append(surroundings_error((run, member)))
+        reasons.append(moved_redis(cluster, member, facts))
+        reasons.append(lockout_error(run.settings, services(cluster, member), facts))
+        reasons.append(run.redis.replication_error(member))
+        # A load balancer that the run leaves out may have the address.
+        if member in cluster.lb and cluster.lb == cluster.every_lb:
+            reasons.append(address_in_use(run.settings.virtual_ip, map(run.facts, cluster.lb)))
+    else:
+        reasons.append(tls_mismatch(run.redis.group, member, facts))
+    return list(filter(None, reasons))
+
+
+@once
+def _refusal(run: Run) -> str:
+    """Return the obstacles on all hosts, because the first refusal ends a run that is planning."""
+    lines = (f"{each.name}: {reason}" for each in run.members for reason in _obstacles(run, each))
+    return "\n".join(lines)
+
+
+@step("Check that each host can take its role")
+def check_host(run: Run, member: Member) -> Commands:
+    if run.facts(member).lacks_sftp:
+        send_files_by_scp(run.host(member))
+    reasons = _obstacles(run, member)
+    if reasons and host.state.current_stage != StateStage.Execute:
+        raise RefusedError(_refusal(run))
+    if reasons:
+        yield FunctionCommand(refuse, ("\n".join(reasons),), {})
+
+
+def _java_error(run: Run, member: Member) -> str | None:
+    # A rollback has no artifact: its release has already run on the host.
+    jar = run.decision.artifact
+    if jar is None or member not in run.cluster.app:
+        return None
+    return java_error(run.settings, run.facts(member), jar)
+
+
+def _read_facts_again(state: State, host: Host, run: Run, member: Member) -> bool:
+    run.forget(member)
+    reason = _java_error(run, member)
+    return refuse(state, host, reason) if reason else True
+
+
+def check(run: Run, member: Member) -> None:
+    """Refuse a host that can't take its role; every host calls this."""
+    if destruction := destruction_error(run):
+        raise RefusedError(destruction)
+    if untested(facts := run.facts(member)):
+        host.log(f"{facts.system} {facts.system_version} is accepted, but untested")
+    if not needs_own_address(run.cluster, member, facts) and (
+        error := address_error(member, facts)
+    ):
+        host.log_styled(error, fg="yellow", log_func=logger.warning)
+    # With -y, steps only run under the lock, whose files would stay on a host that isn't the kit's.
+    if not has_run(run.paths, facts.entries) and _obstacles(run, member):
+        raise RefusedError(_refusal(run))
+    check_host(run, member)
+
+
+@step("Install the packages of each host's role")
+def install_packages(run: Run, member: Member) -> Commands:
+    facts, paths = run.facts(member), run.paths
+    firewall = has_firewall(run.settings, services(run.cluster, member), facts)
+    java = choose_java(run.settings, facts, run.decision.artifact)
+    if missing := packages(run.cluster, member, facts.packages, firewall, java.package):
+        yield from system.install(
+            run, missing, ("nginx", paths.redis_server, paths.sentinel_service)
+        )
+        # Later steps depend on installed versions, such as nginx's, and Java may only be known now.
+        yield FunctionCommand(_read_facts_again, (run, member), {})
+
+
+@step("Install Python")
+def install_python(run: Run, member: Member) -> Commands:
+    """For commands that install no other package: hosts of earlier kits may lack it."""
+    if PYTHON_PACKAGE in packages(run.cluster, member, run.facts(member).packages):
+        yield from system.install(run, [PYTHON_PACKAGE], ())
+
+
+def inventory_name(run: Run) -> str:
+    """Return the name of the inventory's file, which pyinfra makes a group of all hosts."""
+    shared = set.intersection(*(set(each.groups) for each in run.inventory)) - {"all", *GROUPS}
+    return re.sub(r"[^\w.-]", "_", "+".join(sorted(shared)))
+
+
+def metrics_script(run: Run, member: Member) -> str:
+    """Return a host's script; "" if there are no metrics."""
+    cluster, settings, paths = run.cluster, run.settings, run.paths
+    if not settings.metrics_folder:
+        return ""
+    variables = {
+        **paths.variables,
+        **fact_variables(cluster, member, checks_health=True),
+        "roles": " ".join(cluster.roles(member)),
+        "needed_roles": " ".join({role: 0 for m in run.members for role in cluster.roles(m)}),
+        "site": inventory_name(run),
+        "backup_hours": str(settings.backup_max_hours) if member in backed_up(cluster) else "",
+        "metrics_file": f"{settings.metrics_folder}/{paths.metrics_unit}.prom",
+        "conversion": script_file("metrics.awk").read_text(encoding="utf-8"),
+    }
+    return script_text("write_metrics", variables)

@@ -1,0 +1,110 @@
+"""Checks the network: between the hosts before a deploy, and from this machine after it."""
+
+from collections.abc import Mapping
+from functools import cache, partial
+
+from gevent.pool import Group
+from pyinfra import logger
+from pyinfra.api import FunctionCommand
+from pyinfra.api.state import StateStage
+
+from roles.engine.member import Member, url_address
+from roles.engine.pyinfra_internals import Stage, replace_stages
+from roles.engine.ssh.route import Route, read_route
+from roles.engine.steps.changes import Commands, refuse, step
+from session_cluster.commands.deploy.preflight import lacks_role
+from session_cluster.shared.cluster.connections import blocked_from, opening_advice
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.site import (
+    connection_error,
+    reason,
+    request_start_page,
+    site_url,
+)
+
+SCRIPT_SECONDS = 30
+
+
+def _ask(run: Run, member: Member, script: str, variables: Mapping[str, str]) -> list[str]:
+    return run.ask(member, script, variables, SCRIPT_SECONDS).lines
+
+
+def _route(run: Run, member: Member) -> Route:
+    return read_route(member.name, run.host(member).data.dict())
+
+
+@step("Check that the hosts reach each other")
+def check_connections(run: Run, member: Member) -> Commands:
+    """Test the connections of hosts with a new role, once the kit's firewall allows them."""
+    if run.stage != StateStage.Execute:
+        return
+    new = [each for each in run.members if lacks_role(run.cluster, each, run.facts(each))]
+    targets = run.members if member in new else new
+    errors = []
+    for blocked in blocked_from(partial(_ask, run), run.cluster, member, targets):
+        if blocked.ports == [run.settings.second_port]:
+            logger.warning(f"{blocked.advice} Until then, releases restart the app in place.")
+        else:
+            errors.append(blocked.advice)
+    if errors:
+        yield FunctionCommand(refuse, ("\n".join(errors),), {})
+
+
+def closed_to_this_machine(run: Run, lb: Member) -> str | None:
+    """Report that this machine can't connect to a load balancer, unless that is to be expected."""
+    settings, route = run.settings, _route(run, lb)
+    if route.jumps or route.proxy_command or settings.trusted_proxies:
+        return None
+    error = connection_error(route.end.address, settings.visitor_port)
+    if error is None:
+        return None
+    return f"this machine can't connect to port {settings.visitor_port} ({reason(error)})"
+
+
+def site_report(run: Run, lb: Member, address: str) -> tuple[bool, str]:
+    """Request the site; return whether it works, and a line with its URL."""
+    settings = run.settings
+    url = f"{site_url(settings, url_address(address))}{settings.actuator.site}/"
+    if error := connection_error(address, settings.visitor_port):
+        return False, (
+            f"{url} is deployed, but this machine can't connect to {address} ({reason(error)}). "
+            f"{opening_advice(partial(_ask, run), lb, settings.listen_ports, None)} If the site is "
+            "private on purpose, there is nothing to do."
+        )
+    status = request_start_page(settings, address)
+    where = f" at {address} (DNS was not checked)" if settings.site_host else ""
+    if isinstance(status, int) and (status < 500 or settings.maintenance):
+        return True, f"The site answers with status {status}{where}: {url}"
+    found = f"answers {status}" if isinstance(status, int) else f"doesn't answer ({reason(status)})"
+    return (
+        False,
+        f"{url} {found}{where}: see `session-cluster logs`, and {run.paths.error_log} on "
+        f"{lb.name}.",
+    )
+
+
+def _show_site(run: Run) -> None:
+    virtual_ip = run.settings.virtual_ip
+    lbs = {virtual_ip or _route(run, lb).end.address: lb for lb in run.cluster.lb}
+    for works, line in Group().map(lambda address: site_report(run, lbs[address], address), lbs):
+        (logger.info if works else logger.warning)(f"--> {line}")
+
+
+@cache
+def show_site_at_end(run: Run) -> None:
+    """End a successful run with the site's URL, even if it had nothing to change."""
+
+    def begin(set_stage: Stage, stage: StateStage) -> None:
+        has_run = run.stage == StateStage.Execute
+        set_stage(stage)
+        if has_run and stage == StateStage.Disconnect:
+            _show_site(run)
+
+    replace_stages(run.inventory.state, lambda set_stage: partial(begin, set_stage))
+
+
+def unanswered_at_virtual_ip(run: Run) -> str | None:
+    # Imported here because the HTTP client loads slowly, and most runs don't need it.
+    from session_cluster.shared.visits.virtual_ip import unanswered
+
+    return unanswered(run)

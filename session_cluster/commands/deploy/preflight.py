@@ -1,0 +1,172 @@
+"""Preflight checks: can a host take its roles?"""
+
+from collections.abc import Iterator
+from datetime import UTC, datetime
+
+from roles.app.artifact import Artifact
+from roles.app.ownership import has_foreign_unit
+from roles.certificates.plan import certificate_on_host_error, is_shown
+from roles.engine.member import Member
+from roles.lb.conflicts import nginx_clashes
+from roles.lb.old_files import adopted_files
+from roles.redis.preflight import AS_EXTERNAL, redis_errors
+from roles.system.addresses import address_error
+from roles.system.facts import CONTAINER, Listener
+from roles.system.preflight import disk_error, not_root, too_few_sessions, wrong_system
+from roles.virtual_ip.plan import virtual_address_error
+from session_cluster.commands.deploy.ownership import ownership_errors
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import HostFacts
+
+# Redis before 6.2 has no ACLs for channels, nginx before 1.19.4 no ssl_reject_handshake.
+OUTDATED = ("ubuntu", "22.04")
+# All sites of an nginx can share these.
+SHARED_PORTS = {"http_port", "https_port"}
+REDIS_PORTS = {"redis_port", "redis_tls_port"}
+REDIS_COMMANDS = {"redis-server", "valkey-server"}
+# A release needs space for the upload, its layers, and a copy of them or the class archive.
+RELEASE_FACTOR = 3
+RELEASE_FREE_MB = 150
+PortErrors = Iterator[tuple[int, str]]
+
+
+def preflight_errors(
+    cluster: Cluster, member: Member, facts: HostFacts, artifact: Artifact | None
+) -> list[str]:
+    """Return all reasons why a host can't take its roles, each with a way to fix it.
+
+    No advice may stop or change what already runs there. `artifact` is the JAR to upload to an app
+    server; None if there is none.
+    """
+    # The other facts of such a host mean nothing.
+    if reason := wrong_system(facts) or not_root(facts):
+        return [reason]
+    release_mb = 0
+    if member in cluster.app and artifact is not None:
+        release_mb = RELEASE_FACTOR * artifact.size // 2**20 + RELEASE_FREE_MB
+    errors = (
+        address_error(member, facts) if needs_own_address(cluster, member, facts) else None,
+        too_few_sessions(facts),
+        _outdated_package(cluster, member, facts),
+        *ownership_errors(cluster, member, facts),
+        *_taken_ports(cluster, member, facts).values(),
+        *(_lb_errors(cluster, member, facts) if member in cluster.lb else ()),
+        *redis_errors(cluster.redis_group, member, facts),
+        disk_error(facts, lacks_role(cluster, member, facts), release_mb),
+    )
+    return list(dict.fromkeys(filter(None, errors)))
+
+
+def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[str | None]:
+    yield from nginx_clashes(cluster.settings, facts)
+    own = cluster.settings.own_site
+    for listener in facts.listeners if own else ():
+        # nginx's own test accepts a port that is in use.
+        if (
+            own
+            and listener.unit != "nginx.service"
+            and listener.port in {e.port for e in own.listens}
+        ):
+            yield _port_in_use(listener, "http_port", f"choose another one in {own.path}")
+    # An adopted site keeps the certificate that it shows, whatever that is worth.
+    is_adopted = facts.adoption or adopted_files(cluster.settings, facts)
+    if not (own and is_adopted and is_shown(facts)):
+        yield certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
+    yield virtual_address_error(cluster.settings.virtual_ip, member, facts)
+
+
+def needs_own_address(cluster: Cluster, member: Member, facts: HostFacts) -> bool:
+    """nginx doesn't bind to `address`, so a running load balancer may keep a translated one."""
+    return any(role != "lb" or facts.lb_installed is None for role in cluster.roles(member))
+
+
+def _outdated_package(cluster: Cluster, member: Member, facts: HostFacts) -> str | None:
+    if (facts.system, facts.system_version) != OUTDATED:
+        return None
+    if cluster.redis_group.deploys(member):
+        problem = "Redis is too old (its ACLs can't restrict channels)"
+    elif member in cluster.lb and cluster.settings.uses_tls and not cluster.settings.nginx_site:
+        problem = "nginx is too old for tls (it can't reject handshakes for other names)"
+    else:
+        return None
+    return (
+        f"its {problem}: it runs {' '.join(OUTDATED)}, expected Debian 12 or 13, or Ubuntu 24.04 "
+        "or later."
+    )
+
+
+def _needed_ports(cluster: Cluster, member: Member) -> dict[int, str]:
+    """Return the settings of the ports that a host can't do without."""
+    ports = {port: setting for setting, port in cluster.ports(member).items()}
+    if cluster.settings.restarts == "auto":
+        # If it isn't free, the app server restarts in place.
+        ports.pop(cluster.settings.second_port, None)
+    return ports
+
+
+def _taken_ports(cluster: Cluster, member: Member, facts: HostFacts) -> dict[int, str]:
+    """Return one error for each port; another app's name says more than that of its process."""
+    in_use = _ports_in_use(cluster, member, facts)
+    return dict(in_use) | dict(_ports_of_other_apps(cluster, member, facts))
+
+
+def _ports_of_other_apps(cluster: Cluster, member: Member, facts: HostFacts) -> PortErrors:
+    owners = _needed_ports(cluster, member)
+    own = [site for site in facts.nginx_sites if site.file == cluster.settings.paths.site_link]
+    for neighbour in facts.neighbours:
+        setting = owners.get(neighbour.port)
+        can_share = {setting, neighbour.setting} <= SHARED_PORTS
+        # Sites with server_names can share a port, and join one without.
+        was_first = any(neighbour.port in site.default_at for site in own)
+        if setting and not (can_share and (cluster.settings.server_names or was_first)):
+            error = (
+                f"{setting} is {neighbour.port}, and so is {neighbour.setting} of "
+                f"{neighbour.app} on this host: choose another port"
+                f"{', or set server_names for both apps' if can_share else ''}."
+            )
+            yield neighbour.port, error
+
+
+def _ports_in_use(cluster: Cluster, member: Member, facts: HostFacts) -> PortErrors:
+    paths = cluster.settings.paths
+    units = {
+        "http_port": "nginx.service",
+        "https_port": "nginx.service",
+        "app_port": paths.unit,
+        "second_port": paths.unit,
+        "readiness_port": paths.unit,
+        "redis_port": f"{paths.redis_server}.service",
+        "redis_tls_port": f"{paths.redis_server}.service",
+        "sentinel_port": f"{paths.sentinel_service}.service",
+    }
+    owners = _needed_ports(cluster, member)
+    is_foreign = has_foreign_unit(paths, facts.entries)
+    if (own := cluster.settings.own_site) and member in cluster.lb:
+        # _lb_errors checks these, and names the file.
+        for listen in own.listens:
+            owners.pop(listen.port, None)
+    for listener in facts.listeners:
+        setting = owners.get(listener.port)
+        unit = paths.unit if listener.unit in paths.app_units else listener.unit
+        if setting and (unit != units[setting] or (is_foreign and listener.unit == paths.unit)):
+            yield listener.port, _port_in_use(listener, setting, f"choose another {setting}")
+
+
+def _port_in_use(listener: Listener, setting: str, advice: str) -> str:
+    """Another port is the wrong advice if the user's own site has this one."""
+    holder = CONTAINER if listener.is_container else f"{listener.command} ({listener.unit})"
+    problem = f"port {listener.port} is in use by {holder}"
+    if setting in REDIS_PORTS and (listener.is_container or listener.command in REDIS_COMMANDS):
+        return f"{problem}. If that is the app's Redis, {AS_EXTERNAL}. Otherwise {advice}."
+    if setting in SHARED_PORTS and listener.is_container:
+        return (
+            f"{problem}. If that serves this site, deploy at another port first, and then hand "
+            f"this one over: `session-cluster docs containers`. Otherwise {advice}."
+        )
+    return f"{problem}: {advice}."
+
+
+def lacks_role(cluster: Cluster, member: Member, facts: HostFacts) -> bool:
+    """Return whether a host has a role that was never deployed there."""
+    deployed = {"lb": facts.lb_installed, "app": facts.healthy, "redis": facts.redis}
+    return any(deployed[role] is None for role in cluster.roles(member))

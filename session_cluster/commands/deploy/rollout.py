@@ -1,0 +1,200 @@
+"""The rollout as pyinfra operations; every host calls them."""
+
+from collections.abc import Iterable, Sequence
+from contextlib import nullcontext
+from functools import cache, partial
+from posixpath import dirname
+
+from pyinfra import logger
+from pyinfra.api import FunctionCommand, Host
+from pyinfra.api.state import State, StateStage
+
+from roles.app.steps import install_slots
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.steps.changes import Commands, lost_lock, refuse, step
+from roles.engine.steps.locking import has_waited
+from roles.engine.steps.once import Once
+from roles.engine.steps.run import PLAN, Failure
+from roles.redis.password_rotation import announced_renewal
+from roles.redis.steps import announced_restart, announced_versions
+from roles.system.steps import mark_format
+from session_cluster.adoption.runner import AdoptingRunner
+from session_cluster.adoption.steps import announced_old_apps
+from session_cluster.adoption.switch import announced_adoption
+from session_cluster.commands.deploy.accidents import announced_old_revision, announced_warnings
+from session_cluster.commands.deploy.differences import show_differences
+from session_cluster.commands.deploy.firewall import announced_firewall
+from session_cluster.commands.deploy.redis_moves import replaced_at_once
+from session_cluster.commands.deploy.surroundings import announced_surroundings
+from session_cluster.commands.deploy.warnings import announced_doubts, announced_edits
+from session_cluster.commands.deploy.wiring import (
+    announcer_of,
+    goal_of,
+    recovery_of,
+    runner_of,
+    start_pages_of,
+)
+from session_cluster.rollout.problems import StepError
+from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.visiting import VisitingRunner, record_start_pages
+from session_cluster.shared.comparison.steps import announced_changes
+from session_cluster.shared.hooks.steps import announced_command
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.in_redis import fresh_caches
+
+ROLLOUT_STEP = "Update the slots and nginx"
+
+
+def _other_plans(run: Run) -> list[str]:
+    """Return the sentences of the plan that aren't about the rollout."""
+    if run.work == "drain":
+        return announced_edits(run)
+    is_deploy = run.work == "deploy"
+    return [
+        *announced_doubts(run),
+        *announced_surroundings(run),
+        *announced_warnings(run.cluster, run.facts),
+        *(
+            announced_old_revision(run.cluster, run.facts, run.decision.revision)
+            if run.work == "rollback"
+            else []
+        ),
+        *announced_edits(run),
+        *(announced_restart(run.redis) if is_deploy else []),
+        *announced_versions(run.redis),
+        *replaced_at_once(run.cluster, {each: run.facts(each) for each in run.members}),
+        *announced_renewal(run.redis),
+        *(announced_firewall(run) if is_deploy else []),
+        *announced_command(run),
+    ]
+
+
+@cache
+def _planned(run: Run, stage: StateStage) -> Once[tuple[Runner, list[Member]]]:
+    """Return the runner of a stage, and the hosts that it will change."""
+
+    def plan() -> tuple[Runner, list[Member]]:
+        runner = runner_of(run, goal_of(run))
+        return runner, list(filter(runner.changes, run.members))
+
+    return Once(plan)
+
+
+def announce(run: Run) -> None:
+    """Print the plan; raises RefusedError if it can't be carried out."""
+    runner, _ = _planned(run, run.stage).get()
+    if runner.plan.refusal:
+        raise RefusedError(runner.plan.refusal)
+    routing = runner.routing(next(step for step in runner.plan.steps if step.is_final))
+    others = [*announced_changes(run, routing), *_other_plans(run)]
+    show_differences(run, routing)
+    _print_plan(run, runner, others)
+
+
+def _print_plan(run: Run, runner: Runner, others: Sequence[str] = ()) -> None:
+    adopts = isinstance(runner, AdoptingRunner)
+    for sentence in [
+        *announcer_of(run).sentences(runner.site, runner.plan),
+        *(announced_adoption(run.settings, runner.old_site) if adopts else announced_old_apps(run)),
+        *others,
+    ]:
+        logger.info(f"    {sentence}", extra={PLAN: True})
+
+
+@step("Print the new plan, if the run has waited for the lock")
+def print_new_plan(run: Run, member: Member) -> Commands:
+    if member != run.members[0] or run.stage != StateStage.Execute or not has_waited(run):
+        return
+    logger.info("    The lock is free now, but the hosts may have changed. The new plan:")
+    try:
+        # Not with `run`: it decides once, and must do so after its packages are installed.
+        announce(Run(run.inventory, run.work))
+    except RefusedError as error:
+        yield FunctionCommand(refuse, (str(error),), {})
+
+
+def _recover(run: Run, runner: Runner, error: StepError) -> Iterable[str]:
+    if isinstance(runner, AdoptingRunner):
+        return runner.recover(error)
+    if run.lease.lost_on:
+        return [lost_lock(run.lease.lost_on)]
+    sentences = list(recovery_of(run).recover(runner.goal, error))
+    if isinstance(runner, VisitingRunner):
+        sentences += runner.restore_nginx_site(error)
+    return sentences
+
+
+def _what_has_failed(runner: Runner, error: StepError) -> str:
+    names = " and ".join(dict.fromkeys(each.host for each in error.problems))
+    if error.step.action == "visit" and isinstance(runner, AdoptingRunner):
+        return f"The new site differs from the old one on {names}."
+    subjects = {"route": "nginx", "visit": "The start page"}
+    return f"{subjects.get(error.step.action, 'The release')} failed on {names}."
+
+
+def _log_of(run: Run, error: StepError) -> str:
+    if error.step.action == "visit":
+        return f"`session-cluster logs`, and nginx's in {dirname(run.paths.error_log)}"
+    return f"`journalctl -u {'nginx' if error.step.action == 'route' else run.paths.unit}`"
+
+
+def _roll_out(run: Run, runner: Runner) -> None:
+    """Raise RefusedError after a failure."""
+    if runner.plan.refusal:
+        raise RefusedError(runner.plan.refusal)
+    announced, _ = _planned(run, StateStage.Prepare).get()
+    if runner.plan.outline != announced.plan.outline and not has_waited(run):
+        logger.warning("The hosts have changed since the plan was made. The rollout's new plan:")
+        _print_plan(run, runner)
+    try:
+        with fresh_caches(run) if run.work == "rollback" else nullcontext():
+            runner.roll_out()
+    except StepError as error:
+        first, what = error.problems[0], _what_has_failed(runner, error)
+        run.failure = Failure(first.host, what, first.reason)
+        is_check = error.step.action in ("start", "check", "probe") and not run.lease.lost_on
+        details = [f"{'health check failed: ' * is_check}{first.reason}", *first.lines]
+        state = "\n".join(_recover(run, runner, error))
+        advice = f"{state} Read the log: {_log_of(run, error)} on {first.host}."
+        raise RefusedError(
+            "\n".join([what, *(f"    {line}" for line in details), advice])
+        ) from None
+    if not isinstance(runner, VisitingRunner):
+        record_start_pages(start_pages_of(run), runner.progress)
+
+
+@cache
+def _rollout_of(run: Run, runner: Runner) -> Once[None]:
+    return Once(partial(_roll_out, run, runner))
+
+
+def _join(state: State, host: Host, run: Run) -> bool:
+    runner, changed = _planned(run, run.stage).get()
+    try:
+        _rollout_of(run, runner).get()
+    except RefusedError as error:
+        # One host reports it.
+        failed = [each for each in changed if run.failure and each.name == run.failure.host]
+        return host.name != (failed or changed)[0].name or refuse(state, host, str(error))
+    return True
+
+
+@step(ROLLOUT_STEP)
+def roll_out(run: Run, member: Member) -> Commands:
+    """Run the rollout once, as a step of all hosts that it changes."""
+    if member in _planned(run, run.stage).get()[1]:
+        yield FunctionCommand(_join, (run,), {})
+
+
+def prepare(run: Run, member: Member) -> None:
+    mark_format(run, member)
+    if member in run.cluster.app:
+        install_slots(run, member)
+
+
+def apply(run: Run, member: Member) -> None:
+    prepare(run, member)
+    roll_out(run, member)
+    if member == run.members[0]:
+        announce(run)

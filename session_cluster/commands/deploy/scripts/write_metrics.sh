@@ -1,0 +1,24 @@
+# shellcheck shell=sh
+# Made by the deploy. Writes metrics from the same facts that the status reads.
+facts=$(mktemp)
+trap 'rm -f "$facts"' EXIT
+{
+. shared/run/scripts/facts.sh
+} >"$facts" 2>/dev/null
+
+print_expiry() { # print_expiry ROLE FACT
+    ends=$(sed -n "s/^$2 //p" "$facts" | base64 -d | openssl x509 -noout -enddate -dateopt iso_8601 2>/dev/null) &&
+        echo "$1_expiry $(date -d "${ends#*=}" +%s)"
+}
+
+mkdir -p "${metrics_file%/*}"
+{
+    cat "$facts"
+    echo "now $(date +%s)"
+    print_expiry lb shown_certificate || print_expiry lb certificate
+    print_expiry redis redis_certificate
+    [ ! -s "$redis_admin_password_file" ] ||
+        ask_redis_for "$redis_admin_password_file" info | tr -d '\r' | sed 's/^/info_/; s/:/ /'
+} | awk -v app="$app_name" -v roles="$roles" -v replicas="$replicas" -v backup_hours="$backup_hours" \
+    -v virtual_ip="$virtual_ip" -v site="$site" -v needed_roles="$needed_roles" \
+    "$conversion" >"$metrics_file.new" && mv "$metrics_file.new" "$metrics_file"

@@ -1,0 +1,56 @@
+"""Checks and announces what an app gets that runs as an existing user (app_user)."""
+
+from collections.abc import Iterator
+
+from roles.app.steps import FOLDER_SECONDS
+from roles.engine.facts import facts_in
+from roles.engine.member import Member
+from roles.engine.steps.once import once
+from session_cluster.shared.run.run import Run
+
+
+@once
+def surroundings_error(server: tuple[Run, Member]) -> str | None:
+    """Report what an app server lacks. An empty user or folder would hide that data is missing."""
+    run, member = server
+    settings = run.settings
+    if not settings.app_user or member not in run.cluster.app:
+        return None
+    user, group, directory = settings.user, settings.group, settings.working_directory
+    variables = {
+        "user": user,
+        "group": group,
+        "directory": directory,
+        "java_command": settings.java_command,
+    }
+    result = run.ask(member, "surroundings", variables, FOLDER_SECONDS)
+    if not result.succeeded:
+        return f"app_working_directory {directory} could not be read: check that it is mounted."
+    errors = {
+        "user": f"app_user names the user {user}, whom this host lacks. Create that user as on the "
+        "other app servers, and copy the files that the app needs.",
+        "group": f"app_user names the group {group}, which this host lacks: create it.",
+        "directory": f"app_working_directory is {directory}, which is missing or closed to {user}. "
+        "Copy it from another app server, with the app's configuration and its owners.",
+        "java": f"java_command is {settings.java_command!r}: there is no such program that {user} "
+        "can run. Install it, or set another path.",
+    }
+    return next((errors[each] for each in facts_in(result.lines)["lacks"]), None)
+
+
+def announced_surroundings(run: Run) -> Iterator[str]:
+    """Describe them while they are new to a server. An app that runs as root is always named."""
+    settings = run.settings
+    if run.work != "deploy":
+        return
+    others = {run.facts(server).running_user for server in run.cluster.app} - {settings.user}
+    if others and settings.app_user:
+        yield (
+            f"The app runs as {settings.app_user} in {settings.working_directory}, without a "
+            "sandbox, and reads its files there. It gets an empty /tmp and /var/tmp of its own at "
+            f"each start, and the further group {settings.app_name}."
+        )
+    if any(others):
+        yield "The app's user changes, so running slots can't hand sessions over to the new ones."
+    if settings.user == "root":
+        yield "The app runs as root (app_user), so a flaw in it gives away the whole host."

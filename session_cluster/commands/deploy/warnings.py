@@ -1,0 +1,224 @@
+"""Finds likely problems of an app before its first deploy."""
+
+import json
+from collections.abc import Iterator
+
+from roles.app.artifact import Artifact, is_sample
+from roles.app.built_jars import newer_build_warning
+from roles.app.dependencies import (
+    keeps_own_sessions,
+    own_session_store,
+    session_starters,
+)
+from roles.app.environment import cookie_attributes
+from roles.certificates.pem import missing_issuer
+from roles.certificates.supplied import supplied_certificate
+from roles.engine.errors import RefusedError
+from roles.lb.conflicts import displaced_defaults
+from roles.lb.old_files import adopted_files, rewritten_files
+from roles.lb.own_routes import visitors_path
+from session_cluster.adoption.known_differences import known_differences
+from session_cluster.shared.cluster.database import bypass_errors
+from session_cluster.shared.cluster.jar_checks import other_profiles
+from session_cluster.shared.cluster.journey import StartPage, may_have_session
+from session_cluster.shared.cluster.redis_use import redis_warnings
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.cluster.validation import SMOKE_DEFAULTS as DEFAULTS
+from session_cluster.shared.cluster.validation import smoke_journey
+from session_cluster.shared.run.run import Run
+
+# The last page of the default journey, which only the sample app has.
+SAMPLE_PAGE = "/image/raw"
+
+
+def announced_doubts(run: Run) -> list[str]:
+    """Return warnings; raises RefusedError if a new app would fail.
+
+    An app that already runs has passed its health checks.
+    """
+    artifact, settings = run.decision.artifact, run.settings
+    if artifact is None:
+        return []
+    all_facts = [run.facts(server) for server in run.cluster.app]
+    is_new = not any(facts.healthy or facts.answered == 200 for facts in all_facts)
+    if is_new and (reason := _error(artifact, settings)):
+        raise RefusedError(reason)
+    bypasses = bypass_errors(artifact, settings, run.decision.secrets)
+    if is_new and bypasses:
+        raise RefusedError("\n".join(bypasses))
+    return [
+        *bypasses,
+        *_profiles(artifact, settings),
+        *(_journey(artifact, settings) if is_new else []),
+        *redis_warnings(artifact, settings),
+        *_two_stores(artifact),
+        *_smoke_settings(run),
+        *_chain(settings),
+        *_limits(run),
+        *_kernel(run),
+        *filter(None, [newer_build_warning(artifact.path)]),
+        *_other_sites(run),
+        *_adopted_nginx(run),
+        *_unrouted_steps(settings),
+    ]
+
+
+def _error(artifact: Artifact, settings: Settings) -> str | None:
+    if profiles := ",".join(other_profiles(artifact, settings)):
+        return (
+            f"app_jar has spring.profiles.active={profiles}, but the kit would start it with "
+            f"{settings.active_profiles}: set spring_profiles={profiles} or "
+            f"spring_profiles={settings.active_profiles}."
+        )
+    starters = session_starters(artifact)
+    needs_redis = settings.session_profile == "clustered" and may_have_session(settings.journey)
+    if keeps_own_sessions(artifact) and needs_redis:
+        return (
+            f"app_jar stores its sessions with {own_session_store(artifact)}, not in Redis: set "
+            "session_profile to sticky, which leaves them there."
+        )
+    if starters and needs_redis:
+        return (
+            "app_jar has no Spring Session, which stores the sessions in Redis: add "
+            f"{' and '.join(each.partition(':')[2] for each in starters)} to the app, or set "
+            "session_profile to sticky. For a site without sessions, set "
+            'journey = [{"get": "/"}].'
+        )
+    return None
+
+
+def _profiles(artifact: Artifact, settings: Settings) -> list[str]:
+    profiles = ",".join(other_profiles(artifact, settings))
+    if not profiles:
+        return []
+    return [
+        f"The app runs with the profile {settings.active_profiles}, not with {profiles} as its JAR "
+        "says: set spring_profiles to choose."
+    ]
+
+
+def _two_stores(artifact: Artifact) -> list[str]:
+    store = own_session_store(artifact)
+    if not store or keeps_own_sessions(artifact):
+        return []
+    return [
+        f"app_jar has both {store} and Spring Session for Redis, so its sessions may not stay in "
+        "its own store: remove the library that you don't want."
+    ]
+
+
+def _smoke_settings(run: Run) -> list[str]:
+    data = next(iter(run.inventory)).data.dict()
+    journey = smoke_journey(data)
+    if journey is None:
+        return []
+    names = " and ".join(name for name in DEFAULTS if name in data)
+    return [f"Set journey = {json.dumps(journey)} instead of {names}: it means the same."]
+
+
+def _chain(settings: Settings) -> list[str]:
+    issuer = missing_issuer(supplied_certificate(settings) or b"")
+    if not issuer:
+        return []
+    return [
+        f"tls_certificate {settings.tls_certificate!r} lacks the certificate of {issuer}, which "
+        "browsers don't know: append it, as in fullchain.pem, unless your visitors trust it."
+    ]
+
+
+def _limits(run: Run) -> list[str]:
+    """Warn of limits that a load balancer from the kit's first version didn't have."""
+    settings, all_facts = run.settings, [run.facts(lb) for lb in run.cluster.lb]
+    warnings = []
+    if any(facts.lacks_limits for facts in all_facts) and settings.connections_per_address:
+        warnings.append(
+            f"From now on, a client address with more than {settings.connections_per_address} "
+            "simultaneous requests gets 429 (connections_per_address, uploads_per_address)."
+        )
+    if any(facts.trusts_any_proxy for facts in all_facts) and not settings.trusted_proxies:
+        warnings.append(
+            "From now on, X-Forwarded-For is ignored, and limits apply to the connecting address: "
+            "list your proxies in trusted_proxies."
+        )
+    return warnings
+
+
+def _kernel(run: Run) -> Iterator[str]:
+    for server in run.cluster.app:
+        facts = run.facts(server)
+        if not facts.has_short_tcp_timeout:
+            continue
+        yield (
+            f"{server.name} gets Linux's TCP timeout back (net.ipv4.tcp_retries2). Only "
+            "connections to a Redis on another host still end after 6 s without an answer."
+        )
+        for app in sorted({each.app for each in facts.neighbours if each.setting == "app_port"}):
+            yield f"If {app} on {server.name} uses such a Redis, deploy it with this version too."
+
+
+def _other_sites(run: Run) -> list[str]:
+    return [
+        f"On {lb.name}, {warning}"
+        for lb in run.cluster.lb
+        for warning in displaced_defaults(run.settings, run.facts(lb))
+    ]
+
+
+def _adopted_nginx(run: Run) -> Iterator[str]:
+    settings = run.settings
+    adopting = [lb for lb in run.cluster.lb if adopted_files(settings, run.facts(lb))]
+    for lb in adopting:
+        for path in rewritten_files(settings, run.facts(lb)):
+            yield f"Edits {path} on {lb.name}, and keeps the original for the way back."
+    if adopting:
+        yield from known_differences(settings.public_endpoints, bool(settings.trusted_proxies))
+        cookie = cookie_attributes(settings, settings.uses_tls)
+        attributes = ", ".join(f"{name} {value}" for name, value in cookie.items())
+        yield (
+            f"The new app has port {settings.app_port}, and its session cookie has {attributes}. "
+            f"Unless it has its own limit, it accepts uploads of {settings.upload_limit_mb} MB "
+            "(upload_limit_mb). The kit's other defaults for Spring are in docs/apps.md."
+        )
+
+
+def _unrouted_steps(settings: Settings) -> list[str]:
+    own = settings.own_site
+    paths = [step.path for step in settings.journey if own and not visitors_path(own, step.path)]
+    if not paths:
+        return []
+    if isinstance(settings.journey[-1], StartPage):
+        return [
+            f"{settings.nginx_site} doesn't pass {paths[0]} to the app, so `verify` can check no "
+            "session: set a `journey` with a page that it does pass."
+        ]
+    return [
+        f"{settings.nginx_site} doesn't seem to pass the journey's {paths[0]} to the app, so "
+        "`verify` may fail: use pages that visitors reach, with the paths that the app sees."
+    ]
+
+
+def announced_edits(run: Run) -> list[str]:
+    """Warn of changes by hand in nginx's files, which the run replaces."""
+    return [
+        f"On {lb.name}, {path} was edited by hand. The run replaces it, and keeps a copy in "
+        f"{run.paths.edited_files}. Put your own directives into nginx_site: docs/own-nginx.md."
+        for lb in run.cluster.lb
+        for facts in [run.facts(lb)]
+        for path in facts.edited_by_hand
+        if facts.lb_installed != facts.lb_loaded
+    ]
+
+
+def _journey(artifact: Artifact, settings: Settings) -> list[str]:
+    last = settings.journey[-1]
+    if isinstance(last, StartPage):
+        return [
+            "The health checks only request the start page. With a `journey`, they would also log "
+            "in and check that what a visitor enters is kept: docs/journey.md."
+        ]
+    if is_sample(artifact.path) or last.path != SAMPLE_PAGE:
+        return []
+    return [
+        "The journey is the sample app's, which uploads a picture to /image. Set `journey` to how "
+        "your visitors get a session: docs/journey.md."
+    ]

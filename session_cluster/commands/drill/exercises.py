@@ -1,0 +1,106 @@
+"""The failures of a drill. Each ends by itself, so an interrupted drill leaves a healthy site."""
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from roles.engine.errors import RefusedError
+from roles.engine.steps.changes import command, required
+from roles.redis.sentinel_files import failover_timeout_ms
+from roles.virtual_ip.plan import holders
+from session_cluster.commands.backups.restoring import COPY_TIMEOUT, read_backup, upload_sessions
+from session_cluster.commands.backups.retention import backup_files
+from session_cluster.commands.status.health import lasting_problems
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.visitor import Visitor
+
+# Longer than another load balancer needs to take over.
+STOPPED_SECONDS = 3
+# A Sentinel whose process has stalled starts no failover for this long.
+TILT_SECONDS = 30
+# Enough failover time-outs for three elections: after a tie, Sentinels wait for two.
+ELECTION_TIMEOUTS = 5
+
+
+@dataclass(frozen=True)
+class Exercise:
+    """`act` causes the failure and returns what has happened; `skipped` says why it can't."""
+
+    name: str
+    act: Callable[[Run, Sequence[Visitor]], str]
+    skipped: str = ""
+
+
+def exercises(run: Run) -> list[Exercise]:
+    cluster, settings = run.cluster, run.settings
+    has_spare_redis = (
+        cluster.redis_group.replicates and len(cluster.redis) > cluster.redis_group.majority
+    )
+    has_spare_lb = settings.virtual_ip and len(cluster.lb) > 1
+    has_sessions = settings.session_profile == "clustered" and cluster.redis
+    return [
+        Exercise("Kill an app server", _kill_server),
+        Exercise(
+            "Fail Redis over", _kill_primary, "" if has_spare_redis else "no spare Redis host"
+        ),
+        Exercise("Move the virtual address", _move, "" if has_spare_lb else "no shared virtual_ip"),
+        Exercise("Restore the last backup", _restore, "" if has_sessions else "no sessions in one"),
+    ]
+
+
+def _recover(run: Run) -> None:
+    if found := lasting_problems(run, run.members):
+        raise RefusedError(f"The site has not recovered: {'; '.join(found)}.")
+
+
+def _kill_server(run: Run, visitors: Sequence[Visitor]) -> str:
+    """Kill the server that most visitors have an affinity cookie for, or else the first."""
+    cluster, cookies = run.cluster, [value for each in visitors for value in each.cookies.values()]
+    slots = {each: run.facts(each).slot("active") for each in cluster.app}
+    server = max(cluster.app, key=lambda each: cookies.count(slots[each].id))
+    command(run, server, f"kill -KILL {slots[server].process or ''}")
+    _recover(run)
+    return f"{server.name} was killed, and has restarted"
+
+
+def _kill_primary(run: Run, visitors: Sequence[Visitor]) -> str:
+    old = run.redis.primary()
+    timeout_ms = failover_timeout_ms(run.cluster.redis_group)
+    seconds = TILT_SECONDS + ELECTION_TIMEOUTS * timeout_ms // 1000
+    required(run, old, "kill_primary", {"election_seconds": str(seconds)})
+    _recover(run)
+    if (new := run.redis.primary()) == old:
+        raise RefusedError(
+            f"No replica took over from {old.name} within {seconds} s: see Sentinel's log there."
+        )
+    return f"{old.name} was killed, and {new.name} is the primary"
+
+
+def _holder(run: Run) -> str:
+    found = holders(run.settings.virtual_ip, {lb.name: run.facts(lb) for lb in run.cluster.lb})
+    if len(found) != 1:
+        raise RefusedError(f"Expected one load balancer with virtual_ip, found {len(found)}.")
+    return found[0]
+
+
+def _move(run: Run, visitors: Sequence[Visitor]) -> str:
+    old = _holder(run)
+    pause = f"systemctl stop keepalived; sleep {STOPPED_SECONDS}; systemctl start keepalived"
+    command(run, run.cluster.member(old), pause)
+    _recover(run)
+    if (new := _holder(run)) == old:
+        raise RefusedError(f"No load balancer took over from {old}: see keepalived's log.")
+    return f"the address has moved from {old} to {new}"
+
+
+def _restore(run: Run, visitors: Sequence[Visitor]) -> str:
+    settings, primary = run.settings, run.redis.primary()
+    known = backup_files(settings, map(run.facts, run.members))
+    file = settings.backup or max(known, default=None)
+    if file is None:
+        raise RefusedError(f"{settings.backup_folder} has no backup of this site: make one first.")
+    backup = read_backup(settings.model_copy(update={"backup": str(file)}))
+    if backup.manifest.sessions is None:
+        raise RefusedError(f"{file} contains no sessions: make a new backup.")
+    variables = upload_sessions(run.host(primary), settings, backup)
+    lines = required(run, primary, "restore_sessions", variables, COPY_TIMEOUT)
+    return f"{backup.file.name}: {'; '.join(lines)}"

@@ -1,0 +1,71 @@
+"""`drill`: causes failures while visitors use the site, and reports what they notice."""
+
+from dataclasses import asdict
+from time import monotonic
+
+from pyinfra import host, logger
+from pyinfra.api import FunctionCommand, Host, State, operation
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.steps.changes import Commands, refuse
+from roles.engine.steps.run import PLAN
+from session_cluster.commands.drill.exercises import Exercise, exercises
+from session_cluster.commands.drill.visitors import Noticed, visitors_with_sessions, watching
+from session_cluster.commands.status.health import refuse_unhealthy
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.run import Run
+
+
+def refuse_unconfirmed(run: Run) -> None:
+    """Raise RefusedError unless the site is for tests, or the operator has named it."""
+    settings = run.settings
+    # pyinfra puts all hosts into a group with the name of the inventory file.
+    is_staging = settings.staging or all("staging" in each.groups for each in run.inventory)
+    if not is_staging and settings.drill_confirm != settings.app_name:
+        raise RefusedError(
+            "A drill kills servers and brings back ended sessions, and this is not a staging "
+            "inventory (staging.py, or staging = True). To run it here anyway, add --data "
+            f"drill_confirm={settings.app_name}."
+        )
+
+
+def _practise(state: State, host: Host, run: Run, exercise: Exercise) -> bool:
+    noticed, began, passed = Noticed(), monotonic(), True
+    try:
+        with visitors_with_sessions(run) as visitors, watching(run.settings, visitors) as noticed:
+            result = f"{exercise.act(run, visitors)}."
+        if not noticed.recovered:
+            raise RefusedError(f"{result} But visitors still get errors.")
+        if noticed.sessions_lost and run.decision.profile == "clustered":
+            raise RefusedError(f"{result} But sessions were lost.")
+    except RefusedError as error:
+        result, passed = str(error), False
+    outcome = {"passed": passed, "result": result, "seconds": round(monotonic() - began)}
+    record_of(run).exercises.append({"exercise": exercise.name, **outcome, **asdict(noticed)})
+    line = (
+        f"{result} {noticed.failed} of {noticed.requests} requests failed, {noticed.sessions_lost} "
+        f"sessions were lost, and the longest wait was {noticed.longest_wait_seconds} s."
+    )
+    if not passed:
+        return refuse(state, host, line)
+    logger.info(f"{exercise.name}: {line}")
+    return True
+
+
+@operation()
+def practise(run: Run, member: Member, exercise: Exercise) -> Commands:
+    """Run an exercise once, as a step of the first host."""
+    if member == run.members[0]:
+        yield FunctionCommand(_practise, (run, exercise), {})
+
+
+def apply(run: Run, member: Member) -> None:
+    """Run the exercises that the site's hosts allow; every host calls this."""
+    refuse_unhealthy(run, run.members)
+    for exercise in host.loop(exercises(run)):
+        if member == run.members[0]:
+            skipped = f": skipped, {exercise.skipped}" if exercise.skipped else ""
+            logger.info(f"    {exercise.name}{skipped}.", extra={PLAN: True})
+        if not exercise.skipped:
+            practise(name=exercise.name, run=run, member=member, exercise=exercise)

@@ -1,0 +1,121 @@
+"""Visitors who keep using the site during an exercise, and what they notice."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from itertools import cycle, islice
+from time import monotonic
+
+from gevent import killall, sleep, spawn
+from gevent.event import Event
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import url_address
+from roles.engine.ssh.route import read_route
+from roles.engine.steps.joining import join_within
+from session_cluster.shared.cluster.journey import StartPage
+from session_cluster.shared.cluster.secrets import journey_secrets
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.clients import AS_TEST, lb_client
+from session_cluster.shared.visits.in_redis import forget
+from session_cluster.shared.visits.sessions import session_cookies, session_keys
+from session_cluster.shared.visits.visitor import Visitor
+from session_cluster.shared.visits.walk import StepFailedError
+
+VISITORS = 10
+PAUSE_SECONDS, RESPONSE_SECONDS = 0.2, 15
+
+
+@dataclass
+class Noticed:
+    """Totals of all visitors; the longest wait is from a request until the next correct page."""
+
+    requests: int = 0
+    failed: int = 0
+    sessions_lost: int = 0
+    longest_wait_seconds: float = 0
+    recovered: bool = True
+
+
+def _new_visitors(run: Run) -> list[Visitor]:
+    settings, lbs = run.settings, run.cluster.lb
+    trusted = b"".join(run.facts(lb).certificate or b"" for lb in lbs) or None
+    names = (read_route(lb.name, run.host(lb).data.dict()).end.address for lb in lbs)
+    addresses = [settings.virtual_ip] if settings.virtual_ip else list(names)
+    secrets = journey_secrets(settings.journey)
+    clients = (
+        lb_client(settings, url_address(address), None, RESPONSE_SECONDS, trusted)
+        for address in islice(cycle(addresses), VISITORS)
+    )
+    return [Visitor(client, settings.public_journey, secrets) for client in clients]
+
+
+@contextmanager
+def visitors_with_sessions(run: Run) -> Iterator[list[Visitor]]:
+    """Provide visitors who have completed the journey; raises RefusedError if they can't."""
+    visitors = _new_visitors(run)
+    try:
+        for visitor in visitors:
+            visitor.client.headers.update(AS_TEST)
+            visitor.arrive()
+        visitors[-1].look()
+        staying = visitors[-1:]
+        # An app may allow only one session per user.
+        for visitor in visitors[:-1]:
+            with suppress(StepFailedError):
+                visitor.look()
+                staying.append(visitor)
+        yield staying
+    except StepFailedError as error:
+        raise RefusedError(f"A visitor from this machine can't use the site: {error}.") from None
+    finally:
+        settings = run.settings
+        forget(run, [key for each in visitors for key in session_keys(settings, each.cookies)])
+        for visitor in visitors:
+            visitor.client.close()
+
+
+@contextmanager
+def watching(settings: Settings, visitors: list[Visitor]) -> Iterator[Noticed]:
+    """Let visitors repeat their last page, and afterwards until each has got it once more."""
+    noticed, is_over = Noticed(), Event()
+    jobs = [spawn(_keep_looking, settings, each, noticed, is_over) for each in visitors]
+    try:
+        yield noticed
+    finally:
+        is_over.set()
+        noticed.recovered = join_within(jobs, settings.readiness_timeout)
+        killall(jobs)
+
+
+def _look(visitor: Visitor) -> None:
+    """Repeat the last request; like a browser, once more if its connection was closed."""
+    try:
+        visitor.look()
+    except StepFailedError as error:
+        if not error.found.startswith(("ReadError", "RemoteProtocolError")):
+            raise
+        visitor.look()
+
+
+def _keep_looking(settings: Settings, visitor: Visitor, noticed: Noticed, is_over: Event) -> None:
+    session, since = session_cookies(settings, visitor.cookies), None
+    while True:
+        is_last, since = is_over.is_set(), since or monotonic()
+        noticed.requests += 1
+        try:
+            _look(visitor)
+            # A start page shows only by its cookie what it has lost.
+            is_new = session != session_cookies(settings, visitor.cookies)
+            has_failed, is_lost = False, is_new and isinstance(settings.journey[-1], StartPage)
+        except StepFailedError as error:
+            has_failed, is_lost = error.is_passing, not error.is_passing
+        noticed.failed += has_failed
+        noticed.sessions_lost += is_lost
+        waited = round(monotonic() - since, 1)
+        noticed.longest_wait_seconds = max(noticed.longest_wait_seconds, waited)
+        if is_lost or (is_last and not has_failed):
+            return
+        since = since if has_failed else None
+        sleep(PAUSE_SECONDS)

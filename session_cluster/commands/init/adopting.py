@@ -1,0 +1,149 @@
+"""Logs in to the hosts of a running site, and puts its settings and files together."""
+
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from ipaddress import ip_address
+from os.path import abspath
+from pathlib import Path
+from posixpath import basename
+from tempfile import TemporaryDirectory
+
+import click
+
+from roles.app.artifact import Artifact, read_artifact
+from roles.engine.errors import RefusedError
+from session_cluster.adoption.known_differences import known_differences
+from session_cluster.adoption.old_site.carrying import carry_over, free_ports
+from session_cluster.adoption.old_site.files import SiteFiles
+from session_cluster.adoption.old_site.finding import OldSite, find_site
+from session_cluster.adoption.old_site.front import Instance
+from session_cluster.adoption.old_site.started import differences
+from session_cluster.adoption.old_site.survey import SUDO_PASSWORD, OldHost
+from session_cluster.commands.init.answers import Answers, ask_artifact, ask_journey, ask_name
+from session_cluster.commands.init.app import description, suggested_name
+from session_cluster.commands.init.files import Site, write_draft
+from session_cluster.shared.cluster.cluster import GROUPS
+from session_cluster.verify.host_keys import compare
+from session_cluster.verify.target import Target, open_target
+
+# Monitors and front ends ask for these. They stay closed if the app or nginx has closed them.
+PUBLIC_ENDPOINTS = ["health", "info"]
+
+
+@contextmanager
+def _logged_in(site: Site, inventory: Path, adds_keys: bool) -> Iterator[Target]:
+    """Connect with a draft of the inventory, since the hosts' roles aren't known yet."""
+    known_hosts = {"ssh_known_hosts_file": abspath(inventory.parent / "known_hosts")}
+    with TemporaryDirectory(prefix="site-") as folder:
+        draft = write_draft(
+            replace(site, more={**site.more, **known_hosts}), Path(folder, inventory.name)
+        )
+        if not compare(str(draft), adds_keys):
+            raise RefusedError(
+                "Not all SSH keys are known yet. Compare them, and run this again with "
+                "--add-host-keys."
+            )
+        with open_target(str(draft)) as target:
+            if errors := target.connect():
+                raise RefusedError("\n".join(errors))
+            yield target
+
+
+@dataclass(frozen=True)
+class Adopted:
+    """A site's settings and files, what its operator should know, and what they must do."""
+
+    site: Site
+    files: SiteFiles
+    notes: list[str]
+    to_do: list[str]
+
+
+def read_site(answers: Answers, draft: Site, inventory: Path, adds_keys: bool) -> Adopted:
+    """Return the site that runs on the hosts of a draft; raises RefusedError."""
+    sudo = {"sudo_password_from": SUDO_PASSWORD} if os.environ.get(SUDO_PASSWORD) else {}
+    files = SiteFiles(inventory)
+    with _logged_in(replace(draft, more=sudo), inventory, adds_keys) as target:
+        hosts = [OldHost(target, member) for member in target.cluster.members]
+        old = find_site(hosts, draft.domains, answers.given("old_app"))
+        click.echo("\n".join(old.sentences()))
+        first = old.instances[0]
+        artifact, jar = _artifact(answers, first, files)
+        click.echo(description(artifact))
+        name = _ask_free_name(answers, artifact, hosts, old)
+        defaults = target.cluster.settings.model_copy(update={"app_name": name})
+        ports = free_ports([port for host in hosts for port in host.survey.ports], first.port)
+        carried = carry_over(first, artifact, defaults, ports, old.has_both_schemes)
+        notes = [*carried.notes, *old.nginx_notes(), *differences(old.instances)]
+        if artifact.sha256 != first.host.checksum(first.process.jar):
+            notes.append(
+                f"{jar} is not the JAR that runs now, so the first deploy is also a new release. "
+                "The kit can't judge its migrations."
+            )
+    site = replace(
+        _with_roles(draft, old),
+        name=name,
+        jar=jar,
+        domains=(),
+        spring_properties=carried.properties,
+        journey=ask_journey(answers, carried.properties),
+        more={
+            **carried.settings,
+            **files.add_secrets(carried),
+            **files.add_nginx(old, name),
+            # The old site has no limits but those of its own nginx file.
+            "connections_per_address": 0,
+            "uploads_per_address": 0,
+            **sudo,
+        },
+    )
+    unused = draft.hosts.keys() - site.hosts.keys()
+    notes += [
+        f"{each} runs neither nginx nor the app, and stays out of the inventory." for each in unused
+    ]
+    site = replace(site, public_endpoints=PUBLIC_ENDPOINTS)
+    notes += known_differences(PUBLIC_ENDPOINTS, has_proxies=False)
+    return Adopted(site, files, notes, [*carried.to_do, *old.nginx_to_do()])
+
+
+def _artifact(answers: Answers, running: Instance, files: SiteFiles) -> tuple[Artifact, str]:
+    """Return the JAR that was named, or else a copy of the running one; and its app_jar."""
+    if answers.is_given("jar"):
+        artifact = ask_artifact(answers)
+        return artifact, str(artifact.path)
+    name, content = basename(running.process.jar), running.host.read(running.process.jar)
+    with TemporaryDirectory(prefix="site-") as folder:
+        Path(folder, name).write_bytes(content)
+        return read_artifact(Path(folder, name)), files.add_jar(name, content)
+
+
+def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost], old: OldSite) -> str:
+    """Ask for a name that is free: the old service keeps its own, for the way back."""
+
+    def is_taken(name: str) -> bool:
+        is_upstream = any(name in front.upstream_names() for front in old.routes)
+        return is_upstream or any(host.has_name(name) for host in hosts)
+
+    def refuse_taken(name: str) -> None:
+        if is_taken(name):
+            raise RefusedError(
+                f"The old site has the name {name}, and keeps it: choose another one, such as "
+                f"{name[:26]}-site."
+            )
+
+    own = suggested_name(artifact)
+    return ask_name(answers, f"{own[:26]}-site" if is_taken(own) else own, refuse_taken)
+
+
+def _with_roles(site: Site, old: OldSite) -> Site:
+    """Assign the hosts to groups by what runs there, with the addresses from the nginx file."""
+    lbs, apps = (
+        [front.host.name for front in old.routes],
+        [each.host.name for each in old.instances],
+    )
+    groups = dict(zip(GROUPS, (lbs, list(dict.fromkeys(apps)), []), strict=True))
+    hosts = {name: host for name, host in site.hosts.items() if name in lbs + apps}
+    known = {e.host.name: e.address for e in old.instances if not ip_address(e.address).is_loopback}
+    return replace(site, hosts=hosts, groups=groups, known_addresses=known)

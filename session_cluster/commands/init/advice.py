@@ -1,0 +1,75 @@
+"""Tells the user what to know about a new site, and what to change before its deploy."""
+
+from collections.abc import Iterator
+from os import environ
+
+import click
+
+from roles.app.artifact import Artifact
+from roles.app.configuration import Configuration
+from roles.app.dependencies import (
+    keeps_own_sessions,
+    own_session_store,
+    session_starters,
+)
+from roles.app.own_values import TIMEOUTS
+from roles.app.spring import canonical
+from roles.engine.errors import RefusedError
+from session_cluster.commands.init.app import (
+    missing_libraries,
+    open_properties,
+)
+from session_cluster.commands.init.database import LOCK_ADVICE, job_sentences, missing_database
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.database import ddl_warnings
+from session_cluster.shared.cluster.jar_checks import refuse_packaged_contradictions
+from session_cluster.shared.cluster.journey import variables
+from session_cluster.shared.cluster.redis_use import redis_warnings
+from session_cluster.shared.comparison.overrides import overrides_of
+
+
+def explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
+    if keeps_own_sessions(artifact):
+        click.echo(f"The sessions stay where {own_session_store(artifact)} stores them.")
+        return
+    for lines in missing_libraries(artifact, session_starters(artifact)):
+        click.echo(
+            "The app has no Spring Session, so its sessions are in memory (sticky), and a crash "
+            f"ends them. To use clustered later:\n{lines}"
+        )
+    clustered = cluster.settings.model_copy(update={"session_profile": "clustered"})
+    for warning in redis_warnings(artifact, clustered):
+        click.echo(f"In clustered: {warning}\n")
+
+
+def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
+    """Yield what to know about the site and its app, although it can be deployed."""
+    settings = cluster.settings
+    if settings.server_names and not settings.uses_tls and not settings.nginx_site:
+        yield 'The site will use plain HTTP. For HTTPS, set tls = "acme": docs/https.md.'
+    # An app may have two session timeouts, for Spring Session and for Tomcat. The kit has one.
+    for each in overrides_of(cluster, artifact, {}):
+        if canonical(each.name) in map(canonical, TIMEOUTS):
+            yield each.sentence
+    yield from missing_database(artifact, settings)
+    yield from ddl_warnings(artifact, settings)
+    configuration = Configuration(artifact, settings, {})
+    if jobs := list(job_sentences(artifact, configuration, len(cluster.app))):
+        yield "\n".join([*jobs, LOCK_ADVICE])
+
+
+def app_errors(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
+    """Yield what to change in the app, in its settings and in this machine's environment."""
+    yield from missing_libraries(artifact, session_starters(artifact) if cluster.redis else ())
+    yield from open_properties(artifact)
+    try:
+        refuse_packaged_contradictions(artifact, cluster.settings)
+    except RefusedError as error:
+        yield str(error)
+    yield from redis_warnings(artifact, cluster.settings)
+    for name in variables(cluster.settings.journey):
+        if name not in environ:
+            yield f"Put the test user's password into the variable {name}."
+    for name in cluster.settings.app_secrets:
+        if name not in environ:
+            yield f"Put the database's password into the variable {name}."

@@ -1,0 +1,221 @@
+"""The questions about a new site, for which no option was given."""
+
+import os
+import re
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
+from getpass import getuser
+from os.path import expanduser, getmtime, isdir, isfile
+from pathlib import Path
+from shlex import quote
+from typing import Any
+
+import click
+from pydantic import TypeAdapter, ValidationError
+
+from roles.app.actuator import CONTEXT_PATH
+from roles.app.artifact import Artifact, read_artifact
+from roles.app.built_jars import jars_of_project, only_match
+from roles.certificates.settings import ServerName
+from roles.engine.errors import RefusedError
+from roles.engine.setting_types import AppName, EnvironmentName
+from roles.engine.steps.failures import can_ask
+from session_cluster.shared.cluster.journey import Path as PagePath
+from session_cluster.shared.cluster.setting_errors import ACCEPTED
+
+# Names for which no public CA issues a certificate.
+NOT_PUBLIC = re.compile(r"^\*|^[^.]*$|\.(\d+|localhost|local|internal|test|example|invalid)$")
+
+
+class Answers:
+    """The options that were given, and the user's answers to the other questions."""
+
+    def __init__(self, typed: Mapping[str, str | None]) -> None:
+        self._typed = typed
+
+    def is_given(self, name: str) -> bool:
+        return self._typed.get(name) is not None
+
+    def given(self, name: str) -> str:
+        """Return an option that has no question; "" if it is missing."""
+        return (self._typed.get(name) or "").strip()
+
+    def ask(
+        self,
+        name: str,
+        question: str,
+        default: str | None = None,
+        check: Callable[[str], object] = str,
+    ) -> str:
+        """Return an option, or ask until the answer passes the check.
+
+        Raises RefusedError for an invalid option, or if there is no terminal to ask.
+        """
+        typed = self._typed.get(name)
+        if typed is None and not can_ask():
+            if default is None:
+                raise RefusedError(
+                    f"--{name.replace('_', '-')} is missing, and there is no terminal to ask: "
+                    f"{question}?"
+                )
+            typed = default
+        if typed is not None:
+            check(typed.strip())
+            return typed.strip()
+        while True:
+            answer = click.prompt(
+                question, default=default or "", show_default=bool(default)
+            ).strip()
+            try:
+                check(answer)
+                return answer
+            except RefusedError as error:
+                click.echo(str(error))
+
+
+def ask_artifact(answers: Answers) -> Artifact:
+    """Return the app's JAR; suggests the newest that is built in the current folder."""
+    built = [] if answers.is_given("jar") else _executable_jars(Path())
+    if built[1:]:
+        click.echo(_several(built))
+    default = str(max(built, key=getmtime)) if built else None
+    return _read(answers.ask("jar", "The app's JAR or WAR, or its project", default, _read))
+
+
+def _read(typed: str) -> Artifact:
+    path = only_match(Path(expanduser(typed)))
+    built = _executable_jars(path) if isdir(path) else []
+    if built[1:]:
+        raise RefusedError(f"{_several(built)} Name one.")
+    return read_artifact(built[0] if built else path)
+
+
+def _executable_jars(folder: Path) -> list[Path]:
+    found = []
+    for path in jars_of_project(folder):
+        # A project's other modules are libraries.
+        with suppress(RefusedError):
+            found.append(read_artifact(path).path)
+    return found
+
+
+def _several(jars: Iterable[Path]) -> str:
+    return f"The project has several executable JARs: {', '.join(map(str, jars))}."
+
+
+def ask_name(answers: Answers, default: str, check: Callable[[str], None] = lambda _: None) -> str:
+    def valid(name: str) -> None:
+        _valid_name(name)
+        check(name)
+
+    return answers.ask("name", "A short name for its service, user and folders", default, valid)
+
+
+def _valid_name(name: str) -> None:
+    _check(
+        AppName,
+        name,
+        f"The name can't be {name!r}: expected {ACCEPTED['app_name']}, and no name of another "
+        "service, user or folder.",
+    )
+
+
+def ask_domains(answers: Answers) -> list[str]:
+    """Return the site's host names; none if it accepts every name."""
+    text = answers.ask("domain", "The site's host name (empty: any)", "", _valid_domains)
+    return text.replace(",", " ").split()
+
+
+def ask_tls(answers: Answers, domains: Sequence[str]) -> str:
+    """Offer HTTPS to a site with a name. Without a terminal, no CA is asked by default."""
+    if not domains and not answers.is_given("tls"):
+        return "off"
+    is_public = not any(NOT_PUBLIC.search(domain) for domain in domains)
+    default = "acme" if is_public and can_ask() else "off"
+    question = "HTTPS: acme (Let's Encrypt; DNS must point at the site), self_signed or off"
+    return answers.ask("tls", question, default, _valid_tls)
+
+
+def _valid_tls(text: str) -> None:
+    if text not in ("acme", "self_signed", "off"):
+        raise RefusedError(f"HTTPS can't be {text!r}: expected acme, self_signed or off.")
+
+
+def _valid_domains(text: str) -> None:
+    for domain in text.replace(",", " ").split():
+        _check(ServerName, domain, f"{domain!r} is no host name: write it as in shop.example.")
+
+
+def _check(kind: Any, value: str, error: str) -> None:
+    """Raise RefusedError for a value that a setting wouldn't accept."""
+    try:
+        TypeAdapter(kind).validate_python(value)
+    except ValidationError:
+        raise RefusedError(error) from None
+
+
+def ask_ssh_user(answers: Answers) -> str:
+    return answers.ask("ssh_user", "The user for SSH, who may use sudo", getuser())
+
+
+def ask_ssh_key(answers: Answers) -> str:
+    """Return the private key file for SSH; "" if ssh finds the key itself."""
+    question = "The private key file for SSH (empty: as ssh does)"
+    return _private_key(answers.ask("ssh_key", question, "", _private_key))
+
+
+def _private_key(typed: str) -> str:
+    """Return the path of a private key; for a public key, the one next to it."""
+    if not typed:
+        return typed
+    if not isfile(expanduser(typed)):
+        raise RefusedError(f"{typed} is not a file.")
+    path = typed.removesuffix(".pub").removesuffix("-cert") if typed.endswith(".pub") else typed
+    file = Path(expanduser(path))
+    if not os.access(file, os.R_OK) or b"PRIVATE KEY" not in file.read_bytes():
+        raise RefusedError(
+            f"{typed} is no readable private key in OpenSSH's or the PEM format. Name that file, "
+            "or none if an SSH agent has the key."
+        )
+    if file.stat().st_uid == os.getuid() and file.stat().st_mode & 0o077:
+        raise RefusedError(f"ssh ignores a key that others can read: chmod 600 {quote(str(file))}")
+    return path
+
+
+def ask_journey(answers: Answers, places: Mapping[str, str]) -> list[dict[str, object]]:
+    """Return the steps of a test visitor who logs in; none if visitors don't log in.
+
+    `places` are the properties that move the site.
+    """
+    question = "A test user for the health checks (empty: none)"
+    user = answers.ask("login", question, "")
+    if not user:
+        return []
+    variable = answers.ask(
+        "password_from",
+        "The environment variable with its password",
+        "TEST_PASSWORD",
+        valid_variable,
+    )
+    site = places.get(CONTEXT_PATH, "").removesuffix("/")
+    page = answers.ask("page", "A page that differs after the login", f"{site}/", _valid_path)
+    shown = answers.ask("shows", "Text that this page shows only after a login", user)
+    return [
+        {"get": f"{site}/login"},
+        {"post": f"{site}/login", "login": [user, f"{{env:{variable}}}"]},
+        {"get": page, "shows": shown},
+    ]
+
+
+def _valid_path(path: str) -> None:
+    _check(PagePath, path, f"{path!r} is no path of a page: write it as in /account.")
+
+
+def valid_variable(name: str) -> None:
+    _check(
+        EnvironmentName,
+        name,
+        # It may be the password.
+        "That is no name of an environment variable: use A-Z, 0-9 and _. The password itself "
+        "belongs into that variable, not into a file.",
+    )

@@ -1,0 +1,74 @@
+"""Reads from an app's JAR what its site needs."""
+
+import re
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from roles.app.actuator import PLACES
+from roles.app.artifact import Artifact
+from roles.app.dependencies import boot_version, build_lines, has_library
+from roles.app.jar_properties import active_properties, effective, list_elements
+from roles.engine.short_messages import shortened
+from session_cluster.shared.cluster.jar_checks import ACTIVE
+
+# The version in the name of a JAR, such as shop-1.2.3-SNAPSHOT.jar.
+NUMBERED = re.compile(r"-\d.*$")
+
+
+def suggested_name(artifact: Artifact) -> str:
+    stem = NUMBERED.sub("", artifact.path.stem).lower()
+    return re.sub(r"[^a-z0-9]+", "-", stem).strip("-0123456789")[:31] or "site"
+
+
+def own_profiles(artifact: Artifact) -> str:
+    """Return the Spring profiles that a JAR activates itself."""
+    return ",".join(list_elements(effective(active_properties(artifact.documents, ""), ACTIVE)))
+
+
+def own_places(artifact: Artifact) -> dict[str, str]:
+    """Return the properties in a JAR that move the site or its Actuator."""
+    properties = active_properties(artifact.documents, own_profiles(artifact) or "prod")
+    found = {name: effective(properties, name) for name in PLACES}
+    return {name: str(entries[-1].value) for name, entries in found.items() if entries}
+
+
+def is_fixed(value: str) -> bool:
+    """Return whether a property's value is known, because it refers to no other one."""
+    return "${" not in value
+
+
+def open_properties(artifact: Artifact) -> Iterator[str]:
+    """Yield what to set for the properties of a JAR that depend on its environment."""
+    for name, value in {ACTIVE: own_profiles(artifact), **own_places(artifact)}.items():
+        if not is_fixed(value):
+            setting = "spring_profiles" if name == ACTIVE else f"{name} in spring_properties"
+            yield f"The JAR has {name}={shortened(value)}: set {setting} in group_data/."
+
+
+def missing_libraries(artifact: Artifact, wanted: Sequence[str]) -> Iterator[str]:
+    """Yield the lines that add libraries to an app's build."""
+    if wanted:
+        build = build_file(artifact.path)
+        lines = build_lines(wanted, is_gradle=build.name != "pom.xml")
+        yield f"Add to {build}, and build the app again:\n\n{lines}\n"
+
+
+def build_file(jar: Path) -> Path:
+    """Return the build file of the project that a JAR was built in, or else pom.xml."""
+    for folder in jar.absolute().parents[:4]:
+        for name in ("pom.xml", "build.gradle", "build.gradle.kts"):
+            if (folder / name).is_file():
+                return folder / name
+    return Path("pom.xml")
+
+
+def description(artifact: Artifact) -> str:
+    version = boot_version(artifact)
+    kind = f"Spring Boot {version}" if version else "a Java program without Spring Boot's libraries"
+    java = f", for Java {artifact.java} or newer" if artifact.java else ""
+    return f"{artifact.path.name} is {kind}{java}."
+
+
+def public_endpoints(artifact: Artifact) -> list[str]:
+    """Return the endpoints of Actuator that an app's own front end requests for every visitor."""
+    return ["info"] if has_library(artifact, "jhipster-framework") else []

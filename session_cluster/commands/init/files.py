@@ -1,0 +1,95 @@
+"""Renders the inventory and the settings of a new site."""
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+from roles.engine.errors import RefusedError
+from roles.engine.templates import jinja_for
+from roles.engine.version import VERSION
+from session_cluster.commands.init.database import Database
+from session_cluster.commands.init.hosts import Host
+
+
+@dataclass(frozen=True)
+class Site:
+    """The content of a new site's files; `groups` has the names in lb, app and redis."""
+
+    name: str
+    jar: str
+    hosts: Mapping[str, Host]
+    groups: Mapping[str, Sequence[str]]
+    ssh_user: str
+    ssh_key: str = ""
+    domains: Sequence[str] = ()
+    public_endpoints: Sequence[str] = ()
+    spring_profiles: str = ""
+    spring_properties: Mapping[str, str] = field(default_factory=dict)
+    journey: Sequence[Mapping[str, object]] = ()
+    database: Database = field(default_factory=Database)
+    tls: str = "off"
+    # The name is from --name, so it stays even if another site has it.
+    has_chosen_name: bool = False
+    # Settings from the JAR's properties, and those that keep it apart from other sites.
+    own_values: Mapping[str, object] = field(default_factory=dict)
+    apart: Mapping[str, object] = field(default_factory=dict)
+    # Further settings, which an adoption has found.
+    more: Mapping[str, object] = field(default_factory=dict)
+    # The addresses that an adopted site uses already, by host.
+    known_addresses: Mapping[str, str] = field(default_factory=dict)
+
+    @property
+    def needs_sudo(self) -> bool:
+        return any((host.user or self.ssh_user) != "root" for host in self.hosts.values())
+
+    def with_addresses(self, addresses: Mapping[str, str]) -> "Site":
+        hosts = {name: replace(self.hosts[name], address=each) for name, each in addresses.items()}
+        return replace(self, hosts={**self.hosts, **hosts})
+
+    def data(self, name: str, group: str) -> dict[str, object]:
+        """Return a host's data, which only one of its groups has."""
+        if group != next(each for each in ("app", "lb", "redis") if name in self.groups[each]):
+            return {}
+        host = self.hosts[name]
+        data = {
+            "ssh_hostname": host.destination != name and host.destination,
+            "ssh_port": host.port,
+            "ssh_user": host.user != self.ssh_user and host.user,
+            "address": host.address != host.destination and host.address,
+        }
+        return {key: value for key, value in data.items() if value}
+
+
+def render_site(site: Site) -> dict[str, str]:
+    """Return the text of the inventory and of its settings, by template."""
+    jinja = jinja_for(Path(__file__).parent)
+    # For strings, lists and dictionaries of strings, Python code looks like JSON.
+    jinja.filters["python"] = lambda value: (
+        repr(value) if value is True else json.dumps(value, ensure_ascii=False)
+    )
+    values = {"site": site, "version": VERSION.rpartition(".")[0]}
+    return {
+        name: jinja.get_template(f"{name}.py.j2").render(values) for name in ("hosts", "settings")
+    }
+
+
+def write_files(site: Site, inventory: Path) -> None:
+    """Write the inventory and its settings; raises RefusedError."""
+    texts, settings = render_site(site), inventory.parent / "group_data" / inventory.name
+    try:
+        settings.parent.mkdir(parents=True, exist_ok=True)
+        for file, text in ((inventory, texts["hosts"]), (settings, texts["settings"])):
+            # Bytes of a path that aren't UTF-8 become escapes in Python's strings.
+            file.write_text(text, encoding="utf-8", errors="backslashreplace")
+    except OSError as error:
+        raise RefusedError(
+            f"{inventory.name} can't be written ({error.strerror}): choose another --inventory."
+        ) from None
+
+
+def write_draft(site: Site, inventory: Path) -> Path:
+    """Do the same before the hosts' own addresses are known. Nothing connects to these."""
+    placeholders = {name: f"2001:db8::{number}" for number, name in enumerate(site.hosts, 1)}
+    write_files(site.with_addresses(placeholders), inventory)
+    return inventory

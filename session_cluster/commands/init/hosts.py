@@ -1,0 +1,144 @@
+"""Asks for the hosts of a new site, which are written as for ssh."""
+
+import re
+import socket
+from collections.abc import Iterable
+from dataclasses import dataclass, replace
+from ipaddress import ip_address
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import address_of
+from roles.engine.ssh.route import SSH_PORT, read_configuration, read_route
+from session_cluster.commands.init.answers import Answers
+
+DESTINATION = re.compile(
+    r"((?P<name>[^=/]+)=)?(ssh://)?((?P<user>[^=/:]+)@)?"
+    r"((?P<ipv6>[0-9a-fA-F]*:[0-9a-fA-F]*:[\w:.%]*)"
+    r"|(?P<host>\[[\w:.%]+\]|\w[\w.-]*)(:(?P<port>[0-9]{1,5}))?)/?"
+)
+FORMS = "ubuntu@203.0.113.10, host:2222, NAME=host, or an alias from ~/.ssh/config"
+QUESTIONS = {
+    "lb": "The load balancers, separated by commas",
+    "app": "The app servers",
+    "redis": "The Redis hosts (empty: sticky sessions)",
+}
+
+
+@dataclass(frozen=True)
+class Host:
+    """A host and its login. `address` is for the other hosts; "" until it is known."""
+
+    name: str
+    destination: str
+    port: int | None = None
+    user: str = ""
+    address: str = ""
+
+    @property
+    def has_user(self) -> bool:
+        """Return whether the answer or ssh's configuration names its user."""
+        configuration = read_configuration()
+        return bool(
+            self.user or (configuration and "user" in configuration.lookup(self.destination))
+        )
+
+    @property
+    def endpoint(self) -> tuple[str, int]:
+        end = read_route(self.destination, {"ssh_port": self.port}).end
+        return self.address or end.address, end.port
+
+
+class Hosts:
+    """The hosts that the answers name, and the names in each group."""
+
+    def __init__(self) -> None:
+        self.by_name: dict[str, Host] = {}
+        self.groups: dict[str, list[str]] = {}
+
+    def ask(self, answers: Answers, uses_redis: bool) -> None:
+        """Ask for the hosts once, or for each role. Options for a role take precedence."""
+        names = []
+        if answers.is_given("host") or not any(map(answers.is_given, QUESTIONS)):
+            question = "The hosts, such as ubuntu@203.0.113.10 (empty: ask for each role)"
+            names = self._ask(answers, "host", question, default=None)
+        defaults = {"lb": names[:1], "app": names, "redis": names[:1] if uses_redis else []}
+        for group, question in QUESTIONS.items():
+            if names and not answers.is_given(group):
+                self.groups[group] = defaults[group]
+            else:
+                default = "" if group == "redis" else None
+                self.groups[group] = self._ask(answers, group, question, default)
+
+    def _ask(self, answers: Answers, group: str, question: str, default: str | None) -> list[str]:
+        hosts = self._read(
+            group, answers.ask(group, question, default, lambda text: self._read(group, text))
+        )
+        self.by_name |= {host.name: host for host in hosts}
+        return [host.name for host in hosts]
+
+    def _read(self, group: str, text: str) -> list[Host]:
+        hosts = [_read_host(each, self.by_name.values()) for each in _words(text)]
+        if not hosts and group in ("lb", "app"):
+            raise RefusedError(f"The group {group} needs at least one host.")
+        if len({host.name for host in hosts}) < len(hosts):
+            raise RefusedError(f"Two hosts of the group {group} have the same name.")
+        if len({host.endpoint for host in hosts}) < len(hosts):
+            raise RefusedError(f"Two hosts of the group {group} have the same address.")
+        return hosts
+
+
+def _words(text: str) -> list[str]:
+    """Split a list of hosts, in which one may be written as `ssh -p 2222 user@host`."""
+    text = re.sub(r"(^|,)\s*ssh\s+", r"\1", text)
+    text = re.sub(r"(^|,)\s*-p\s*(\d+)\s+([^\s,]+)", r"\1\3:\2", text)
+    return re.findall(r"[^\s,]+", re.sub(r"\s+-p\s*(\d+)", r":\1", text))
+
+
+def _read_host(text: str, known: Iterable[Host]) -> Host:
+    """Return a new host, or the known one that has this name or address."""
+    found = DESTINATION.fullmatch(text)
+    if not found or not 0 < int(found["port"] or SSH_PORT) < 65536:
+        raise RefusedError(f"{text!r} is no host: write it as in {FORMS}.")
+    destination = found["ipv6"] or found["host"].strip("[]")
+    port = int(found["port"]) if found["port"] else None
+    name = found["name"] or (destination if port in (None, SSH_PORT) else f"{destination}-{port}")
+    by_name = {each.name: each for each in known}
+    if text in by_name:
+        return by_name[text]
+    host = Host(name, destination, port, found["user"] or "", _address(destination, port))
+    for other in by_name.values():
+        if other.endpoint == host.endpoint:
+            if found["name"] not in (None, other.name):
+                raise RefusedError(f"{other.name} and {name} have the same address: use one name.")
+            if host.user and other.user not in ("", host.user):
+                raise RefusedError(f"{other.name} has two users, {other.user} and {host.user}.")
+            return replace(other, user=other.user or host.user)
+    if name in by_name:
+        raise RefusedError(f"{name} has two addresses: give each host its own name.")
+    return host
+
+
+def _address(destination: str, port: int | None) -> str:
+    """Return the address that ssh connects to; "" if only the host itself can tell its own."""
+    route = read_route(destination, {"ssh_port": port})
+    is_direct = not (route.jumps or route.proxy_command)
+    try:
+        found = socket.getaddrinfo(route.end.address, None, type=socket.SOCK_STREAM)
+        return address_of(min((str(entry[4][0]) for entry in found), key=_version))
+    except (OSError, UnicodeError):
+        if is_direct:
+            raise RefusedError(
+                f"{destination} has no address: write an IP address, or a name that DNS or ssh's "
+                "configuration knows."
+            ) from None
+    except ValueError as error:
+        # Another port may be forwarded to a VM.
+        if is_direct and route.end.port == SSH_PORT:
+            raise RefusedError(
+                f"The address of {destination} is {error}: write the one that other hosts use."
+            ) from None
+    return ""
+
+
+def _version(address: str) -> int:
+    return ip_address(address.partition("%")[0]).version

@@ -1,0 +1,196 @@
+"""Asks about a new site, writes its files, and checks the app and the hosts."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+from os.path import lexists
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import click
+
+from roles.app.artifact import Artifact, read_artifact
+from roles.app.built_jars import VERSION, for_any_version
+from roles.app.dependencies import session_starters
+from roles.engine.errors import RefusedError
+from roles.engine.inventory_file import read_inventory
+from roles.engine.steps.failures import can_ask
+from session_cluster.adoption.old_site.finding import running_site
+from session_cluster.commands.init.adopting import read_site
+from session_cluster.commands.init.advice import app_errors, explain_sticky, site_warnings
+from session_cluster.commands.init.answers import (
+    Answers,
+    ask_artifact,
+    ask_domains,
+    ask_journey,
+    ask_name,
+    ask_ssh_key,
+    ask_ssh_user,
+    ask_tls,
+)
+from session_cluster.commands.init.app import (
+    description,
+    is_fixed,
+    own_places,
+    own_profiles,
+    public_endpoints,
+    suggested_name,
+)
+from session_cluster.commands.init.checking import check_hosts, conclude
+from session_cluster.commands.init.database import ask_database
+from session_cluster.commands.init.files import Site, write_draft, write_files
+from session_cluster.commands.init.hosts import Hosts
+from session_cluster.commands.init.own_values import with_own_values
+from session_cluster.shared.cluster.cluster import GROUPS, Cluster, build_cluster
+
+
+def write_site(
+    inventory: Path, supplied: Mapping[str, str | None], adds_keys: bool, adopts: bool = False
+) -> bool:
+    """Write the files of a new site, and return whether it can be deployed.
+
+    Raises RefusedError before it has written anything.
+    """
+    if inventory.suffix != ".py" or inventory.stem in ("all", *GROUPS):
+        raise RefusedError(
+            f"{inventory} can't be the inventory: choose a name such as staging.py, which isn't "
+            "that of a group."
+        )
+    settings = inventory.parent / "group_data" / inventory.name
+    for file in (inventory, settings):
+        if lexists(file):
+            raise RefusedError(
+                f"{file} exists and stays as it is: edit it, delete it to start again, or write "
+                "another site with --inventory staging.py."
+            )
+    answers = Answers(supplied)
+    if adopts:
+        return _adopt(answers, _ask_login(answers, _hosts_to_read(answers)), inventory, adds_keys)
+    artifact = ask_artifact(answers)
+    click.echo(description(artifact))
+    site = _ask_site(answers, artifact)
+    with TemporaryDirectory(prefix="site-") as folder:
+        site, cluster = _completed(site, artifact, Path(folder, inventory.name))
+    to_do = list(app_errors(artifact, cluster))
+    _write(site, inventory)
+    if not site.groups["redis"] and not answers.is_given("redis"):
+        explain_sticky(artifact, cluster)
+    to_do = _check_site(
+        site, cluster, artifact, inventory, adds_keys, [*site_warnings(artifact, cluster)], to_do
+    )
+    if found := running_site(inventory) if to_do else None:
+        click.echo(
+            f"\n{found} `init --adopt` moves it in, with its settings, its nginx file and its "
+            "sessions."
+        )
+        if can_ask() and click.confirm("Do that instead?"):
+            inventory.unlink()
+            settings.unlink()
+            return _adopt(Answers({**supplied, "name": None}), site, inventory, adds_keys)
+        click.echo(f"To do that, delete {inventory} and {settings}, and add --adopt.")
+    return conclude(inventory, to_do)
+
+
+def _adopt(answers: Answers, login: Site, inventory: Path, adds_keys: bool) -> bool:
+    for name in ("tls", "database", "redis"):
+        if answers.is_given(name):
+            click.echo(f"--{name} is ignored: an adopted site keeps what it has.")
+    names = list(login.hosts)
+    groups = {"lb": names, "app": names, "redis": list[str]()}
+    draft = Site(
+        "site", "site.jar", login.hosts, groups, login.ssh_user, login.ssh_key, login.domains
+    )
+    found = read_site(answers, draft, inventory, adds_keys)
+    with TemporaryDirectory(prefix="site-") as folder:
+        found.files.write(Path(folder))
+        site, cluster = _completed(found.site, None, Path(folder, inventory.name))
+        artifact = read_artifact(cluster.settings.jar)
+        to_do = [*found.to_do, *app_errors(artifact, cluster)]
+        notes = [*found.notes, *site_warnings(artifact, cluster)]
+        found.files.write(inventory.parent)
+        _write(site, inventory)
+        click.echo(found.files.written)
+        to_do = _check_site(site, cluster, artifact, inventory, adds_keys, notes, to_do)
+    return conclude(inventory, to_do)
+
+
+def _check_site(
+    site: Site,
+    cluster: Cluster,
+    artifact: Artifact,
+    inventory: Path,
+    adds_keys: bool,
+    notes: list[str],
+    to_do: list[str],
+) -> list[str]:
+    """Print what to know and to do, and return the latter with the hosts' errors."""
+    for line in [*notes, *to_do]:
+        click.echo(f"\n{line}")
+    # The hosts come last, because they may need an answer or take a while.
+    errors = check_hosts(
+        site, cluster.settings, artifact, inventory, adds_keys, is_app_ready=not to_do
+    )
+    for error in errors:
+        click.echo(f"\n{error}")
+    return [*to_do, *errors]
+
+
+def _hosts_to_read(answers: Answers) -> Site:
+    hosts = Hosts()
+    hosts.ask(answers, uses_redis=False)
+    domains = ask_domains(answers) if answers.is_given("domain") else []
+    return Site("", "", hosts.by_name, hosts.groups, "", domains=domains)
+
+
+def _ask_login(answers: Answers, site: Site) -> Site:
+    hosts = site.hosts.values()
+    if answers.is_given("ssh_user") or not all(host.has_user for host in hosts):
+        user = ask_ssh_user(answers)
+    else:
+        users = {host.user for host in hosts}
+        user = users.pop() if len(users) == 1 else ""
+    return replace(site, ssh_user=user, ssh_key=ask_ssh_key(answers))
+
+
+def _ask_site(answers: Answers, artifact: Artifact) -> Site:
+    name, domains = ask_name(answers, suggested_name(artifact)), ask_domains(answers)
+    tls, hosts = ask_tls(answers, domains), Hosts()
+    hosts.ask(answers, uses_redis=not session_starters(artifact))
+    jar = for_any_version(artifact.path)
+    if VERSION.search(jar.name):
+        click.echo(
+            "app_jar names one version, because its folder has others: edit it for the next."
+        )
+    site = Site(name, str(jar), hosts.by_name, hosts.groups, "", domains=domains, tls=tls)
+    site, profiles = _ask_login(answers, site), own_profiles(artifact)
+    places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
+    journey = ask_journey(answers, places)
+    return replace(
+        site,
+        has_chosen_name=answers.is_given("name"),
+        public_endpoints=public_endpoints(artifact),
+        spring_profiles=profiles if is_fixed(profiles) else "",
+        spring_properties=places,
+        journey=journey,
+        database=ask_database(answers, artifact, profiles),
+    )
+
+
+def _completed(site: Site, artifact: Artifact | None, draft: Path) -> tuple[Site, Cluster]:
+    """Return the site with the app's own values, and its cluster.
+
+    An adoption has no `artifact` yet, because its JAR is among the draft's files.
+    """
+    cluster = _read_like_a_deploy(site, draft)
+    completed = with_own_values(site, artifact or read_artifact(cluster.settings.jar), cluster)
+    return completed, cluster if completed == site else _read_like_a_deploy(completed, draft)
+
+
+def _read_like_a_deploy(site: Site, inventory: Path) -> Cluster:
+    """Validate a draft of the files before they are written; raises RefusedError."""
+    return build_cluster(read_inventory(str(write_draft(site, inventory))))
+
+
+def _write(site: Site, inventory: Path) -> None:
+    write_files(site, inventory)
+    (inventory.parent / "known_hosts").touch()
+    click.echo(f"Wrote {inventory} and {inventory.parent / 'group_data' / inventory.name}.")

@@ -1,0 +1,46 @@
+"""`session-cluster status --check`, and the files for Prometheus."""
+
+import json
+import sys
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import click
+
+from roles.engine.folders import KIT
+from session_cluster.commands.pyinfra_runs import run_script
+
+# By exit code, as Nagios, Icinga and their relatives define them.
+STATES = ("ok", "warning", "critical", "unknown")
+FILES = {"rules": "session-cluster.rules.yml", "dashboard": "consoles/session-cluster.html"}
+
+
+def summary(rows: Sequence[Mapping[str, Any]]) -> tuple[str, str]:
+    """Return the worst state of a status, and its problems in one line."""
+    worst_first = sorted(rows, key=lambda row: -STATES.index(row["state"]))
+    problems = (f"{row['host']}: {each}" for row in worst_first for each in row["problems"])
+    return worst_first[0]["state"], "; ".join(dict.fromkeys(problems)) or "all hosts are healthy"
+
+
+def show_status(arguments: Sequence[str]) -> None:
+    """Print the status; with --check as one line, and with its state as the exit code."""
+    if "--check" not in arguments:
+        return run_script("status", arguments)
+    others = [each for each in arguments if each != "--check"]
+    from roles.engine.inventory_file import last_error, run_kit
+
+    # In another process, because pyinfra exits with 1 for any error, which would mean a warning.
+    ended = run_kit(["status", "--json", *others])
+    try:
+        state, text = summary(json.loads(ended.stdout))
+    except ValueError:
+        state, text = "unknown", " ".join(last_error(ended).split())
+    click.echo(f"{state.upper()}: {text}")
+    sys.exit(STATES.index(state))
+
+
+@click.command()
+@click.argument("file", type=click.Choice(list(FILES)))
+def prometheus(file: str) -> None:
+    """Print the alert rules or the dashboard for Prometheus."""
+    click.echo((KIT / "templates/prometheus" / FILES[file]).read_text(encoding="utf-8"), nl=False)

@@ -1,0 +1,174 @@
+"""Patches one host: its roles move to other hosts only if they have to restart."""
+
+from collections.abc import Collection, Iterable
+from contextlib import suppress
+from dataclasses import replace
+
+from gevent.pool import Group
+from tenacity import RetryError, Retrying, retry_if_not_result, stop_after_delay, wait_fixed
+
+from roles.app.steps import archive_service
+from roles.engine.errors import RefusedError
+from roles.engine.facts import facts_in, read_facts
+from roles.engine.member import Member
+from roles.engine.ssh.sudo import reconnect
+from roles.engine.steps.changes import command, required
+from roles.system.steps import FETCH_TIMEOUT
+from roles.virtual_ip.moving import move_address
+from session_cluster.commands.deploy.wiring import goal_of, observer_of, runner_of
+from session_cluster.commands.patch.facts import Updates, read_updates
+from session_cluster.commands.patch.plan import is_primary, restart_error, shares_address
+from session_cluster.commands.status.health import lasting_problems, peers
+from session_cluster.rollout.problems import StepError
+from session_cluster.rollout.runner import Runner
+from session_cluster.shared.run.run import Run
+
+# A reboot empties /run.
+BEFORE_REBOOT = "/run/session-cluster-rebooting"
+
+
+def find_updates(run: Run, member: Member, refreshes: bool = True) -> Updates:
+    settings = run.settings
+    variables = {
+        "patch_updates": settings.patch_updates,
+        "refreshes": "yes" if refreshes else "no",
+        "lock_timeout": str(settings.apt_lock_timeout),
+        "roles": " ".join(run.cluster.roles(member)),
+    }
+    result = run.ask(member, "find_updates", variables, settings.apt_lock_timeout + FETCH_TIMEOUT)
+    return read_updates(result.lines)
+
+
+class HostPatch:
+    """The patching of one host; its methods raise RefusedError."""
+
+    def __init__(self, run: Run, member: Member, updates: Updates) -> None:
+        self.updates = updates
+        self.run, self.member, self.host = run, member, run.host(member)
+        # Redis before the app, and the app before nginx.
+        self.roles = run.cluster.roles(member)[::-1]
+        self._left = set[str]()
+        self._errors: tuple[str, ...] = ()
+
+    def patch(self) -> Updates:
+        """Patch the host, and return what it reports afterwards."""
+        run, member = self.run, self.member
+        try:
+            if self.updates.is_due:
+                self._update_and_return()
+        except RefusedError:
+            if "lb" in self._left and shares_address(run.cluster):
+                # It only takes the address if its nginx works.
+                with suppress(RefusedError):
+                    command(run, member, "systemctl start keepalived")
+            raise
+        facts = run.facts(member)
+        if facts.wants_archive and facts.release:
+            service = archive_service(run, facts.release, run.decision.java(member))
+            required(run, member, "background", service)
+            self.host.log("makes a new class archive in the background")
+        # The same lists, so that an update that appears meanwhile is no failure.
+        after = find_updates(run, member, refreshes=not self.updates.complete)
+        after = replace(after, source_errors=after.source_errors or self.updates.source_errors)
+        # apt may have listed nothing while dpkg was interrupted.
+        if self.updates.unfinished and not self.updates.packages and after.packages:
+            return HostPatch(run, member, after).patch()
+        return replace(after, install_errors=self._errors)
+
+    def _update_and_return(self) -> None:
+        run, member, is_resumed = self.run, self.member, self.updates.unfinished
+        command(run, member, f"touch {run.paths.state}/patching")
+        self._update(self.updates)
+        has_app_left = "app" in self._left or ("app" in self.roles and is_resumed)
+        if has_app_left:
+            self._runner().revert_unfinished()
+        self._require_health([member], "is not healthy again")
+        if has_app_left:
+            self._carry_out(self._runner(resumes=member.name), "stays out of rotation")
+        if self._left:
+            self._require_health(peers(run, member), "has affected other hosts")
+        command(run, member, f"rm {run.paths.state}/patching")
+
+    def _update(self, updates: Updates) -> None:
+        self._leave(filter(updates.replaces, self.roles))
+        variables = {
+            "packages": " ".join(updates.packages),
+            "lock_timeout": str(self.run.settings.apt_lock_timeout),
+            "roles": " ".join(self.roles),
+        }
+        lines = required(self.run, self.member, "install_updates", variables)
+        needs = read_facts(Updates, facts_in(lines))
+        self._errors = needs.install_errors
+        if needs.unsafe_to_reboot:
+            needs = replace(needs, needs_reboot=False)
+        self._leave(filter(needs.restarts, self.roles))
+        if needs.needs_reboot:
+            self._reboot()
+        elif roles := [role for role in self.roles if role in self._left or updates.unfinished]:
+            self.host.log(f"restarts {' and '.join(roles)}")
+            required(self.run, self.member, "restart_services", {"roles": " ".join(roles)})
+
+    def _runner(self, suspends: str = "", resumes: str = "") -> Runner:
+        observer_of(self.run, self.run.work).read_again()
+        return runner_of(self.run, replace(goal_of(self.run), suspends=suspends, resumes=resumes))
+
+    def _carry_out(self, runner: Runner, otherwise: str) -> None:
+        if runner.plan.refusal:
+            raise RefusedError(runner.plan.refusal)
+        try:
+            runner.carry_out()
+        except StepError as error:
+            found = "; ".join(f"{each.host}: {each.reason}" for each in error.problems)
+            raise RefusedError(f"{self.member.name} {otherwise} ({found}).") from None
+
+    def _require_health(self, members: Collection[Member], otherwise: str) -> None:
+        if found := lasting_problems(self.run, members):
+            raise RefusedError(f"{self.member.name} {otherwise} ({'; '.join(found)}).")
+
+    def _leave(self, roles: Iterable[str]) -> None:
+        """Let other hosts take over."""
+        run, member, cluster = self.run, self.member, self.run.cluster
+        for role in roles:
+            if role in self._left:
+                continue
+            run.forget(member)
+            self._require_health(peers(run, member), "can't restart now")
+            all_facts = {each: run.facts(each) for each in run.members}
+            if error := restart_error(cluster, all_facts, member, role, self.updates):
+                raise RefusedError(error)
+            self._left.add(role)
+            if role == "app":
+                self._carry_out(self._runner(suspends=member.name), "can't restart now")
+            elif role == "lb" and shares_address(cluster):
+                move_address(run, member, run.cluster.lb)
+            elif (
+                role == "redis" and cluster.redis_group.replicates and is_primary(all_facts[member])
+            ):
+                self.host.log("makes a replica the primary")
+                command(run, member, f"sh {run.paths.handover_script_file}")
+
+    def _reboot(self) -> None:
+        run, seconds = self.run, self.run.settings.reboot_timeout
+        self.host.log("reboots")
+        later = "systemd-run --on-active=1 --timer-property=AccuracySec=100ms"
+        command(run, self.member, f"touch {BEFORE_REBOOT} && {later} systemctl reboot")
+
+        def responds(member: Member) -> bool:
+            return run.ask(member, "has_rebooted", {"marker": BEFORE_REBOOT}, timeout=10).succeeded
+
+        def is_back() -> bool:
+            if reconnect(self.host) or not responds(self.member):
+                return False
+            # The host may be the bastion of others.
+            Group().map(lambda each: responds(each) or reconnect(run.host(each)), run.members)
+            # After a long reboot, the lock counts again once it has been renewed.
+            return run.lease.lost_on is None
+
+        limit = stop_after_delay(seconds)
+        try:
+            Retrying(retry=retry_if_not_result(bool), stop=limit, wait=wait_fixed(3))(is_back)
+        except RetryError:
+            raise RefusedError(
+                f"{self.member.name} is not back {seconds} s after its reboot (reboot_timeout): "
+                "look at its console."
+            ) from None

@@ -1,0 +1,107 @@
+"""The order in which hosts are patched, and what visitors notice of it."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from textwrap import shorten
+
+from roles.engine.member import Member
+from roles.redis.primary import redis_version
+from roles.virtual_ip.plan import has_virtual_ip
+from session_cluster.commands.patch.facts import Updates
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import HostFacts
+
+AllFacts = Mapping[Member, HostFacts]
+
+
+def is_primary(facts: HostFacts) -> bool:
+    return bool(facts.redis_replication and facts.redis_replication.leads)
+
+
+def patch_order(
+    cluster: Cluster, all_facts: AllFacts, updates: Mapping[Member, Updates]
+) -> list[Member]:
+    """Return the hosts with work: an unfinished one first, and spares before those they replace."""
+
+    def place(member: Member) -> tuple[bool, ...]:
+        has_address = has_virtual_ip(all_facts[member], cluster.settings.virtual_ip)
+        is_new = not updates[member].unfinished
+        return is_new, is_primary(all_facts[member]), has_address, member in cluster.lb
+
+    due = (
+        each for each in cluster.members if updates[each].is_due or all_facts[each].wants_archive
+    )
+    return sorted(due, key=place)
+
+
+def shares_address(cluster: Cluster) -> bool:
+    return bool(cluster.settings.virtual_ip) and len(cluster.lb) > 1
+
+
+def restart_error(
+    cluster: Cluster, all_facts: AllFacts, member: Member, role: str, updates: Updates
+) -> str | None:
+    """Report why a host's service must not restart; None if it may."""
+    if role == "app" and len(cluster.app) == 1 and not cluster.settings.allow_downtime:
+        return (
+            f"{member.name} is the only app server and needs a restart, so the site would be "
+            "down: allow that with --data allow_downtime=true."
+        )
+    lacks_nftables = any("nftables" not in all_facts[each].packages for each in cluster.lb)
+    if role == "lb" and shares_address(cluster) and lacks_nftables:
+        return "The load balancers need nftables to move the virtual address: deploy first."
+    if role != "redis" or not cluster.redis_group.replicates:
+        return None
+    others = [redis_version(all_facts[each]) or () for each in cluster.redis if each != member]
+    if len(others) < cluster.redis_group.majority:
+        return f"Without {member.name}, Redis would reject writes: bring back the others first."
+    own = all_facts[member]
+    updated = replace(own, redis_version=updates.redis_version or own.redis_version)
+    if is_primary(own) and min(others) > (redis_version(updated) or ()):
+        return (
+            f"{member.name} has an older Redis than all others, and could not follow them after a "
+            "restart: replace it instead (docs/patching.md)."
+        )
+    return None
+
+
+def _cost(cluster: Cluster, facts: HostFacts, role: str) -> str | None:
+    if role == "lb" and not shares_address(cluster):
+        who = "the site is down" if len(cluster.lb) == 1 else "visitors who use it get errors"
+        return f"{who} until nginx is back (no second load balancer shares a virtual_ip)"
+    if role == "redis" and not cluster.redis_group.replicates:
+        return "requests with a session fail until Redis is back; no session is lost"
+    in_memory = [slot for slot in facts.slots if slot.store == "sticky"]
+    if role == "app" and (in_memory or len(cluster.app) == 1):
+        wait = f"its requests wait, and get 503 after {cluster.settings.readiness_timeout} s"
+        lost = [slot.sessions if slot.unsaveable is None else slot.unsaveable for slot in in_memory]
+        is_unknown = None in lost or any(slot.unchecked for slot in in_memory)
+        count = "an unknown number" if is_unknown else sum(filter(None, lost))
+        return f"{wait}; sessions that can't be saved: {count}"
+    return None
+
+
+def sentences(
+    cluster: Cluster, member: Member, facts: HostFacts, updates: Updates
+) -> Iterator[str]:
+    roles = cluster.roles(member)
+    restarts = [role for role in roles if updates.interrupts(role)]
+    names = shorten(", ".join(updates.packages), 80, placeholder=" …")
+    work = {
+        "completes the last patch": updates.unfinished,
+        f"updates {len(updates.packages)} of its packages ({names})": updates.packages,
+        "completes an interrupted installation": updates.half_installed,
+        "installs needrestart, to find services that need a restart": updates.lacks_needrestart,
+        "reboots" if updates.will_reboot else f"restarts {' and '.join(restarts)}": restarts,
+        "makes a new class archive": facts.wants_archive,
+    }
+    yield f"{member.name}: {'; '.join(text for text, is_due in work.items() if is_due)}."
+    if not updates.is_due:
+        return
+    event = "reboots, often for a minute" if updates.will_reboot else "restarts"
+    when = f"While {member.name} {event}" if restarts else f"If {member.name} needs a restart"
+    for role in roles:
+        if cost := _cost(cluster, facts, role):
+            yield f"{when}, {cost}."
+    if others := sorted({each.app for each in facts.neighbours}):
+        yield f"{when}, visitors of {' and '.join(others)} may notice it."

@@ -1,0 +1,24 @@
+# shellcheck shell=sh
+# Prints the facts of session_cluster/commands/patch/facts.py, after refreshing the package lists if `refreshes` is yes.
+. engine/scripts/parts/common.sh
+. system/scripts/parts/package_lists.sh
+. commands/patch/scripts/parts/updates.sh
+. commands/patch/scripts/parts/restarts.sh
+
+renice -n 10 -p $$ >/dev/null
+export LC_ALL=C
+# Any failure ends this block before its last line.
+{
+    [ ! -e "$state/patching" ] || say "unfinished yes"
+    if [ "$refreshes" = yes ]; then
+        errors=$(refresh_package_lists "$lock_timeout") || {
+            say "E: waited $lock_timeout s (apt_lock_timeout) for ${errors#held }"
+            exit
+        }
+        [ -z "$errors" ] || say "$errors" | sed 's/^/source_error /'
+    fi
+    print_each half_installed "$(half_installed)"
+    print_updates
+    print_needs
+    say "complete yes"
+} 2>&1 | printable

@@ -1,0 +1,46 @@
+# shellcheck shell=sh
+# Updates the packages of the plan as far as apt can, and prints its errors and what needs a restart now. Changed
+# configuration files stay, and no package is removed.
+. engine/scripts/parts/common.sh
+. system/scripts/parts/package_lists.sh
+. commands/patch/scripts/parts/updates.sh
+. commands/patch/scripts/parts/restarts.sh
+
+wait_for_other_runs "$state" "$busy_timeout"
+# Ubuntu's needrestart would restart services that have visitors.
+export LC_ALL=C DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
+
+has_failed=
+
+attempt() { # attempt COMMAND...: sets `output`
+    # Not into a file, because the disk may be full.
+    ! output=$("$@" 2>&1 9>&-) || return 0
+    has_failed=yes
+    output=$(say "$output" | printable)
+    { say "$output" | grep -E '^(E|dpkg):|No space left' || say "$output"; } | tail -n 4 | sed 's/^/install_error /'
+}
+
+configure() { [ -z "$(dpkg --audit)" ] || attempt dpkg --force-confdef --force-confold --configure -a; }
+
+apt_get() {
+    attempt apt-get -qy -o DPkg::Lock::Timeout="$lock_timeout" \
+        -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@"
+}
+
+# The old lists of a dead source still offer its packages: --fix-missing installs the others.
+# shellcheck disable=SC2086
+update() { apt_get $with_phased $updating --fix-missing $1; }
+
+configure
+update "$packages"
+# apt stops at a package that dpkg fails on, so the others get a run of their own.
+if say "$output" | grep -q '^E: Sub-process .*dpkg'; then
+    configure
+    for package in $(upgradable); do
+        case " $packages " in *" $package "*) update "$package" ;; esac
+    done
+fi
+has_needrestart || apt_get install --no-remove --no-install-recommends needrestart
+# A half-installed kernel may not boot, and a reboot would interrupt another process's dpkg.
+[ -z "$has_failed" ] || [ -z "$(half_installed)$(holder)" ] || say "unsafe_to_reboot yes"
+print_needs

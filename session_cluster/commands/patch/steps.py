@@ -1,0 +1,101 @@
+"""`patch`: finds the updates of all hosts, and patches one after the other."""
+
+from datetime import UTC, datetime
+from functools import cache, partial
+from itertools import chain
+
+from pyinfra import host, logger
+from pyinfra.api import FunctionCommand, Host, State, operation
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.steps.changes import Commands, refuse, step
+from roles.engine.steps.once import Once, once
+from roles.engine.steps.run import PLAN
+from session_cluster.commands.patch.facts import Updates
+from session_cluster.commands.patch.host_patch import HostPatch, find_updates
+from session_cluster.commands.patch.left import notes, obstacles, undone
+from session_cluster.commands.patch.plan import patch_order, restart_error, sentences
+from session_cluster.commands.status.health import refuse_unhealthy
+from session_cluster.shared.run.run import Run
+
+
+@cache
+def _failures(run: Run) -> dict[Member, list[str]]:
+    """Return why hosts aren't up to date; the run fails for that only at its end."""
+    return {}
+
+
+def _up_to_date(run: Run) -> str:
+    return "up to date" + " with security fixes" * (run.settings.patch_updates == "security")
+
+
+@once
+def _plan(run: Run) -> dict[Member, Updates]:
+    """Print the plan, and return the hosts with work in their order; raises RefusedError."""
+    cluster = run.cluster
+    finding = {each: Once(partial(find_updates, run, each)) for each in run.members}
+    updates = {each: job.get() for each, job in finding.items()}
+    refuse_unhealthy(run, [each for each in run.members if not updates[each].unfinished])
+    run.inspect_sessions(each for each in cluster.app if updates[each].interrupts("app"))
+    all_facts = {each: run.facts(each) for each in run.members}
+    order, lines = patch_order(cluster, all_facts, updates), list[str]()
+    for each in order:
+        for role in filter(updates[each].interrupts, cluster.roles(each)):
+            if error := restart_error(cluster, all_facts, each, role, updates[each]):
+                raise RefusedError(error)
+        lines += sentences(cluster, each, all_facts[each], updates[each])
+    if cluster.without:
+        lines.append(f"Not checked (without): {', '.join(sorted(cluster.without))}.")
+    elif not order and all(each.is_up_to_date for each in updates.values()):
+        lines.append(f"All hosts are {_up_to_date(run)}.")
+    for each, found in updates.items():
+        lines += notes(each.name, found)
+        _failures(run)[each] = [*obstacles(each.name, found)]
+    failures = [*chain(*_failures(run).values())]
+    lines += failures
+    if failures and not order:
+        raise RefusedError("\n".join(lines))
+    for line in lines:
+        logger.info(f"    {line}", extra={PLAN: True})
+    return {each: updates[each] for each in order}
+
+
+def _configure(state: State, host: Host, run: Run, member: Member) -> bool:
+    plan = _plan(run)
+    try:
+        if closed := run.settings.window_error(datetime.now(UTC)):
+            raise RefusedError(closed)
+        # Decided now, because the audit log needs it even if this host stays down.
+        _ = run.decision.revision
+        after = HostPatch(run, member, plan[member]).patch()
+    except RefusedError as error:
+        names = [each.name for each in plan]
+        left = ", ".join(names[names.index(member.name) :])
+        stop = f"{error} Left to patch: {left}. The same command continues."
+        return refuse(state, host, "\n".join([*chain(*_failures(run).values()), stop]))
+    _failures(run)[member] = [*obstacles(member.name, after), *undone(member.name, after)]
+    if after.is_up_to_date:
+        host.log(f"is {_up_to_date(run)}")
+    for line in notes(member.name, after):
+        host.log(line.removeprefix(f"{member.name}: "))
+    return True
+
+
+@operation()
+def patch_host(run: Run, member: Member, due: Member) -> Commands:
+    if member == due:
+        yield FunctionCommand(_configure, (run, member), {})
+
+
+@step("Check that no update is missing")
+def check_result(run: Run, member: Member) -> Commands:
+    if failures := _failures(run)[member]:
+        yield FunctionCommand(refuse, ("\n".join(failures),), {})
+
+
+def apply(run: Run, member: Member) -> None:
+    """Patch the hosts one after the other; every host calls this."""
+    for due in host.loop(list(_plan(run))):
+        patch_host(name=f"Patch {due.name}", run=run, member=member, due=due)
+    check_result(run, member)

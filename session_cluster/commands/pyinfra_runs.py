@@ -1,0 +1,128 @@
+"""Runs pyinfra with the kit's defaults and safety checks."""
+
+import shlex
+import sys
+from collections.abc import Mapping, Sequence
+from os.path import isdir, isfile, join
+from typing import Any
+
+import click
+
+from roles.engine.folders import KIT
+from session_cluster.commands.loading import load_pyinfra
+from session_cluster.shared.startup.refusals import showing_refusals
+
+# Takes a host that has left its inventory.
+RETIRES = "retire"
+
+
+def run_pyinfra(arguments: Sequence[str], program: str = "pyinfra") -> None:
+    load_pyinfra()
+    from pyinfra_cli.main import main
+
+    sys.argv = [program, "--config", str(KIT / "config.py"), *arguments]
+    main()
+
+
+def run_script(name: str, arguments: Sequence[str]) -> None:
+    """Run one of the kit's scripts; the arguments are an inventory and pyinfra's options."""
+    run_pyinfra([*_checked(name, arguments), str(KIT / f"{name}.py")])
+
+
+def _checked(command: str, arguments: Sequence[str]) -> list[str]:
+    """Return a command's arguments, with the path of its inventory."""
+    found = _parsed(arguments)
+    typed, folder = found.get("inventory"), found.get("chdir", "")
+    if typed is None:
+        raise click.ClickException(
+            f"Name an inventory: session-cluster {command} production.py. "
+            "`session-cluster init` writes one."
+        )
+    if others := found.get("operations"):
+        raise click.ClickException(f"Expected only an inventory and options, found {others[0]}.")
+    if folder and not isdir(folder):
+        raise click.ClickException(f"--chdir {folder} is not a folder.")
+    config = found.get("config_filename")
+    if config is not None and not isfile(join(folder, config)):
+        raise click.ClickException(f"--config {config} is not a file: leave the option out.")
+    if command == RETIRES:
+        return [*arguments]
+    with showing_refusals():
+        from roles.engine.inventory_file import find_inventory
+
+        path = find_inventory(typed if typed.startswith("~") else join(folder, typed))
+    return [path if each == typed and typed.startswith("~") else each for each in arguments]
+
+
+def _parsed(arguments: Sequence[str]) -> Mapping[str, Any]:
+    """Return those of pyinfra's arguments and options that are given."""
+    load_pyinfra()
+    from pyinfra_cli.cli import cli
+
+    try:
+        found, _, _ = cli.make_parser(click.Context(cli)).parse_args(list(arguments))
+    except click.UsageError as error:
+        raise click.ClickException(
+            f"{error.format_message()} `session-cluster pyinfra --help` lists the options."
+        ) from None
+    # click has its own marks for missing arguments.
+    return {name: value for name, value in found.items() if isinstance(value, str | tuple)}
+
+
+def run_command(arguments: Sequence[str]) -> None:
+    """Run the shell command after `--`; the arguments before it are as for a script."""
+    end = arguments.index("--") if "--" in arguments else len(arguments)
+    before, command = arguments[:end], arguments[end + 1 :]
+    if not before or not command:
+        raise click.ClickException(
+            "Name an inventory, and the command after --: "
+            "session-cluster exec production.py --limit app -- uptime"
+        )
+    _run_shell(_checked("exec", before), command)
+
+
+def show_logs(
+    inventory: str, data: Sequence[str], follows: bool, lines: int | None, since: str | None
+) -> None:
+    """Show the app's log on all app servers."""
+    arguments = _checked("logs", ["--limit=app", *(f"--data={item}" for item in data), inventory])
+    with showing_refusals():
+        from roles.engine.inventory_file import read_inventory
+
+        hosts = read_inventory(inventory, data)
+    app_name = next((host.data["app_name"] for host in hosts if "app" in host.groups), None)
+    if app_name is None:
+        raise click.ClickException(f"{inventory} has no hosts in the group app: add one.")
+    _run_shell(arguments, [journal_command(app_name, follows, lines, since)])
+
+
+def journal_command(app_name: str, follows: bool, lines: int | None, since: str | None) -> str:
+    """Return the command that prints an app's last `lines`; None is 100, or all since a time."""
+    # Each line names its slot and release. Before format 3, the JVM ran in the app's own unit.
+    slots = [f"{app_name}@{slot}.service" for slot in ("blue", "green")]
+    matches = [
+        *(f"_SYSTEMD_UNIT={unit}" for unit in slots),
+        *("+", *(f"UNIT={unit}" for unit in slots)),
+        *("+", f"_SYSTEMD_UNIT={app_name}.service", "_COMM=java"),
+        # What other services log about the app, which `journalctl -u` shows too.
+        *("+", f"OBJECT_SYSTEMD_UNIT={app_name}.service", "_UID=0"),
+    ]
+    options = [*([f"--since={since}"] if since else []), *(["--follow"] if follows else [])]
+    journal = shlex.join(["journalctl", "--no-pager", *options, *matches])
+    if lines is None:
+        return f"{journal} --lines={'all' if since else 100}"
+    if follows or not since:
+        return f"{journal} --lines={lines}"
+    # Before systemd 254, --lines prints the first lines since a time. A pipe would hide errors.
+    return f"{journal} --lines=0 --quiet && {journal} | tail -n {lines}"
+
+
+def _run_shell(arguments: Sequence[str], command: Sequence[str]) -> None:
+    from pyinfra import logger
+
+    from session_cluster.shared.output.shell_run import is_problem
+    from session_cluster.shared.startup.invocation import SHELL_PROGRAM
+
+    # config.py comes too late for pyinfra's first line.
+    logger.addFilter(is_problem)
+    run_pyinfra([*arguments, "-y", "exec", "--", *command], SHELL_PROGRAM)

@@ -1,0 +1,179 @@
+"""Removes an app from a host: stops its services and deletes its secrets."""
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+from functools import cache
+
+from pyinfra import host, logger
+from pyinfra.api import FunctionCommand, Host, Inventory, State, operation
+
+from roles.agent.limits import BUSY_TIMEOUT
+from roles.app.ownership import foreign_files
+from roles.engine.errors import RefusedError
+from roles.engine.facts import facts_in, lines_after
+from roles.engine.scripts import ScriptResult, run_script
+from roles.engine.steps.changes import Commands, refuse, show, trial_place
+from roles.engine.steps.holding import under_own_lock
+from roles.engine.steps.lock import new_id
+from roles.engine.steps.run import PLAN
+from roles.lb.ownership import foreign_to_lb
+from roles.system.entries import read_entries
+from session_cluster.commands.retire.settings import Retirement, build_retirement
+from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.run.hosts import inventory_hosts
+
+# Words that retire.sh prints: what is still in use, what it would remove, that the app was ever
+# deployed there, another app, the user that runs the script, and what it has left.
+SERVES, DELETE, KNOWS, OTHER, USER, LEFT = "serves ", "delete ", "knows", "other ", "user ", "left "
+# Clients before their servers: a load balancer before the app, the app before Redis.
+ROLES = ("metrics", "adoption", "lb", "app", "redis", "baseline", "firewall", "needrestart")
+LOOK_TIMEOUT = 30
+# Time for an app to finish its requests, in seconds, in addition to the wait for other runs.
+STOP_TIMEOUT = 180
+
+
+@dataclass(frozen=True)
+class Look:
+    """An app's traces on a host, as retire.sh has found them."""
+
+    user: str
+    serves: tuple[str, ...]
+    deletes: tuple[str, ...]
+    was_here: bool
+    others: tuple[str, ...]
+    # Files with the app's name that the kit has not made, by role. These roles stay as they are.
+    foreign: Mapping[str, Sequence[str]]
+
+    @property
+    def spared(self) -> str:
+        """Return a sentence about the roles that stay, after a space; "" if there are none."""
+        files = ", ".join(file for each in self.foreign.values() for file in each)
+        roles = " and ".join(self.foreign)
+        return files and f" All files of the role {roles} stay: the kit has not made {files}."
+
+    def refusal(self, app_name: str) -> str | None:
+        """Report why the app can't be removed, and what to do; None if it can."""
+        if self.user != "root":
+            return (
+                f"commands run as {self.user}: expected root; add --sudo for an SSH user with sudo."
+            )
+        if self.serves:
+            return (
+                f"it is still in use for {app_name}: {'; '.join(self.serves)}. Remove it from the "
+                "inventory and deploy first. If no visitor depends on it, stop the service by hand "
+                "and run this again."
+            )
+        if not self.deletes and self.foreign:
+            return f"it has nothing of {app_name} that can be removed.{self.spared}"
+        if not self.deletes and not self.was_here:
+            found = f"only {' and '.join(self.others)}" if self.others else "nor any other app"
+            return f"{app_name} was never deployed there, {found}: set --data app_name=NAME."
+        return None
+
+    def plan(self, host: str, app_name: str) -> str:
+        """Report what will be removed."""
+        if not self.deletes:
+            return f"{host}: {app_name} is already removed."
+        deletes = ", ".join(self.deletes)
+        return f"{host}: will stop and remove {deletes}. Data and logs stay.{self.spared}"
+
+
+def read_look(lines: Sequence[str], foreign: Mapping[str, Sequence[str]]) -> Look:
+    """Parse the output of retire.sh with action=look."""
+    return Look(
+        user=next(iter(lines_after(USER, lines)), "unknown"),
+        serves=tuple(lines_after(SERVES, lines)),
+        deletes=tuple(lines_after(DELETE, lines)),
+        was_here=KNOWS in lines,
+        others=tuple(lines_after(OTHER, lines)),
+        foreign=foreign,
+    )
+
+
+def summary(look: Look, lines: Sequence[str], app_name: str, audit_log: str) -> str:
+    """Report what was removed and what is left."""
+    left = ["the packages", f"the user {app_name}", audit_log, *lines_after(LEFT, lines)]
+    return f"Removed {', '.join(look.deletes)}. Left: {', '.join(left)}.{look.spared}"
+
+
+class RetireAction(StrEnum):
+    """The actions of retire.sh: print what it would remove, or remove it."""
+
+    LOOK = "look"
+    APPLY = "apply"
+
+
+def _run(
+    host: Host, paths: Paths, action: RetireAction, lock_id: str, spared: Collection[str]
+) -> ScriptResult:
+    limits = {RetireAction.LOOK: LOOK_TIMEOUT, RetireAction.APPLY: 2 * BUSY_TIMEOUT + STOP_TIMEOUT}
+    variables = {
+        **paths.variables,
+        "action": action,
+        "roles": " ".join(role for role in ROLES if role not in spared),
+        "data_folders": " ".join([paths.app_state, paths.app_logs, paths.app_cache]),
+        "trial": trial_place("firewall"),
+        "busy_timeout": str(BUSY_TIMEOUT),
+        "lock_id": lock_id,
+    }
+    return run_script(host, "retire", variables, timeout=limits[action])
+
+
+def _lines(host: Host, result: ScriptResult) -> list[str]:
+    if not result.succeeded:
+        raise RefusedError(f"{host.name} could not be read: {' / '.join(result.lines[-3:])}.")
+    return result.lines
+
+
+def _look(host: Host, paths: Paths) -> Look:
+    listed = run_script(host, "entries", paths.variables, timeout=LOOK_TIMEOUT)
+    entries = read_entries(facts_in(_lines(host, listed)))
+    found = {"lb": list(foreign_to_lb(paths, entries)), "app": list(foreign_files(paths, entries))}
+    foreign = {role: files for role, files in found.items() if files}
+    return read_look(_lines(host, _run(host, paths, RetireAction.LOOK, new_id(), foreign)), foreign)
+
+
+def _take(state: State, host: Host, paths: Paths, look: Look) -> bool:
+    result = under_own_lock(
+        host,
+        paths,
+        "retire",
+        lambda lock: _run(host, paths, RetireAction.APPLY, lock.id, look.foreign),
+    )
+    if not result.succeeded:
+        return show(host, result)
+    host.log(summary(look, result.lines, paths.app_name, paths.audit_log))
+    return True
+
+
+def announce(retirement: Retirement) -> None:
+    """Report what will be removed; raises RefusedError if that isn't possible."""
+    look = _look(host, Paths(retirement.app_name))
+    if reason := look.refusal(retirement.app_name):
+        raise RefusedError(f"Nothing was changed. {host.name}: {reason}")
+    logger.info(f"    {look.plan(host.name, retirement.app_name)}", extra={PLAN: True})
+
+
+@operation()
+def retire(retirement: Retirement) -> Commands:
+    """Stop an app's services on a host and delete its secrets; its data stays."""
+    paths = Paths(retirement.app_name)
+    look = _look(host, paths)
+    if reason := look.refusal(retirement.app_name):
+        yield FunctionCommand(refuse, (reason,), {})
+    elif look.deletes:
+        yield FunctionCommand(_take, (paths, look), {})
+
+
+def apply(retirement: Retirement) -> None:
+    """Remove the app from a host; every host calls this."""
+    # With -y, pyinfra doesn't evaluate operations before it runs them.
+    announce(retirement)
+    retire(name=f"Stop {retirement.app_name} and take its secrets", retirement=retirement)
+
+
+@cache
+def retirement_of(inventory: Inventory) -> Retirement:
+    """Return the settings for hosts that have left their cluster."""
+    return build_retirement(inventory_hosts(inventory))

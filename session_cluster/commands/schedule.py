@@ -1,0 +1,88 @@
+"""`session-cluster schedule`: daily backups through the user's crontab on this machine."""
+
+import os
+import shutil
+from collections.abc import Iterator, Mapping, Sequence
+from os.path import basename, dirname, expanduser, realpath
+
+from roles.engine.errors import RefusedError
+from roles.engine.inventory_file import find_inventory, read_inventory
+from roles.engine.ssh.sudo import SETTING
+from session_cluster.commands.backups.backing_up import backup_error
+from session_cluster.commands.crontab import (
+    ANY_BACKUP,
+    backup_line,
+    inventory_in,
+    job_environment,
+    read_crontab,
+    write_crontab,
+)
+from session_cluster.shared.cluster.cluster import build_cluster
+
+
+def _path(inventory: str) -> str:
+    """Return an inventory's full path. If it is a link, its own name chooses its settings."""
+    path = expanduser(inventory)
+    return os.path.join(realpath(dirname(path)), basename(path))
+
+
+def _own(lines: Sequence[str], inventory: str) -> list[str]:
+    # Earlier versions followed the link.
+    paths = (_path(inventory), realpath(_path(inventory)))
+    return [line for line in lines if inventory_in(line) in paths]
+
+
+def _replace(lines: Sequence[str], inventory: str, wanted: Sequence[str]) -> list[str]:
+    """Replace an inventory's lines in the crontab; return what it has afterwards."""
+    own = _own(lines, inventory)
+    write_crontab([*(line for line in lines if line not in own), *wanted])
+    found = read_crontab()
+    if _own(found, inventory) != wanted:
+        raise RefusedError("crontab reported no error, but didn't keep the change: see crontab -l.")
+    return found
+
+
+def _others(lines: Sequence[str], inventory: str) -> Iterator[str]:
+    own = _own(lines, inventory)
+    if others := [line for line in lines if ANY_BACKUP.match(line) and line not in own]:
+        yield "\n".join(["These other backups stay in your crontab:", *others])
+
+
+def start_backups(inventory: str, hour: int, minute: int) -> Iterator[str]:
+    """Schedule a site's backup, and yield what to tell the user; raises RefusedError."""
+    hosts = read_inventory(inventory)
+    cluster, age = build_cluster(hosts), shutil.which("age")
+    if error := backup_error(cluster):
+        raise RefusedError(error)
+    line = backup_line(hour, minute, os.getcwd(), _path(inventory), age)
+    lines = _replace(read_crontab(), inventory, [line])
+    yield from _others(lines, inventory)
+    yield from _warnings(inventory, job_environment(lines))
+    yield f"Your crontab now has:\n{line}"
+
+
+def _warnings(inventory: str, environment: Mapping[str, str]) -> Iterator[str]:
+    """Yield what works in this shell, but not with cron's environment."""
+    advice = "Set the variable at the top of your crontab (crontab -e), or the backup will fail."
+    try:
+        hosts = read_inventory(inventory, environment=environment)
+        build_cluster(hosts)
+    except RefusedError as error:
+        yield f"Warning: cron has none of this shell's variables. Without them: {error} {advice}"
+        return
+    for name in {host.data.get(SETTING) for host in hosts} - {None, "", *environment}:
+        yield f"Warning: {SETTING} is {name!r}, which cron doesn't have. {advice}"
+    if "SSH_AUTH_SOCK" in os.environ and not all(host.data.get("ssh_key") for host in hosts):
+        yield "Note: cron has no SSH agent, so ssh must find a key file without a passphrase."
+
+
+def stop_backups(inventory: str) -> Iterator[str]:
+    """End a site's scheduled backup, even if its inventory is gone; raises RefusedError."""
+    lines = read_crontab()
+    if _own(lines, inventory):
+        lines = _replace(lines, inventory, [])
+        yield f"Removed the backup of {inventory} from your crontab."
+    else:
+        find_inventory(inventory)
+        yield f"`schedule` has no backup of {inventory} in your crontab."
+    yield from list(_others(lines, inventory)) or ["No backup is scheduled now."]

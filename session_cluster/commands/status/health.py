@@ -1,0 +1,60 @@
+"""Waits until hosts are healthy, before and after something disturbs one."""
+
+from collections.abc import Collection
+
+from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
+
+from roles.app.revisions import revision_to_stay_with
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from session_cluster.commands.status.states import role_problem
+from session_cluster.shared.run.run import Run
+
+
+def peers(run: Run, member: Member) -> list[Member]:
+    """Return the other hosts that have one of a host's roles."""
+    own = set(run.cluster.roles(member))
+    return [each for each in run.members if each != member and own & {*run.cluster.roles(each)}]
+
+
+def problems(run: Run, members: Collection[Member]) -> list[str]:
+    """Return what is wrong with hosts, according to their last facts."""
+    return [
+        f"{member.name}: {problem}"
+        for member in members
+        for role in run.cluster.roles(member)
+        for facts in [run.facts_or_error(member)]
+        if (problem := role_problem(run.cluster, member, role, facts))
+    ]
+
+
+def refuse_unhealthy(run: Run, members: Collection[Member]) -> None:
+    """Raise RefusedError if one of the hosts is unhealthy, or a restart would change the app."""
+    revision_to_stay_with(
+        {each.name: run.facts(each) for each in run.cluster.app}, run.settings.session_profile
+    )
+    for server in run.cluster.app:
+        facts = run.facts(server)
+        if facts.moved or facts.fingerprint != facts.healthy:
+            raise RefusedError(
+                f"{server.name} has changed files, or those of an unfinished deploy, which a "
+                "restart would use: deploy first."
+            )
+    if found := problems(run, members):
+        raise RefusedError(f"The site must be healthy before a {run.work}, but {'; '.join(found)}.")
+
+
+def lasting_problems(run: Run, members: Collection[Member]) -> list[str]:
+    """Read hosts until they are healthy; return the problems left after readiness_timeout."""
+
+    def look() -> list[str]:
+        for member in members:
+            run.forget(member)
+        return problems(run, members)
+
+    return Retrying(
+        retry=retry_if_result(bool),
+        stop=stop_after_delay(run.settings.readiness_timeout),
+        wait=wait_fixed(2),
+        retry_error_callback=lambda _: problems(run, members),
+    )(look)

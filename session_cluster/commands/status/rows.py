@@ -1,0 +1,236 @@
+"""Builds the rows of the status from the facts of all hosts."""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from functools import partial
+
+from roles.app.facts import SlotFacts
+from roles.app.revisions import ORIGINAL
+from roles.certificates.plan import certificate_drift, shown_or_found
+from roles.engine.errors import RefusedError, UnreachableError
+from roles.engine.member import Member
+from roles.lb.backends import ADOPTED
+from roles.lb.facts import FoundServer
+from roles.redis.paths import RedisPaths
+from roles.redis.tls_plan import found_redis_certificate, redis_certificate_drift
+from roles.virtual_ip.plan import has_virtual_ip, holders
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import HostFacts
+
+
+@dataclass(frozen=True)
+class SlotRow:
+    """A slot of an app server; `sessions_lost` have ended while no run could report it."""
+
+    name: str
+    state: str
+    release: str | None
+    profile: str | None
+    port: int | None
+    sessions: int | None
+    sessions_lost: str | None
+
+
+def _slot_row(slot: SlotFacts) -> SlotRow:
+    state = "candidate" if slot.candidate else slot.state
+    release = slot.candidate or slot.release or None
+    store, port = slot.store or None, slot.port or None
+    return SlotRow(slot.name, state, release, store, port, slot.sessions, slot.lost)
+
+
+@dataclass(frozen=True)
+class StatusRow:
+    """A host in one of its roles; None if a column does not apply or is unknown.
+
+    `kit_version` is the version of the kit that last changed the host. `previous_until` is the time
+    at which a previous release ends that keeps its visitors, and `previous_sessions` the number of
+    their sessions.
+    """
+
+    host: str
+    role: str
+    release: str | None
+    installed: Sequence[str]
+    profile: str | None
+    health: str
+    in_rotation: bool | None
+    sessions: int | None
+    drift: Sequence[str] | None
+    certificate_days: int | None = None
+    has_virtual_ip: bool | None = None
+    kit_version: str | None = None
+    previous_until: str | None = None
+    previous_sessions: int | None = None
+    slots: Sequence[SlotRow] = ()
+    # This machine can't connect to the site's port.
+    is_blocked: bool = False
+    # For monitoring (states.py): "ok", "warning" or "critical", and why.
+    state: str = "ok"
+    problems: Sequence[str] = ()
+
+
+def status_rows(cluster: Cluster, found: Mapping[str, HostFacts | RefusedError]) -> list[StatusRow]:
+    """Return a row for each role of each host, by group.
+
+    `found` has each host's facts, or the reason why there is none.
+    """
+    all_facts = [found[lb.name] for lb in cluster.lb]
+    lbs = [facts for facts in all_facts if isinstance(facts, HostFacts)]
+    app_row = partial(_app_row, lbs=lbs)
+    now = datetime.now(UTC)
+    lb_row = partial(_lb_row, cluster=cluster, ip_drift=_virtual_ip_drift(cluster, found), now=now)
+    redis_row = partial(_redis_row, now=now)
+    return [
+        *(_row("lb", member, found[member.name], lb_row) for member in cluster.lb),
+        *(_row("app", member, found[member.name], app_row) for member in cluster.app),
+        *(_row("redis", member, found[member.name], redis_row) for member in cluster.redis),
+    ]
+
+
+def _virtual_ip_drift(
+    cluster: Cluster, found: Mapping[str, HostFacts | RefusedError]
+) -> str | None:
+    """Report that no load balancer, or more than one, has the virtual IP.
+
+    A load balancer that can't be read, or is excluded by `without`, may have it.
+    """
+    address = cluster.settings.virtual_ip
+    all_facts = {lb.name: found[lb.name] for lb in cluster.lb}
+    read = {name: each for name, each in all_facts.items() if isinstance(each, HostFacts)}
+    owners = holders(address, read)
+    if len(owners) > 1:
+        return f"{' and '.join(owners)} have {address} at once"
+    if address and not owners and len(read) == len(cluster.every_lb):
+        return f"no load balancer has {address}"
+    return None
+
+
+def _row(
+    role: str,
+    member: Member,
+    found: HostFacts | RefusedError,
+    row_of: Callable[[Member, HostFacts], StatusRow],
+) -> StatusRow:
+    if isinstance(found, HostFacts):
+        row = replace(row_of(member, found), kit_version=found.kit_version)
+        if found.firewall.files is None or found.firewall.is_loaded:
+            return row
+        changed = "the firewall is not what the last deploy loaded"
+        return replace(row, drift=[*(row.drift or ()), changed])
+    health = "unreachable" if isinstance(found, UnreachableError) else "can't be read"
+    return StatusRow(member.name, role, None, (), None, health, None, None, None)
+
+
+def _lb_row(
+    member: Member, facts: HostFacts, cluster: Cluster, ip_drift: str | None, now: datetime
+) -> StatusRow:
+    drift = certificate_drift(facts, cluster.settings.tls, now)
+    virtual_ip = cluster.settings.virtual_ip
+    if virtual_ip and not facts.keepalived.runs:
+        drift.append("keepalived does not run")
+    if ip_drift:
+        drift.append(ip_drift)
+    if facts.lb_installed is not None and facts.lb_installed != facts.lb_loaded:
+        drift.append("nginx' files are not what the last deploy loaded")
+    if facts.lacks_hold:
+        drift.append("the service that holds requests does not run")
+    health = "in maintenance" if facts.maintenance else "well"
+    if facts.lb_installed is not None and not facts.site_enabled:
+        drift.append("the site is not enabled")
+        health = "does not serve the site"
+    if not facts.nginx_active:
+        health = "nginx does not run"
+    certificate = shown_or_found(facts)
+    return StatusRow(
+        member.name,
+        "lb",
+        None,
+        (),
+        facts.balancing,
+        health,
+        None,
+        None,
+        drift,
+        certificate.days_left(now) if certificate else None,
+        has_virtual_ip(facts, virtual_ip) if virtual_ip else None,
+    )
+
+
+def _app_row(member: Member, facts: HostFacts, lbs: Sequence[HostFacts]) -> StatusRow:
+    drift = []
+    if facts.healthy is not None and facts.fingerprint != facts.healthy:
+        drift.append("its files are not what the last deploy left")
+    if facts.exposed:
+        drift.append("other users can read its environment or its properties")
+    if facts.active and not facts.fresh:
+        drift.append("its process is older than its files")
+    if facts.release is not None and facts.release not in facts.whole:
+        drift.append(f"release {facts.release} is not whole")
+    if facts.old_apps and facts.adoption == "done" and not facts.old_draining:
+        drift.append("the app from before the adoption still runs: deploy again")
+    health = "ready" if facts.ready else "not ready"
+    if facts.answered and not facts.ready:
+        health = f"not ready ({facts.answered})"
+    if not facts.active:
+        health = "does not run"
+    own = FoundServer(f"{member.url_address}:{facts.port}", down=False)
+    draining = facts.slot("draining")
+    until = draining.until
+    return StatusRow(
+        member.name,
+        "app",
+        facts.release,
+        facts.installed,
+        facts.sessions,
+        health,
+        all(own in lb.upstream for lb in lbs if lb.upstream) if lbs and facts.release else None,
+        None if facts.sessions == "clustered" else facts.sessions_in_memory,
+        drift,
+        previous_until=datetime.fromtimestamp(until, UTC).isoformat() if until else None,
+        previous_sessions=draining.sessions,
+        slots=[
+            *map(_slot_row, facts.slots),
+            *(
+                SlotRow(ADOPTED, "draining", ORIGINAL, "sticky", port, None, None)
+                for port in facts.old_draining
+            ),
+        ],
+    )
+
+
+def _redis_health(facts: HostFacts) -> str:
+    found = facts.redis_replication
+    if not facts.redis_answers:
+        return "does not answer"
+    if facts.sentinel_primary is None or found is None:
+        return "answers"
+    if found.leads:
+        return "leads"
+    return f"follows {found.follows}" if found.hears else f"does not hear {found.follows}"
+
+
+def _redis_row(member: Member, facts: HostFacts, now: datetime) -> StatusRow:
+    drift = []
+    if facts.redis is not None and facts.redis != facts.redis_files:
+        drift.append("Redis' files are not what the last deploy loaded")
+    if facts.redis_room == "stopped":
+        drift.append(
+            f"{RedisPaths.redis_room_unit} does not run: caches may take the sessions' memory"
+        )
+    if facts.rotates_passwords:
+        drift.append("its passwords have begun to change, and the old ones still count")
+    drift += redis_certificate_drift(facts.redis_tls, now)
+    certificate = found_redis_certificate(facts.redis_tls)
+    return StatusRow(
+        member.name,
+        "redis",
+        None,
+        (),
+        None,
+        _redis_health(facts),
+        None,
+        facts.sessions_in_redis,
+        drift,
+        certificate.days_left(now) if certificate else None,
+    )

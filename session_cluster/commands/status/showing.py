@@ -1,0 +1,165 @@
+"""Prints the status as a table or as JSON, and the result of a backup."""
+
+import json
+import sys
+from collections.abc import Iterable, Sequence
+from dataclasses import asdict, replace
+from functools import cache
+from typing import Any, NoReturn
+
+import click
+from gevent.pool import Group
+from pyinfra.api.exceptions import PyinfraError
+from pyinfra_cli.exceptions import CliError
+from rich.console import Console
+from rich.table import Table
+
+from roles.engine.errors import RefusedError
+from roles.engine.steps.lock import read_lock
+from roles.engine.version import VERSION
+from session_cluster.commands.backups.backing_up import back_up, plan
+from session_cluster.commands.backups.stored import Stored
+from session_cluster.commands.deploy.network import closed_to_this_machine
+from session_cluster.commands.status.rows import StatusRow, status_rows
+from session_cluster.commands.status.states import (
+    Found,
+    backup_warning,
+    service_problem,
+    symptoms,
+    with_states,
+)
+from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.run.run import Run
+
+HEADINGS = (
+    *("host", "role", "release", "also installed", "profile"),
+    *("health", "in rotation", "sessions", "drift"),
+)
+# The width of the table if the output is no terminal, so that it doesn't wrap.
+WIDE = 180
+
+
+class NothingToExecuteError(CliError, PyinfraError):  # type: ignore[misc]
+    """Ends pyinfra's run before its confirmation, because there is nothing to execute."""
+
+    def __init__(self, output: str, advice: Sequence[str], is_for_machines: bool) -> None:
+        super().__init__(output)
+        self.advice = advice
+        self.is_for_machines = is_for_machines
+        self.exit_code = 1 if advice else 0
+
+    def show(self, file: Any = None) -> None:
+        """Print the result to stdout, and the advice to stderr if a program reads the result."""
+        click.echo(self.message, nl=False)
+        for line in self.advice:
+            click.echo(line, err=self.is_for_machines)
+
+
+def show_status(run: Run) -> NoReturn:
+    """Print the status and end the run, which fails if a host can't be read."""
+    for member in run.cluster.members:
+        run.facts_or_error(member)
+    # Every host calls this, but the result is cached and printed once.
+    raise _result(run)
+
+
+@cache
+def _result(run: Run) -> NothingToExecuteError:
+    found = {member.name: run.facts_or_error(member) for member in run.cluster.members}
+    rows = with_states(run.cluster, status_rows(run.cluster, found), found)
+    rows = Group().map(lambda row: _with_reachability(run, row), rows)
+    # Hosts behind the same jump host share their advice.
+    errors = (error for error in found.values() if isinstance(error, RefusedError))
+    advice = list(dict.fromkeys(map(str, errors)))
+    # click's options are only available in the main greenlet, and deploy files run in others.
+    if "--json" in sys.argv:
+        output = json.dumps([asdict(row) for row in rows], indent=2) + "\n"
+        return NothingToExecuteError(output, advice, is_for_machines=True)
+    all_facts = (facts for facts in found.values() if isinstance(facts, HostFacts))
+    locks = {facts.lock for facts in all_facts if facts.lock}
+    output = _page(rows, found, locks, backup_warning(run.cluster, found))
+    return NothingToExecuteError(output, advice, is_for_machines=False)
+
+
+def _with_reachability(run: Run, row: StatusRow) -> StatusRow:
+    """Add a warning for a closed port; visitors may still get through."""
+    if row.role != "lb" or service_problem("lb", run.facts_or_error(run.cluster.member(row.host))):
+        return row
+    if not (problem := closed_to_this_machine(run, run.cluster.member(row.host))):
+        return row
+    state = "warning" if row.state == "ok" else row.state
+    return replace(row, state=state, problems=[*row.problems, problem], is_blocked=True)
+
+
+def show_backup(stored: Stored) -> NoReturn:
+    """Make a backup, print a description and end the run; with --dry, only print the plan."""
+    # sys.argv for the same reason as above.
+    result = plan(stored) if "--dry" in sys.argv else back_up(stored)
+    raise NothingToExecuteError(f"{result}\n", [], is_for_machines=False)
+
+
+def _page(rows: Sequence[StatusRow], found: Found, locks: Iterable[str], backup: str | None) -> str:
+    is_terminal = sys.stdout.isatty()
+    console = Console(width=None if is_terminal else WIDE, force_terminal=is_terminal)
+    with console.capture() as capture:
+        console.print(_table(rows))
+        if backup:
+            console.print(f"Backups: {backup}", markup=False)
+        for row in rows:
+            for symptom in symptoms(row.role, found[row.host]):
+                console.print(f"{row.host}: {symptom}", markup=False, style="red")
+        if any(row.state == "critical" for row in rows):
+            console.print("What to do: session-cluster docs troubleshooting")
+        console.print(_versions(rows))
+        for text in sorted(locks):
+            if lock := read_lock(text):
+                console.print(f"The deploy lock is held by {lock.sentence()}")
+    return capture.get()
+
+
+def _versions(rows: Sequence[StatusRow]) -> str:
+    """Return this kit's version, and the hosts that another one changed last."""
+    others = {row.host: row.kit_version for row in rows if row.kit_version not in (None, VERSION)}
+    names = ", ".join(f"{host} with {version}" for host, version in others.items())
+    return f"session-cluster {VERSION}{names and f'; last changed {names}'}"
+
+
+def _table(rows: Sequence[StatusRow]) -> Table:
+    table = Table(*HEADINGS)
+    for row in rows:
+        others = [release for release in row.installed if release != row.release]
+        rotation = {True: "yes", False: "no", None: ""}[row.in_rotation]
+        table.add_row(
+            row.host,
+            row.role,
+            row.release or "",
+            "\n".join(others),
+            row.profile or "",
+            _health(row),
+            rotation,
+            "" if row.sessions is None else str(row.sessions),
+            "" if row.drift is None else "\n".join(row.drift) or "none",
+            style="red" if row.drift is None or row.drift or rotation == "no" else None,
+        )
+    return table
+
+
+def _health(row: StatusRow) -> str:
+    lines = [row.health]
+    if row.is_blocked:
+        lines.append("this machine can't connect")
+    if row.has_virtual_ip:
+        lines.append("has the virtual address")
+    if row.certificate_days is not None:
+        days = "1 day" if row.certificate_days == 1 else f"{row.certificate_days} days"
+        lines.append(f"certificate: {days}")
+    for slot in row.slots:
+        if slot.release:
+            lines.append(f"{slot.name}: {slot.state}, {slot.release}")
+        if slot.state == "draining" and slot.sessions is not None:
+            lines.append(f"  sessions: {slot.sessions}")
+        if slot.state == "draining" and row.previous_until:
+            lines.append(f"  linger until {row.previous_until[11:16]} UTC")
+        if slot.sessions_lost:
+            lines.append(f"{slot.name}: sessions lost: {slot.sessions_lost}")
+    return "\n".join(lines)

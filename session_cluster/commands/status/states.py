@@ -1,0 +1,118 @@
+"""Decides whether hosts are healthy, and how urgent their problems are."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from datetime import UTC, datetime
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.steps.lock import FoundLock
+from session_cluster.commands.backups.stored import backed_up, backup_problem
+from session_cluster.commands.status.rows import StatusRow
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import HostFacts
+
+Found = Mapping[str, HostFacts | RefusedError]
+
+
+def service_problem(role: str, facts: HostFacts | RefusedError) -> str | None:
+    """Report why a host doesn't serve in a role; None if it does."""
+    if isinstance(facts, RefusedError):
+        return "it can't be read"
+    if down := [each.sentence for each in facts.symptoms if each.role == role and each.is_down]:
+        return down[0]
+    if role == "lb":
+        return None if facts.sends_to else "nginx does not serve the site"
+    if role == "app":
+        return None if facts.ready else "the app is not ready"
+    redis = facts.redis_replication
+    if not facts.redis_answers or redis is None:
+        return "Redis does not answer"
+    return None if redis.leads or redis.hears else "Redis does not follow the primary"
+
+
+def symptoms(role: str, facts: HostFacts | RefusedError) -> list[str]:
+    found = facts.symptoms if isinstance(facts, HostFacts) else ()
+    return [each.sentence for each in found if each.role == role]
+
+
+def _main_role(cluster: Cluster, member: Member) -> str:
+    return "app" if member in cluster.app else cluster.roles(member)[0]
+
+
+def _warnings(facts: HostFacts | RefusedError) -> list[str]:
+    if isinstance(facts, RefusedError):
+        return []
+    is_unwatched = facts.unwatched_since and not FoundLock(facts.lock, facts.lock_age).holder
+    unwatched = "its last deploy was interrupted, perhaps before the watch: deploy again"
+    return [*facts.warnings, *([unwatched] if is_unwatched else [])]
+
+
+def role_problem(
+    cluster: Cluster, member: Member, role: str, facts: HostFacts | RefusedError
+) -> str | None:
+    """Report why a host doesn't serve in a role, or couldn't take over from another."""
+    if (problem := service_problem(role, facts)) or isinstance(facts, RefusedError):
+        return problem
+    if role == "lb" and cluster.settings.virtual_ip and not facts.keepalived.runs:
+        return "keepalived does not run"
+    if role == "redis" and cluster.redis_group.replicates and (redis := facts.redis_replication):
+        primary = member.address if redis.leads else redis.follows
+        if facts.sentinel_primary != primary:
+            return "Sentinel is down, or names another primary"
+    return None
+
+
+def backup_warning(cluster: Cluster, found: Found) -> str | None:
+    """Report a failed or overdue backup; a host may have missed the last one."""
+    all_facts = [found[member.name] for member in backed_up(cluster)]
+    read = [each for each in all_facts if isinstance(each, HostFacts)]
+    newest = max(read, key=lambda each: each.backup_time, default=None)
+    return backup_problem(cluster.settings, newest, datetime.now(UTC)) if newest else None
+
+
+def _is_down(cluster: Cluster, role: str, rows: Sequence[StatusRow], found: Found) -> bool:
+    """Return whether too few hosts of a role are left to serve visitors."""
+    serving = [
+        row
+        for row in rows
+        if row.role == role
+        and not service_problem(role, found[row.host])
+        and False not in (row.in_rotation, row.has_virtual_ip)
+    ]
+    read = [each for each in found.values() if isinstance(each, HostFacts)]
+    if role == "redis" and not any(each.redis_accepts_writes for each in read):
+        return True
+    return len(serving) < (cluster.redis_group.majority if role == "redis" else 1)
+
+
+def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> list[StatusRow]:
+    """Add problems and states: critical if visitors are affected, otherwise a warning."""
+    backup = backup_warning(cluster, found)
+
+    def judge(row: StatusRow) -> StatusRow:
+        member, facts = cluster.member(row.host), found[row.host]
+        if row.role not in cluster.roles(member):
+            return row
+        is_slow = row.role == "app" and isinstance(facts, HostFacts) and facts.wants_archive
+        candidates = (
+            role_problem(cluster, member, row.role, facts),
+            *symptoms(row.role, facts),
+            "it is out of rotation" if row.in_rotation is False else None,
+            *(row.drift or ()),
+            *(_warnings(facts) if row.role == _main_role(cluster, member) else ()),
+            "its Java has no class archive: patch or deploy" if is_slow else None,
+            backup if [member] == backed_up(cluster)[:1] else None,
+        )
+        is_down = _is_down(cluster, row.role, rows, found)
+        problems = list(dict.fromkeys(filter(None, candidates)))
+        has_expired = any("has ended" in each for each in row.drift or ())
+        is_critical = has_expired or is_down
+        if is_down and not problems and row.role == "redis":
+            problems = ["no Redis accepts writes"]
+        if row.health in ("well", "ready", "answers", "leads") and symptoms(row.role, facts):
+            row = replace(row, health="unhealthy")
+        state = "critical" if is_critical else "warning"
+        return replace(row, state=state if problems else "ok", problems=problems)
+
+    return list(map(judge, rows))

@@ -1,1 +1,0 @@
-"""Prepares the hosts for a rollout, and passes each role what it needs."""

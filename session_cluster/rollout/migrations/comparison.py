@@ -1,0 +1,178 @@
+"""Compares the migrations of the desired revision with those of the running ones."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from functools import cache
+from posixpath import dirname
+from typing import Literal
+
+from pyinfra.api.state import StateStage
+
+from roles.app.artifact import Artifact
+from roles.app.configuration import Configuration
+from roles.app.migrations.judging import judge
+from roles.app.migrations.migration import (
+    CALLBACK_KEY,
+    UNREADABLE_KEY,
+    Judgement,
+    Migration,
+    applied_checksum,
+    edited,
+    pending,
+)
+from roles.app.migrations.reading import schema_mode
+from roles.app.revisions import has_kept
+from roles.engine.member import Member
+from roles.engine.steps.once import Once
+from session_cluster.rollout.migrations.locations import desired_migrations
+from session_cluster.rollout.migrations.stored import Stored, read_list
+from session_cluster.shared.run.run import Run
+
+Method = Literal["", "compatible", "breaking"]
+Setting = Literal["auto", "compatible", "breaking"]
+HIBERNATE_UPDATES = (
+    "With ddl-auto=update, Hibernate changes the schema in ways that the kit can't see."
+)
+
+
+@dataclass(frozen=True)
+class Changes:
+    """A run's changes to the database, and the `method` of its rollout.
+
+    `left` are migrations that have run, but that the desired revision lacks. `unseen` says why the
+    schema may change in further ways.
+    """
+
+    new: Sequence[Judgement] = ()
+    edited: Sequence[Migration] = ()
+    left: Sequence[Migration] = ()
+    unseen: Sequence[str] = ()
+    method: Method = ""
+    doubts: Sequence[str] = ()
+
+    @property
+    def judged_method(self) -> Method:
+        if any(each.risk != "compatible" for each in self.new):
+            return "breaking"
+        return "compatible" if self.new or self.unseen else ""
+
+
+def compare(desired: Sequence[Migration], running: Sequence[Stored]) -> Changes:
+    """Return what differs from any of the running revisions."""
+    seen = [each for each in desired if not each.is_outside]
+    new = {each.key for old in running for each in pending(seen, old.checksums)}
+    changed = {each.key for old in running for each in edited(seen, old.checksums)}
+    new |= {each.key for old in running for each in _from_other_folders(seen, old)}
+    keys = {key for each in desired for key in each.keys}
+    left = {
+        each.key: each
+        for old in running
+        for each in old.migrations
+        if keys.isdisjoint(each.keys) and not each.key.startswith((UNREADABLE_KEY, CALLBACK_KEY))
+    }
+    unseen = [
+        f"The kit can't see the migrations in {e.name}."
+        for e in desired
+        if e.is_outside and not e.doubt
+    ]
+    if any(old.is_estimate for old in running):
+        unseen.append(
+            "An earlier kit has installed the running release, so changes within a migration's "
+            "file go unnoticed this time."
+        )
+    earlier = [each for each in desired if each.key not in new]
+    due = [each for each in seen if each.key in new or each.always_runs]
+    applied = {key: checksum for old in running for key, checksum in old.checksums.items()}
+    repeated = [each for each in due if applied_checksum(each, applied) is not None]
+    # The texts of those that are left are gone, so the history has a gap.
+    gaps = [replace(each, text="") for each in left.values()]
+    judged = judge(due, [*gaps, *earlier], repeated)
+    return Changes(
+        # One that runs at each start has met the running release before, so only real harm counts.
+        [each for each in judged if each.migration.key in new or each.risk == "breaking"] or (),
+        [each for each in seen if each.key in changed],
+        list(left.values()),
+        unseen,
+        doubts=tuple(dict.fromkeys(each.doubt for each in desired if each.doubt)),
+    )
+
+
+def _from_other_folders(desired: Sequence[Migration], running: Stored) -> list[Migration]:
+    """Return those that share only their version with one that is listed, as another vendor's."""
+    listed = {each.key: each for each in running.migrations}
+    return [
+        each
+        for each in desired
+        if (old := listed.get(each.key))
+        if dirname(old.file) != dirname(each.file) and old.checksum != each.checksum
+    ]
+
+
+def for_new_release(changes: Changes, configuration: Configuration, setting: Setting) -> Changes:
+    """Add what Hibernate may change, and choose the method; `setting` is `migrations`."""
+    if schema_mode(configuration) == "update":
+        changes = replace(changes, unseen=[*changes.unseen, HIBERNATE_UPDATES])
+    return _with_method(changes, setting)
+
+
+def _with_method(changes: Changes, setting: Setting) -> Changes:
+    return replace(changes, method=changes.judged_method if setting == "auto" else setting)
+
+
+def _replaced(run: Run) -> dict[str, Member]:
+    """Return the revisions that the run replaces, each with a server that has it."""
+    return {
+        revision: server
+        for server in run.cluster.app
+        if (revision := run.facts(server).revision) and has_kept(run.facts(server), revision)
+        if revision != run.decision.revision and run.needs_update(server)
+    }
+
+
+def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Changes:
+    desired, setting = desired_migrations(run).planned(), run.settings.migrations
+    changes = compare(desired, [read_list(run, s, name, desired) for name, s in replaced.items()])
+    if all(run.facts(server).release == run.decision.release for server in replaced.values()):
+        # Other settings bring other migrations only if they name another location.
+        return _with_method(replace(changes, unseen=()), setting if changes.new else "auto")
+    configuration = Configuration(artifact, run.settings, run.decision.secrets)
+    return for_new_release(changes, configuration, setting)
+
+
+def _of_first_deploy(run: Run) -> Changes:
+    """Nothing runs that a migration could harm, but say already if the kit finds none."""
+    if any(run.facts(server).revision for server in run.cluster.app):
+        return Changes()
+    placeholders = (each for each in desired_migrations(run).planned() if each.is_opaque)
+    return Changes(doubts=tuple(dict.fromkeys(each.doubt for each in placeholders if each.doubt)))
+
+
+def _of_rollback(run: Run, replaced: dict[str, Member]) -> Changes:
+    running = [read_list(run, server, name) for name, server in replaced.items()]
+    applied = {each.key: each for old in running for each in old.migrations}
+    if not applied:
+        return Changes()
+    revision = run.decision.revision
+    source = next(each for each in run.cluster.app if has_kept(run.facts(each), revision))
+    known = read_list(run, source, revision, list(applied.values())).checksums
+    missing = (each for key, each in applied.items() if key not in known)
+    return Changes(left=[each for each in missing if not each.is_callback])
+
+
+def _find_changes(run: Run) -> Changes:
+    artifact = run.decision.artifact
+    if run.work not in ("deploy", "rollback"):
+        return Changes()
+    if not (replaced := _replaced(run)):
+        return _of_first_deploy(run)
+    return _of_deploy(run, artifact, replaced) if artifact else _of_rollback(run, replaced)
+
+
+@cache
+def _changes(run: Run, stage: StateStage) -> Once[Changes]:
+    return Once(lambda: _find_changes(run))
+
+
+def changes_of(run: Run) -> Changes:
+    """Return the changes as they were before the rollout; raises RefusedError."""
+    return _changes(run, run.stage).get()

@@ -1,0 +1,54 @@
+"""The sentences of the plan about migrations."""
+
+from collections.abc import Iterator, Sequence
+
+from roles.app.jobs import Job
+from roles.app.migrations.migration import Judgement, Migration
+from session_cluster.rollout.migrations.comparison import Changes
+
+MARKS = {
+    "breaking": "the running release may not survive it",
+    "unknown": "the kit can't judge it",
+}
+METHODS = {
+    "compatible": (
+        "One server starts first and migrates. The running release then keeps its visitors only "
+        "if it still passes the journey."
+    ),
+    "breaking": (
+        "Holds all requests, and stops the running release everywhere before the new one migrates."
+    ),
+}
+
+
+def names(items: Sequence[Migration | Job], most: int = 10) -> str:
+    first = ", ".join(each.name for each in items[:most])
+    return f"{first} and {len(items) - most} more" if items[most:] else first
+
+
+def _new(judgements: Sequence[Judgement]) -> Iterator[str]:
+    if harmless := [each.migration for each in judgements if each.risk == "compatible"]:
+        yield f"New migrations, compatible with the running release: {names(harmless)}."
+    for each in judgements:
+        if each.risk != "compatible":
+            yield f"New migration {each.migration.name}: {MARKS[each.risk]} ({each.reason})."
+
+
+def planned(changes: Changes, introduction: str = "") -> Iterator[str]:
+    """Yield what differs, and then what the rollout does, after an `introduction`."""
+    yield from _new(changes.new)
+    if changes.edited:
+        yield (
+            f"Edited after it was applied: {names(changes.edited)}. The release will probably "
+            "refuse to start: restore the old text, and put the change into a new migration."
+        )
+    if changes.left:
+        yield (
+            f"The database keeps migrations that this release doesn't know: {names(changes.left)}. "
+            "It gets visitors only if it passes its health checks with them."
+        )
+    yield from (*changes.unseen, *changes.doubts)
+    if changes.method != changes.judged_method:
+        yield f"The setting `migrations` makes this release count as {changes.method}."
+    if changes.method:
+        yield f"{introduction}{METHODS[changes.method]} A rollback won't undo a migration."

@@ -1,0 +1,45 @@
+"""Has a load balancer send requests to its own nginx, in one round trip."""
+
+import json
+from collections.abc import Callable, Iterable, Sequence
+
+from roles.agent.entrance.requests import Patience, Request, Response
+from roles.engine.errors import RefusedError
+from roles.engine.facts import lines_after
+from roles.engine.member import Member
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.in_redis import forget
+from session_cluster.shared.visits.sessions import session_cookies, session_keys
+
+# For the connection and the agent's start.
+MARGIN_SECONDS = 30
+# Returns the responses to those requests that were sent; raises RefusedError.
+Ask = Callable[[Member, Sequence[Request], Patience], dict[Request, Response]]
+
+
+def ask_site(
+    run: Run, lb: Member, requests: Sequence[Request], patience: Patience
+) -> dict[Request, Response]:
+    """Return the responses to those requests that were sent; raises RefusedError."""
+    if not requests:
+        return {}
+    limits = {name: str(seconds) for name, seconds in patience._asdict().items()}
+    variables = {"requests": json.dumps(requests), **limits}
+    result = run.ask(lb, "ask_site", variables, sum(patience) + MARGIN_SECONDS)
+    if not result.succeeded:
+        # Only the other lines are free of secrets.
+        errors = [line for line in result.lines if not line.startswith("response ")]
+        raise RefusedError(f"{lb.name}: it could not request the site ({''.join(errors[-1:])})")
+    rows = map(json.loads, lines_after("response ", result.lines))
+    found = {requests[number]: Response(*fields) for number, fields in rows}
+    forget(run, _keys_in_redis(run, found.values()))
+    return found
+
+
+def _keys_in_redis(run: Run, responses: Iterable[Response]) -> set[str]:
+    """In memory, the library knows test sessions by their header, and doesn't count them."""
+    keys = set[str]()
+    for cookie in (cookie for each in responses for cookie in each.cookies):
+        name, _, value = cookie.partition("=")
+        keys.update(session_keys(run.settings, session_cookies(run.settings, {name: value})))
+    return keys

@@ -1,0 +1,164 @@
+"""Finds the start pages that a deploy has broken, and records those that work."""
+
+from collections.abc import Callable, Collection, Iterator, Sequence
+from dataclasses import dataclass, field
+
+from roles.agent.entrance.requests import Entrance, Patience, Request, Response
+from roles.agent.entrance.start_pages import (
+    Condition,
+    Excuses,
+    StartPage,
+    condition_of,
+    has_failed,
+    record_text,
+    recorded_pages,
+    shown,
+    status_of,
+)
+from roles.engine.member import Member
+from roles.lb.upstream import variable_name
+from session_cluster.rollout.proof.asking import Ask
+from session_cluster.rollout.proof.differences import Difference, described
+from session_cluster.rollout.proof.entrances import LOOPBACK, Entrances
+from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.comparison.front import desired_front, running_front
+
+MOST_PAGES = 10
+# A new JVM is still cold, so it gets more time.
+BEFORE, AFTER = Patience(4, 8), Patience(15, 30)
+NOT_FOUND = 404
+
+
+def start_pages(settings: Settings, lb: Member) -> list[StartPage]:
+    """Return the site's and the app's start page, the journey's first, and other names' own."""
+    host = settings.site_host or lb.url_address
+    main = Entrance(
+        host, LOOPBACK, settings.visitor_port, settings.uses_tls, settings.proxy_protocol
+    )
+    journey = [s.path for s in settings.journey if s.method == "GET" and "{" not in s.path]
+    of_app = map(settings.public_path, (f"{settings.actuator.site}/", *journey[:1]))
+    paths = dict.fromkeys(["/", *of_app] if settings.nginx_site else of_app)
+    pages = {path: Request(main, path) for path in paths}
+    for entrance in _other_entrances(settings):
+        pages.setdefault(f"{entrance.origin}/", Request(entrance, "/"))
+    return [StartPage(name, request) for name, request in pages.items()][:MOST_PAGES]
+
+
+def _other_entrances(settings: Settings) -> Iterator[Entrance]:
+    """Yield one for each further server block that serves the app or its front end."""
+    own = settings.own_site
+    if own is None:
+        return
+    entrances, static = Entrances(own.servers), f"{variable_name(settings)}_static"
+    for server in own.servers:
+        is_front_end = any(static in each.value for each in server.below("root", "alias"))
+        if server is not own.app_servers[0] and (is_front_end or server in own.app_servers):
+            yield from sorted(entrances.of(server), key=lambda each: not each.has_tls)[:1]
+
+
+@dataclass(frozen=True)
+class Failure:
+    """A start page that fails now."""
+
+    page: StartPage
+    difference: Difference
+    is_broken: bool
+
+
+@dataclass
+class StartPages:
+    """The start pages of one load balancer, whose `facts` are from before the rollout.
+
+    Its methods raise RefusedError if the host can't ask, or write its record.
+    """
+
+    settings: Settings
+    lb: Member
+    facts: HostFacts
+    ask: Ask
+    write_record: Callable[[Member, str], object]
+    # By the names of the pages.
+    _before: dict[str, int] = field(default_factory=dict)
+    _now: dict[str, Response] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        self._pages = start_pages(self.settings, self.lb)
+        self._recorded = {each.name: each for each in recorded_pages(self.facts.start_pages)}
+        self._excuses = Excuses(self.settings.maintenance, self.settings.removed_pages)
+
+    def look_before(self) -> None:
+        pages = self._running_pages()
+        found = self.ask(self.lb, [each.request for each in pages], BEFORE)
+        self._before = {
+            each.name: status_of(each.request, found[each.request])
+            for each in pages
+            if each.request in found
+        }
+
+    def recall(self) -> None:
+        """Take the statuses from the record, instead of looking."""
+        self._before = {name: page.status for name, page in self._recorded.items()}
+
+    def _running_pages(self) -> list[StartPage]:
+        """Return the pages as the site has them now. For new ones, something else would answer."""
+        facts = self.facts
+        if not facts.sends_to or any(each.held_by for each in facts.backends):
+            return []
+        if self._recorded:
+            return [self._recorded[e.name] for e in self._pages if e.name in self._recorded]
+        # An earlier kit has deployed the site.
+        is_same = running_front(self.settings.paths, facts) == desired_front(self.settings)
+        return self._pages if is_same else []
+
+    def look(self, pages: Sequence[StartPage] | None = None) -> list[Failure]:
+        """Request all pages, or these again; return those that worked before and fail now."""
+        asked = self._pages if pages is None else pages
+        found = self.ask(self.lb, [each.request for each in asked], AFTER)
+        self._now |= {each.name: found[each.request] for each in asked if each.request in found}
+        return [
+            self._failure(page, self._before[page.name])
+            for page in self._pages
+            if self._fails(page, self._before.get(page.name))
+        ]
+
+    def _fails(self, page: StartPage, earlier: int | None) -> bool:
+        if earlier is None or page.name not in self._now:
+            return False
+        return has_failed(page._replace(status=earlier), self._now[page.name], self._excuses)
+
+    def _failure(self, page: StartPage, earlier: int) -> Failure:
+        request, response = page.request, self._now[page.name]
+        difference = Difference(described(request), str(earlier), shown(request, response))
+        is_broken = condition_of(status_of(request, response)) == Condition.BROKEN
+        return Failure(page, difference, is_broken)
+
+    def record(self, accepted: Collection[str] = (), accepts_refusals: bool = False) -> list[str]:
+        """Record the last look; return a warning for each page that the status will report.
+
+        A page that fails keeps its earlier status, unless it is `accepted`.
+        """
+        pages, warnings = [], []
+        for page in self._pages:
+            response, expected = self._now.get(page.name), self._expected(page)
+            status = status_of(page.request, response) if response else 0
+            is_refusal = condition_of(status) != Condition.BROKEN
+            if page.name in accepted or (accepts_refusals and is_refusal):
+                expected = 0
+            if response and self._fails(page, expected):
+                result = shown(page.request, response)
+                warnings.append(f"the start page fails: {described(page.request)} gets {result}")
+            is_worse = condition_of(status) < condition_of(expected)
+            pages.append(page._replace(status=expected if is_worse else status))
+        if (text := record_text(pages)) != self.facts.start_pages:
+            self.write_record(self.lb, text)
+        return warnings
+
+    def _expected(self, page: StartPage) -> int:
+        """Many apps answer / with a server error, but a front end that does has never worked."""
+        recorded = self._recorded[page.name].status if page.name in self._recorded else 0
+        response = self._now.get(page.name)
+        is_front_end = bool(self.settings.static_folder) and page.request.path == "/"
+        if is_front_end and response and response.status == 500:
+            return max(recorded, NOT_FOUND, key=condition_of)
+        return recorded

@@ -1,0 +1,116 @@
+"""Copies of live sessions, which never leave Redis."""
+
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Mapping
+from dataclasses import replace
+from typing import NamedTuple
+from uuid import uuid4
+
+from gevent.pool import Group
+
+from roles.engine.scripts import ScriptResult, script_file, script_text
+from roles.engine.steps.changes import change, step_variables
+from roles.redis.access import RedisAccess, redis_listing
+from session_cluster.shared.run.run import Run
+
+# The hosts delete the copies after this time, which is longer than all requests may take.
+COPY_SECONDS = 180
+SCRIPT_SECONDS = 120
+MOST_BYTES = 256 * 2**20
+# The indexed repository keeps a session for five minutes after its end.
+ENDED_SECONDS = 330
+
+
+class RehearsalError(Exception):
+    """A host could not do its part."""
+
+
+class Copy(NamedTuple):
+    """The IDs of a session's two copies; the new release never sees `control`."""
+
+    trial: str
+    control: str
+    # They lack the attributes that hold a refresh token.
+    is_partial: bool
+
+
+def printed(lines: Iterable[str], word: str) -> list[list[str]]:
+    """Return the other words of each line that starts with a word."""
+    return [line.split()[1:] for line in lines if line.startswith(f"{word} ")]
+
+
+def make_copies(run: Run, own_session: str) -> tuple[list[Copy], int]:
+    """Copy a sample of all sessions but the test visitor's; return it and the number of all."""
+    settings = run.settings
+
+    def delete_later(access: RedisAccess) -> ScriptResult:
+        variables = {
+            **step_variables(run),
+            **_login(run, access),
+            "copy_seconds": str(COPY_SECONDS),
+        }
+        text = script_text("delete_copies_later", variables)
+        service = {"service": run.paths.rehearsal_unit, "text": text}
+        return _change(run, access, "background", service)
+
+    _on_redis_hosts(run, delete_later)
+    variables = {
+        "own_session": own_session,
+        "most": str(settings.rehearsal_sessions),
+        "most_bytes": str(MOST_BYTES),
+        "least_seconds": str(min(ENDED_SECONDS, settings.session_timeout_seconds // 2)),
+        "copy_seconds": str(COPY_SECONDS),
+        "new_ids": "\n".join(f"{uuid4()} {uuid4()}" for _ in range(settings.rehearsal_sessions)),
+    }
+    lines = _run(run, "copy_sessions", variables)
+    live = sum(int(count) for (count,) in printed(lines, "live"))
+    made = printed(lines, "copied")
+    return [Copy(trial, control, extent == "partly") for trial, control, extent in made], live
+
+
+def count_classes(run: Run, copies: Collection[str], classes: Collection[str]) -> Counter[str]:
+    """Return how many of the copies contain each class; a copy counts once."""
+    if not copies or not classes:
+        return Counter()
+    # The longest first, because shop.Cart is also found in shop.CartItem.
+    names = " ".join(sorted(sorted(classes), key=len, reverse=True))
+    lines = _run(run, "find_classes", {"copies": " ".join(copies), "classes": names})
+    return Counter(name for (name,) in printed(lines, "contains"))
+
+
+def delete_copies(run: Run) -> int:
+    """Delete all copies, also those of interrupted runs; return how many the app has used."""
+    return sum(int(count) for (count,) in printed(_run(run, "delete_copies", {}), "used"))
+
+
+def _login(run: Run, access: RedisAccess) -> dict[str, str]:
+    return {
+        "client": " ".join(access.client),
+        "password": access.password,
+        "namespace": run.settings.session_namespace,
+        "lua": script_file("copies.lua").read_text(encoding="utf-8"),
+    }
+
+
+def _change(run: Run, access: RedisAccess, script: str, own: Mapping[str, str]) -> ScriptResult:
+    # Waits for steps of Redis only: an app server on the same host may be restarting.
+    variables = {**own, "state": run.paths.redis_state}
+    return change(run, run.host(access.member), script, variables, SCRIPT_SECONDS)
+
+
+def _run(run: Run, script: str, variables: Mapping[str, str]) -> list[str]:
+    def on_host(access: RedisAccess) -> ScriptResult:
+        return _change(run, access, script, {**_login(run, access), **variables})
+
+    return _on_redis_hosts(run, on_host)
+
+
+def _on_redis_hosts(run: Run, action: Callable[[RedisAccess], ScriptResult]) -> list[str]:
+    """Return the output of all hosts; raises RehearsalError if one fails."""
+    login = redis_listing(run.redis.group)
+    hosts = [replace(login, member=member) for member in run.cluster.redis] or [login]
+    results = Group().map(action, hosts)
+    for access, result in zip(hosts, results, strict=True):
+        if not result.succeeded:
+            raise RehearsalError(f"{access.member.name}: {''.join(result.lines[-1:])}")
+    return [line for result in results for line in result.lines]

@@ -1,0 +1,92 @@
+"""Requests a page with many sessions, on the app server itself."""
+
+import json
+import re
+from base64 import b64encode
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+
+from roles.engine.member import Member
+from session_cluster.rollout.rehearsal.copies import RehearsalError, printed
+from session_cluster.rollout.rehearsal.plan import Response
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.clients import forwarded_headers
+from session_cluster.shared.visits.sessions import session_cookie_names, session_keys
+
+# For all sessions together. Those that are left by then count as untested.
+ROUND_SECONDS = 30
+USER_AGENT = "session-cluster rehearsal"
+
+
+@dataclass(frozen=True)
+class Instance:
+    """A running release."""
+
+    member: Member
+    port: int
+
+
+class Pages:
+    """One page of the app.
+
+    `classes` are those that the app could not deserialize in the last requests. `issued` are the
+    keys of sessions that it has created.
+    """
+
+    def __init__(self, run: Run, path: str, cookie: str | None, is_encoded: bool) -> None:
+        """`cookie` is the name of the session cookie, if it is known."""
+        self.run, self.path, self.is_encoded = run, path, is_encoded
+        self.cookies = [cookie] if cookie else sorted(session_cookie_names(run.settings))
+        self.classes, self.issued = set[str](), set[str]()
+
+    def request(self, instance: Instance, sessions: Sequence[str]) -> dict[str, Response]:
+        """Return the response for each session ID; raises RehearsalError."""
+        if not sessions:
+            return {}
+        requests = (self._options(instance, *each) for each in enumerate(sessions))
+        variables = {
+            "requests": "next\n".join(requests),
+            "cookies": "|".join(re.sub(r"\W", ".", name) for name in self.cookies),
+            "seconds": str(ROUND_SECONDS),
+        }
+        result = self.run.ask(instance.member, "request_pages", variables, 2 * ROUND_SECONDS)
+        if not result.succeeded:
+            raise RehearsalError(f"{instance.member.name} could not request the page")
+        self.classes = {name for (name,) in printed(result.lines, "class")}
+        ended = set[str]()
+        for number, cookie in printed(result.lines, "cookie"):
+            name, _, value = cookie.partition("=")
+            if value != self._value(sessions[int(number)]):
+                ended.add(number)
+                self.issued.update(session_keys(self.run.settings, {name: value}))
+        return {
+            sessions[int(number)]: Response(int(status), ends_session=number in ended)
+            for number, status in printed(result.lines, "status")
+        }
+
+    def _value(self, session: str) -> str:
+        return b64encode(session.encode()).decode() if self.is_encoded else session
+
+    def _options(self, instance: Instance, number: int, session: str) -> str:
+        """Return one request in the format of curl's configuration files."""
+        forwarded = forwarded_headers(self.run.cluster)
+        headers: Mapping[str, str] = {
+            **forwarded,
+            "Host": forwarded["X-Forwarded-Host"],
+            "User-Agent": USER_AGENT,
+            "Cookie": "; ".join(f"{name}={self._value(session)}" for name in self.cookies),
+        }
+        # Spring loads the session for OPTIONS too, but answers it without calling the controller.
+        method = "GET" if self.run.settings.rehearsal_path else "OPTIONS"
+        options = [
+            ("request", method),
+            ("url", f"http://{instance.member.url_address}:{instance.port}{self.path}"),
+            *(("header", f"{name}: {value}") for name, value in headers.items()),
+            ("noproxy", "*"),
+            ("max-time", str(self.run.settings.session_gate_timeout)),
+            ("output", "/dev/null"),
+            ("dump-header", str(number)),
+            # Standard output is buffered, and would be lost when the time is up.
+            ("write-out", f"%{{stderr}}status {number} %{{http_code}}\n"),
+        ]
+        return "globoff\n" + "".join(f"{name} = {json.dumps(value)}\n" for name, value in options)

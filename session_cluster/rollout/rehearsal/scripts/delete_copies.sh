@@ -1,0 +1,13 @@
+# shellcheck shell=sh
+# Deletes all copies of sessions, and prints how many of them the app has used.
+. engine/scripts/parts/common.sh
+. rollout/rehearsal/scripts/parts/copies.sh
+
+wait_for_other_runs "$state" "$busy_timeout"
+(
+    connect_if_primary
+    delete_copies
+    say "used $(grep -c ' used' "$work/deleted" || true)"
+)
+systemctl stop "$rehearsal_unit" 2>/dev/null || true
+rm -f "/run/$rehearsal_unit.sh"

@@ -1,0 +1,95 @@
+"""The rehearsal: tests a release that has no visitors yet with copies of live sessions."""
+
+import re
+from collections.abc import Mapping
+from dataclasses import replace
+from uuid import uuid4
+
+from session_cluster.rollout.rehearsal.comparison import Comparison
+from session_cluster.rollout.rehearsal.copies import (
+    COPY_SECONDS,
+    Copy,
+    RehearsalError,
+    delete_copies,
+    make_copies,
+)
+from session_cluster.rollout.rehearsal.pages import Instance, Pages
+from session_cluster.rollout.rehearsal.plan import Reading, Verdict, verdict, without_veto
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.health_checks import Visits
+from session_cluster.shared.visits.in_redis import forget
+from session_cluster.shared.visits.sessions import session_cookies, session_keys
+
+UUID = re.compile("[0-9a-f-]{36}")
+WAY_BACK = "A rollback would break sessions"
+
+
+def rehearse(run: Run, new: Instance, old: Instance | None) -> Verdict:
+    """Test whether the new release reads the live sessions, and the old one those of the new."""
+    settings, visits = run.settings, Visits(run, new.member, new.port)
+    visitor, tried = visits.new_session(new.port)
+    try:
+        if visitor is None:
+            return Verdict(error=tried.failed)
+        cookie, session = _session_of(settings, visitor.cookies)
+        path = settings.rehearsal_path or visitor.walk.last_path
+        pages = Pages(run, path, cookie, is_encoded=session not in visitor.cookies.values())
+        result = rehearse_with_copies(Comparison(pages, new, old), session)
+        forget(run, pages.issued)
+        if run.work == "rollback":
+            return without_veto(result)
+        if old and (error := Visits(run, old.member, old.port).unreadable(visitor)):
+            line = f"{WAY_BACK}: the running release can't read a new visitor's ({error})."
+            return replace(result, lines=(*result.lines, line))
+        return result
+    finally:
+        visits.forget()
+
+
+def _session_of(settings: Settings, cookies: Mapping[str, str]) -> tuple[str | None, str]:
+    """Return a visitor's session cookie and ID; without a session, None and an unused ID."""
+    known = session_cookies(settings, cookies)
+    found = [
+        (name, key.rpartition(":")[2])
+        for key, name in session_keys(settings, known or cookies).items()
+    ]
+    # Other cookies, such as a CSRF token, may be a UUID too, but not an encoded one.
+    found = [
+        (name, session)
+        for name, session in found
+        if known or (session != cookies[name] and UUID.fullmatch(session))
+    ]
+    # The decoded value of a cookie comes last.
+    return found[-1] if found else (None, str(uuid4()))
+
+
+def rehearse_with_copies(comparison: Comparison, own_session: str) -> Verdict:
+    """Copy sessions, compare the releases, and always delete the copies."""
+    run, notes, used = comparison.pages.run, list[str](), None
+    copies: list[Copy] = []
+    try:
+        copies, live = make_copies(run, own_session)
+        forward = comparison.forward(copies, own_session)
+        back = comparison.back() if run.work == "deploy" else Reading()
+    except RehearsalError as error:
+        # The owner of an external Redis decides what the app's user may do.
+        if run.settings.redis_address and not copies:
+            return Verdict((f"No rehearsal (docs/sessions.md): {error}",))
+        return Verdict(error=f"{error}.", advice="To skip it, set rehearsal_sessions to 0.")
+    finally:
+        try:
+            used = delete_copies(run)
+        except RehearsalError as error:
+            notes.append(f"The hosts delete the copies within {COPY_SECONDS} s ({error}).")
+    if not copies:
+        reason = "too little free memory for copies" if live else "no live sessions"
+        return Verdict((f"No rehearsal: Redis has {reason}.",))
+    if used == 0 and not forward.unreadable:
+        reason = "the page doesn't use the session. Set rehearsal_path, or session_cookie"
+        return Verdict((f"No rehearsal: {reason}.",))
+    if partial := sum(copy.is_partial for copy in copies):
+        notes.append(f"Not rehearsed: attributes with a refresh token, in {partial} of the copies.")
+    if back.unreadable:
+        notes.append(f"{WAY_BACK} that the new release has saved: {back.sentence}.")
+    return verdict(forward, run.settings.tolerated_sessions(forward.tested), tuple(notes))

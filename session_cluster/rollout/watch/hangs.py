@@ -1,0 +1,78 @@
+"""Decides whether a release keeps visitors waiting on a page that has answered quickly."""
+
+from collections.abc import Sequence
+from operator import attrgetter
+
+from roles.agent.access_log.pages import Pages, Requests
+from roles.agent.access_log.requests import ABANDONED
+from session_cluster.rollout.watch.error_rates import Tally, failing_pages
+from session_cluster.rollout.watch.verdict import Verdict, Witness
+
+# After a first suspicion, a cold JVM gets the first to warm up. The watch lasts for the second.
+GRACE_SECONDS, DECISION_SECONDS = 10, 45
+# A page is missed if it would usually have had this many requests, or this share of all.
+MISSED_REQUESTS, MISSED_SHARE = 5, 0.2
+
+
+def _tally() -> Tally:
+    return Tally(is_error=attrgetter("is_given_up"))
+
+
+class Hangs:
+    """Compares how many visitors give up with those among the `earlier` requests."""
+
+    def __init__(self, witness: Witness, earlier: Sequence[Requests]) -> None:
+        self.witness, self.old, self._fresh = witness, _tally(), _tally()
+        pages = Pages()
+        pages.add(earlier)
+        self.old.add(earlier)
+        self._quick = {page for page, each in pages.items() if each.is_quick}
+        # Slow ones, and those that have never served anybody.
+        self._excused = self.old.requests.keys() - self._quick
+        self._examples, self._answered = dict[str, str](), set[str]()
+        self._suspected_at: float | None = None
+
+    def add(self, requests: Sequence[Requests]) -> None:
+        self._answered.update(each.page for each in requests if each.status < ABANDONED)
+        for each in requests:
+            if each.page in self._excused:
+                continue
+            if self._suspected_at is None or each.time > self._suspected_at + GRACE_SECONDS:
+                self._fresh.add([each])
+            if each.is_given_up and each.method == "GET":
+                self._examples[each.page] = each.example
+
+    def verdict(self) -> Verdict | None:
+        fresh = self._fresh
+        if not (pages := failing_pages(fresh, self.old, self._examples.keys() - self._quick)):
+            return None
+        page, self._fresh = pages[0], _tally()
+        if self.witness.outage():
+            self._suspected_at = None
+            return None
+        found = Verdict(
+            f"{page} has worked, and now hangs",
+            [f"{fresh.errors_by_page()[page]} of {fresh.requests[page]} requests were given up."],
+        )
+        example = self._examples.get(page)
+        hangs, also_before = self.witness.fails(example) if example else (False, False)
+        if hangs and not also_before:
+            return found
+        if also_before or page not in self._quick:
+            self._excused.add(page)
+            return None
+        was_suspected, self._suspected_at = self._suspected_at is not None, fresh.last
+        return found if was_suspected else None
+
+    def is_undecided(self, now: float) -> bool:
+        return self._suspected_at is not None and now < self._suspected_at + DECISION_SECONDS
+
+    def missed(self, seconds: float) -> list[str]:
+        """Return the busy pages that have answered nobody; their visitors may still be waiting."""
+        old = self.old
+        return sorted(
+            page
+            for page in self._quick - self._answered - self._excused
+            if old.usual(page, seconds) >= MISSED_REQUESTS
+            or old.requests[page] >= max(MISSED_REQUESTS, MISSED_SHARE * old.requests.total())
+        )

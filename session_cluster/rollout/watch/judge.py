@@ -1,0 +1,97 @@
+"""Decides during a watch whether visitors should return to the previous release."""
+
+from collections import Counter
+from collections.abc import Sequence
+
+from roles.agent.access_log.pages import Requests
+from roles.lb.access_log import UNKNOWN_PAGE
+from session_cluster.rollout.watch.error_rates import Tally, failing_pages
+from session_cluster.rollout.watch.verdict import Verdict, Witness
+
+# With fewer requests, even a page that always fails would go unnoticed.
+LEAST_REQUESTS = 30
+SHOWN_PAGES = 5
+
+
+class Judge:
+    """Weighs the evidence against a release; `old` has the previous one's requests."""
+
+    def __init__(self, witness: Witness, old: Tally) -> None:
+        self.witness, self.old = witness, old
+        # All requests of the new release, and those since the last suspicion.
+        self.new, self._fresh = Tally(), Tally()
+        # A real path for each page that can be tried.
+        self._examples: dict[str, str] = {}
+        self._tried = set[str]()
+        # Pages that the previous release fails too.
+        self.shared = set[str]()
+        self._is_suspected = False
+        # What the last suspicion came to, if an outage explained it.
+        self.excused: Verdict | None = None
+
+    def add(self, requests: Sequence[Requests]) -> None:
+        self.new.add(requests)
+        self._fresh.add(each for each in requests if each.page not in self.shared)
+        failed = (each for each in requests if each.has_failed and each.method == "GET")
+        self._examples |= {each.page: each.example for each in failed if each.page != UNKNOWN_PAGE}
+
+    def of_crash(self, fault: str) -> Verdict | None:
+        return None if self._excuses(Verdict(fault)) else Verdict(fault, self._failed_pages())
+
+    def of_journey(self, fault: str) -> Verdict | None:
+        verdict = Verdict(fault, self._failed_pages())
+        return None if self._excuses(verdict) else self._repeated(verdict)
+
+    def of_errors(self) -> Verdict | None:
+        untried = self._examples.keys() - self._tried - self.old.requests.keys()
+        pages, fresh = failing_pages(self._fresh, self.old, untried), self._fresh
+        if not pages:
+            return None
+        self._fresh = Tally()
+        fault = f"{_rate(fresh)} failed; with the previous release, {_rate(self.old)}"
+        verdict = Verdict(fault, self._failed_pages(pages))
+        if self._excuses(verdict):
+            return None
+        # A few say enough, and visitors are waiting.
+        tried = [page for page in pages[:3] if page in self._examples]
+        results = {page: self.witness.fails(self._examples[page]) for page in tried}
+        self._tried.update(tried)
+        if (True, False) in results.values():
+            return verdict
+        shared = {page for page, (_, also_before) in results.items() if also_before}
+        self.shared |= shared
+        return None if shared else self._repeated(verdict)
+
+    def _excuses(self, verdict: Verdict) -> bool:
+        outage = self.witness.outage()
+        self.excused = Verdict(verdict.fault, verdict.pages, outage) if outage else None
+        self._is_suspected &= not outage
+        return bool(outage)
+
+    def _repeated(self, verdict: Verdict) -> Verdict | None:
+        """Wait for a second suspicion: a short outage may have ended before the witness looked."""
+        was_suspected, self._is_suspected = self._is_suspected, True
+        return verdict if was_suspected else None
+
+    def _failed_pages(self, pages: Sequence[str] = ()) -> list[str]:
+        errors = self.new.errors_by_page()
+        shown = Counter({page: errors[page] for page in pages or errors})
+        return [
+            f"{page}: {count} of {self.new.requests[page]} failed"
+            for page, count in shown.most_common(SHOWN_PAGES)
+        ]
+
+    def summary(self) -> list[str]:
+        """Describe a watch that has ended without a verdict."""
+        requests = self.new.requests.total()
+        if requests < LEAST_REQUESTS:
+            line = (
+                f"Too little traffic to compare errors ({requests} requests): the journey decides."
+            )
+        else:
+            line = f"{_rate(self.new)} failed; with the previous release, {_rate(self.old)}."
+        return [line, *self._failed_pages()]
+
+
+def _rate(tally: Tally) -> str:
+    return f"{tally.errors.total()} of {tally.requests.total()} requests"

@@ -1,0 +1,72 @@
+"""Decides whether a release refuses visitors on a page that has worked."""
+
+import json
+from collections import defaultdict
+from collections.abc import Sequence
+from urllib.parse import unquote
+
+from roles.agent.access_log.pages import Pages, Requests
+from roles.agent.access_log.requests import REDIRECTS
+from session_cluster.rollout.watch.verdict import Verdict, Witness
+
+LEAST_CLIENTS = 2
+# Scanners ask for thousands of pages that the log doesn't know.
+MOST_UNKNOWN_PAGES, TRIES_PER_LOOK = 20, 3
+
+
+class Refusals:
+    """`pages` has the previous release's requests, and gets the new one's.
+
+    If the run `has_ended_sessions`, their visitors are rightly refused: only a test counts then.
+    """
+
+    def __init__(self, witness: Witness, pages: Pages, has_ended_sessions: bool = False) -> None:
+        self.witness, self.pages, self._has_ended_sessions = witness, pages, has_ended_sessions
+        self._worked = {page for page, each in pages.items() if each.is_quick}
+        self._known = set(pages)
+        # The previous release refuses them too.
+        self._excused = {each.page for each in pages.refusing()}
+        self._clients = defaultdict[str, set[str]](set)
+        self._suspects, self._tried = dict[str, Requests](), set[str]()
+
+    def add(self, requests: Sequence[Requests]) -> None:
+        self.pages.add(requests)
+        for each in filter(self._is_worth_a_test, requests):
+            self._clients[each.page].add(each.client)
+            if len(self._clients[each.page]) >= LEAST_CLIENTS:
+                self._suspects[each.page] = each
+
+    def _is_worth_a_test(self, each: Requests) -> bool:
+        if each.method != "GET" or each.page in self._tried or each.is_among(self.pages.removed):
+            return False
+        if each.page in self._worked:
+            # The log doesn't say whether a redirect leads to a login.
+            return each.is_refused or each.status in REDIRECTS
+        unknown = (self._tried | self._suspects.keys()) - self._known
+        return (
+            each.is_refused and each.page not in self._known and len(unknown) < MOST_UNKNOWN_PAGES
+        )
+
+    def verdict(self) -> Verdict | None:
+        for page in sorted(self._suspects, key=lambda p: p not in self._worked)[:TRIES_PER_LOOK]:
+            suspect = self._suspects.pop(page)
+            self._tried.add(page)
+            if self.witness.refuses(suspect.example) == (True, False):
+                return _verdict(suspect)
+        for each in [] if self._has_ended_sessions else self.pages.refusing():
+            if each.page not in self._worked - self._excused:
+                continue
+            if each.method == "GET" and self.witness.refuses(each.example)[1]:
+                self._excused.add(each.page)
+            elif not self.witness.outage():
+                return _verdict(each)
+        return None
+
+
+def _verdict(refused: Requests) -> Verdict:
+    setting = f"removed_pages = {json.dumps([unquote(refused.path)])}"
+    return Verdict(
+        f"{refused.page} has worked, and now refuses its visitors with {refused.status}",
+        [f"If that is intended, set {setting}, or let the app answer 410 or 301."],
+        refusing=[refused.page],
+    )

@@ -1,0 +1,172 @@
+"""Collects the evidence for a release: its requests, its processes and its journey."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from time import monotonic, time
+
+import gevent
+from gevent.pool import Group
+from pyinfra import logger
+
+from roles.agent.access_log.pages import Requests
+from roles.agent.limits import MANY_CRASHES
+from roles.lb.access_log import BASELINE_BYTES, AccessLog
+from session_cluster.rollout.watch.comparison import Comparison
+from session_cluster.rollout.watch.verdict import Verdict
+from session_cluster.rollout.watch.witness import Slots, Watched, look_at
+from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.run import Run
+
+LOOK_SECONDS, JOURNEY_SECONDS = 1, 10
+# The previous release is judged by its last requests within this time.
+BASELINE_SECONDS = 3600
+# So many requests that have waited so long prolong a watch, by MOST_EXTRA_SECONDS at most.
+STUCK_REQUESTS, STUCK_SECONDS, MOST_EXTRA_SECONDS = 3, 5, 300
+
+
+class Watch:
+    """One watch; `previous` are the slots that still run the previous release.
+
+    If an earlier run has cut over, `cutover` is its Unix time on the hosts.
+    """
+
+    def __init__(
+        self, run: Run, new: Sequence[Watched], previous: Sequence[Watched], cutover: int = 0
+    ) -> None:
+        self.run, self.new, self.previous = run, new, previous
+        self.slots = Slots(run, new, previous)
+        self.began = time()
+        self.before = {lb: run.first_facts.get(lb, HostFacts()) for lb in run.cluster.lb}
+        self.logs = [AccessLog(run, lb, facts.log_end) for lb, facts in self.before.items()]
+        self.looks = {each: look_at(run, each) for each in new}
+        # The slot that a verdict is about.
+        self.suspect = new[0]
+        self._crash: str | None = None
+        self._is_prolonged = False
+        has_ended_sessions = any(count != 0 for count in record_of(run).lost_sessions)
+        self.requests = Comparison(
+            self.slots, self._baseline(cutover), run.settings.removed_pages, has_ended_sessions
+        )
+        self.judge = self.requests.judge
+
+    def _read(self, back: int = 0, until: int = 0) -> list[Requests]:
+        def read(log: AccessLog) -> list[Requests]:
+            # Errors from before the last cutover may be those of a release that was rolled back.
+            since = until - BASELINE_SECONDS if until else self.before[log.lb].last_cutover
+            return log.read(back, since, until) or []
+
+        # Without an upstream, nginx has answered by itself, as in maintenance mode.
+        return [
+            each for part in Group().map(read, self.logs) for each in part if each.upstream != "-"
+        ]
+
+    def _baseline(self, cutover: int) -> list[Requests]:
+        if cutover:
+            return self._read(BASELINE_BYTES, cutover)
+        addresses = {each.address for each in self.previous or self.new}
+        earlier = self._read(BASELINE_BYTES)
+        # After restarts in place, the run's own requests are those of both releases.
+        if self.previous:
+            earlier += self._read()
+        oldest = self.began - BASELINE_SECONDS
+        return [each for each in earlier if each.upstream in addresses and each.time > oldest]
+
+    def _count_requests(self) -> None:
+        requests = self._read()
+        new, old = ({each.address for each in slots} for slots in (self.new, self.previous))
+        # After a restart in place, the previous release had the same address.
+        own = [each for each in requests if each.upstream in new and each.time >= self.began - 1]
+        self.requests.add(own, [each for each in requests if each.upstream in old])
+        failing = {each.upstream for each in own if each.has_failed or each.is_given_up}
+        if not self._crash:
+            self.suspect = next((s for s in self.new if s.address in failing), self.suspect)
+
+    def _find_crash(self, instance: Watched) -> None:
+        before, now = self.looks[instance], look_at(self.run, instance)
+        if now.process is None:
+            return
+        self.looks[instance] = now
+        if before.process is not None and (now.process != before.process or not now.process):
+            seconds = time() - self.began
+            self.suspect = instance
+            self._crash = self._crash or f"{instance} has crashed after {seconds:.0f} s"
+            record_of(self.run).lost_sessions.append(before.sessions)
+            record_of(self.run).has_crashed = True
+
+    def _failed_journey(self, wait: float) -> str | None:
+        gevent.sleep(wait)
+        for instance in self.new:
+            if error := self.slots.visits(instance).failed_journey():
+                self.suspect = instance
+                return f"the journey fails on {instance}: {error}"
+        return None
+
+    def _of_crash(self) -> Verdict | None:
+        if not self._crash:
+            return None
+        if self.slots.at_first.crashes >= MANY_CRASHES:
+            return Verdict(self._crash, stays="the previous release has kept crashing too")
+        return self.judge.of_crash(self._crash)
+
+    def _with_cause(self, found: Verdict) -> Verdict:
+        """Look once more, because a crash since the last look shows first by its errors."""
+        if self._crash:
+            return found
+        Group().map(self._find_crash, self.new)
+        return self._of_crash() or found
+
+    def verdict(self, seconds: int) -> Verdict | None:
+        """Watch for so long, or until the release is clearly worse; None if nothing is wrong."""
+        end = monotonic() + seconds
+        journey = gevent.spawn(self._failed_journey, min(JOURNEY_SECONDS, seconds))
+        try:
+            while not self.run.lease.lost_on:
+                gevent.wait([journey], LOOK_SECONDS)
+                counting = gevent.spawn(self._count_requests)
+                Group().map(self._find_crash, self.new)
+                counting.get()
+                if found := self._of_crash() or self.requests.verdict():
+                    return self._with_cause(found)
+                if not journey.ready():
+                    continue
+                error, left = journey.get(), end - monotonic()
+                if error and (found := self.judge.of_journey(error)):
+                    return self._with_cause(found)
+                if left <= 0 and not error and self._may_hang(seconds, -left):
+                    left = JOURNEY_SECONDS
+                # A journey that has failed without an excuse is repeated, even after the end.
+                if left <= 0 and (not error or self.judge.excused):
+                    return self._last_word(error)
+                wait = 0 if error else min(JOURNEY_SECONDS, left)
+                journey = gevent.spawn(self._failed_journey, wait)
+        finally:
+            journey.kill()
+        return None
+
+    def _may_hang(self, seconds: int, extra: float) -> bool:
+        """Return whether that is still open: patient visitors are missing from the log."""
+        # A page that can't be tried must time out twice.
+        most = min(2 * (self.run.settings.read_timeout + JOURNEY_SECONDS), MOST_EXTRA_SECONDS)
+        if extra <= most and self.requests.hangs.is_undecided(time()):
+            return True
+        if extra > most or not (missed := self.requests.hangs.missed(seconds)):
+            return False
+        if not self._is_prolonged:
+            ports = {each.port for each in self.new}
+            waits = [each for log in self.logs for each in log.open_requests(ports).waits]
+            self._is_prolonged = sum(each >= STUCK_SECONDS for each in waits) >= STUCK_REQUESTS
+            if self._is_prolonged:
+                logger.warning(f"Watching longer: requests are waiting, and {missed[0]} is silent.")
+        return self._is_prolonged
+
+    def _last_word(self, journey_error: str | None) -> Verdict | None:
+        excused = self.judge.excused
+        if excused and (journey_error or self._crash):
+            return excused
+        if excused and (outage := self.slots.outage()):
+            return replace(excused, stays=outage)
+        log = logger.warning if self.judge.new.errors else logger.info
+        for line in self.judge.summary():
+            log(line)
+        return None

@@ -1,0 +1,1 @@
+"""What commands, the rollout and the adoption share: the cluster, a run, and test visitors."""

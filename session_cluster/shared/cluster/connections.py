@@ -1,0 +1,70 @@
+"""Tests the connections that the hosts need between them, and says what to open."""
+
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from roles.engine.member import Member
+from roles.system.packet_filter import iptables_for, opening_command
+from session_cluster.shared.cluster.cluster import Cluster
+
+# Runs a script as root on a host, and returns its lines.
+Ask = Callable[[Member, str, Mapping[str, str]], Sequence[str]]
+
+
+@dataclass(frozen=True)
+class Blocked:
+    """A host's ports that another one can't connect to, and what to do."""
+
+    ports: Sequence[int]
+    advice: str
+
+
+def needed_ports(cluster: Cluster, source: Member, target: Member) -> list[int]:
+    settings = []
+    if source in cluster.lb:
+        settings += ["app_port", "second_port"]
+    if source in cluster.app or cluster.redis_group.deploys(source):
+        settings += [
+            "redis_tls_port" if cluster.settings.redis_tls else "redis_port",
+            "sentinel_port",
+        ]
+    ports = cluster.ports(target) if source != target else {}
+    return [ports[setting] for setting in settings if setting in ports]
+
+
+def blocked_from(
+    ask: Ask, cluster: Cluster, source: Member, targets: Collection[Member]
+) -> Iterator[Blocked]:
+    """Yield the needed connections from a host that a firewall drops, or that have no route."""
+    needed = {target: needed_ports(cluster, source, target) for target in targets}
+    endpoints = [f"{target.address}/{port}" for target in targets for port in needed[target]]
+    lines = ask(source, "connections", {"endpoints": " ".join(endpoints)}) if endpoints else []
+    for target in targets:
+        if ports := [
+            port for port in needed[target] if f"blocked {target.address}/{port}" in lines
+        ]:
+            advice = opening_advice(ask, target, ports, source)
+            yield Blocked(ports, f"{source.name} can't connect to {target.name}. {advice}")
+
+
+def opening_advice(ask: Ask, target: Member, ports: Collection[int], source: Member | None) -> str:
+    """Say how to open a host's ports to another one, or to visitors."""
+    iptables = iptables_for(target.address)
+    rules = ask(target, "packet_filter", {"iptables": iptables})
+    address = source.address if source else None
+    commands = [each for port in ports if (each := opening_command(rules, iptables, port, address))]
+    way = (
+        f"{address} to {target.address}"
+        if source
+        else f"your visitors (0.0.0.0/0) to {target.name}"
+    )
+    needed = f"Allow TCP port {' and '.join(map(str, ports))} from {way}"
+    if not commands:
+        return (
+            f"{needed} in your provider's firewall (security group), and in any other on the way."
+        )
+    saved = "" if "ufw" in commands[0] else ", then save the rules (netfilter-persistent save)"
+    return (
+        f"{needed}, also in your provider's firewall. The firewall on {target.name} itself blocks "
+        f"that: run `{' && '.join(commands)}` there{saved}."
+    )

@@ -1,0 +1,61 @@
+"""Checks the values that are used before the settings are validated, such as the SSH login."""
+
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from roles.engine.local_paths import path_of_known_user
+from roles.engine.pyinfra_data import PLAIN_DATA, SSH_FILES, SSH_NAMES, SSH_PASSWORDS
+from roles.engine.short_messages import shown
+from roles.engine.spelling import spelled
+from roles.engine.text_files import is_one_line
+from roles.engine.value_limits import beyond_limits
+from session_cluster.shared.cluster.journey import size_error
+from session_cluster.shared.cluster.path_settings import PATHS
+
+# A file name may have any bytes, and YAML escapes them.
+ANY_TEXT = {*PATHS, "spring_properties"}
+NUMBERS = ("ssh_connect_retries", "ssh_connect_retry_min_delay", "ssh_connect_retry_max_delay")
+
+
+def data_error(data: Mapping[str, Any]) -> str | None:
+    """Report the first value that is beyond the limits or no use for a login; None if none is."""
+    for key, value in data.items():
+        if key == "journey" and (error := size_error(value)):
+            return error
+        if problem := beyond_limits(value, allows_any_text=key in ANY_TEXT):
+            return f"{key} {problem}: correct its value."
+        # pyinfra takes every empty value for one that is not set.
+        if value and (expected := _expected(key, value)):
+            found = "not valid" if "password" in key else shown(value)
+            return f"{key} is {found}: expected {expected}."
+    return None
+
+
+def _expected(key: str, value: object) -> str | None:
+    if key in SSH_FILES:
+        try:
+            path_of_known_user(value)
+        except ValueError as error:
+            return str(error)
+    if key == "ssh_port" and not _is_port(value):
+        return "a port from 1 to 65535"
+    if key in (*SSH_NAMES, "sudo_password_from") and not _is_name(value):
+        return "a name on one line, as a string"
+    # pyinfra may have wrapped a password in an object that masks it.
+    if key in SSH_PASSWORDS and isinstance(value, PLAIN_DATA):
+        return "a string, in quotes if it looks like a number"
+    if key in NUMBERS and not (isinstance(value, int | float) and 0 <= value <= 3600):
+        return "a number from 0 to 3600"
+    if key == "ssh_paramiko_connect_kwargs" and not isinstance(value, Mapping):
+        return "a dictionary"
+    return None
+
+
+def _is_port(value: object) -> bool:
+    text = spelled(value)
+    return re.fullmatch("[0-9]+", text) is not None and int(text) <= 65_535
+
+
+def _is_name(value: object) -> bool:
+    return isinstance(value, str) and is_one_line(value) and len(value) <= 255

@@ -1,0 +1,48 @@
+"""The apps that were started by hand, and that a first deploy replaces (`adopt_apps`)."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from ipaddress import ip_address
+
+from roles.engine.facts import Found
+from roles.engine.member import Member
+from session_cluster.shared.cluster.cluster import Cluster
+
+
+@dataclass(frozen=True)
+class OldApp:
+    """An app on a member, which nginx reaches at `address`."""
+
+    member: Member
+    address: str
+    port: int
+
+
+@dataclass(frozen=True)
+class FoundApp:
+    """A running old app: its memory, and its unit if it has one of its own."""
+
+    mb: int
+    unit: str = ""
+
+
+def found_apps(found: Found) -> dict[int, FoundApp]:
+    rows = (line.split() for line in found.get("old_app", ()))
+    return {int(port): FoundApp(int(mb), *unit) for port, mb, *unit in rows}
+
+
+def _apps(cluster: Cluster, endpoint: str) -> Iterator[OldApp]:
+    host, _, port = endpoint.rpartition(":")
+    address = host.strip("[]")
+    for member in cluster.members:
+        if member in cluster.lb if ip_address(address).is_loopback else member.address == address:
+            yield OldApp(member, address, int(port))
+
+
+def old_apps(cluster: Cluster) -> list[OldApp]:
+    """Return those on the run's hosts; a loopback address means each load balancer's own."""
+    return [app for endpoint in cluster.settings.adopt_apps for app in _apps(cluster, endpoint)]
+
+
+def old_ports(cluster: Cluster, member: Member) -> list[int]:
+    return [each.port for each in old_apps(cluster) if each.member == member]

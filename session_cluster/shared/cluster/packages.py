@@ -1,0 +1,76 @@
+"""The packages that hosts need for their roles."""
+
+from collections.abc import Collection
+from itertools import chain
+
+from roles.app.java import OPENJDK, VERSIONS
+from roles.engine.agent import PYTHON_PACKAGE
+from roles.engine.member import Member
+from roles.redis.paths import RedisPaths
+from session_cluster.shared.cluster.cluster import Cluster
+
+# Packages such as nginx-full depend on nginx, or satisfy its dependencies. curl checks the site.
+LB_PACKAGES = ("nginx", "curl", PYTHON_PACKAGE)
+# Creates self-signed certificates for load balancers and Redis.
+CERTIFICATE_PACKAGES = ("openssl",)
+# With nftables, a patch moves the address without breaking connections.
+VIRTUAL_IP_PACKAGES = ("keepalived", "nftables")
+# Requests certificates, and renews them with its own timer.
+ACME_PACKAGES = ("certbot",)
+# systemd-run --wait needs D-Bus.
+APP_PACKAGES = ("curl", "dbus", PYTHON_PACKAGE)
+# Shares the folders of an adopted app.
+ACL_PACKAGES = ("acl",)
+# App servers query an external Redis, or Sentinel for the primary.
+REDIS_CLIENT_PACKAGES = (RedisPaths.redis_tools,)
+BASE_PACKAGES = ("iproute2", "procps", "logrotate")
+FIREWALL_PACKAGES = ("nftables",)
+# Any of these synchronizes the clock; session timeouts depend on the app servers' clocks.
+TIME_PACKAGES = ("systemd-timesyncd", "chrony", "ntpsec", "ntp", "openntpd")
+
+
+def packages(
+    cluster: Cluster,
+    member: Member,
+    installed: Collection[str],
+    firewall: bool = False,
+    java: str = "",
+) -> list[str]:
+    """Return the missing packages for a host's roles and its firewall.
+
+    `java` is a package that replaces java_package.
+    """
+    paths = cluster.settings.paths
+    needed = [*BASE_PACKAGES, *(FIREWALL_PACKAGES if firewall else ())]
+    if member in cluster.lb:
+        needed += LB_PACKAGES
+        needed += CERTIFICATE_PACKAGES if cluster.settings.tls in ("self_signed", "acme") else ()
+        needed += ACME_PACKAGES if cluster.settings.tls == "acme" else ()
+        needed += VIRTUAL_IP_PACKAGES if cluster.settings.virtual_ip else ()
+    if member in cluster.app:
+        needed += [] if cluster.settings.java_command else [java or cluster.settings.java_package]
+        needed += APP_PACKAGES
+        needed += ACL_PACKAGES if cluster.settings.adopt_folders else ()
+    if cluster.redis_group.deploys(member):
+        needed.append(paths.redis_server)
+        needed += [paths.sentinel_service] if cluster.redis_group.replicates else []
+        needed += CERTIFICATE_PACKAGES if cluster.settings.own_redis_tls else ()
+    if cluster.uses_external_redis(member) or (
+        cluster.redis_group.replicates and member in cluster.app
+    ):
+        needed += REDIS_CLIENT_PACKAGES
+    if not set(installed).intersection(TIME_PACKAGES):
+        needed.append(TIME_PACKAGES[0])
+    return [name for name in dict.fromkeys(needed) if name not in installed]
+
+
+def known_packages(cluster: Cluster) -> list[str]:
+    """Return all packages that any host may need, and their alternatives, for the facts."""
+    settings = cluster.settings
+    return [
+        *(BASE_PACKAGES + FIREWALL_PACKAGES + TIME_PACKAGES),
+        *(LB_PACKAGES + CERTIFICATE_PACKAGES + ACME_PACKAGES + VIRTUAL_IP_PACKAGES),
+        *(APP_PACKAGES + ACL_PACKAGES + REDIS_CLIENT_PACKAGES),
+        *(settings.paths.redis_server, settings.paths.sentinel_service, settings.java_package),
+        *(OPENJDK.format(version) for version in sorted({*chain(*VERSIONS.values())})),
+    ]

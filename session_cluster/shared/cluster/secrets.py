@@ -1,0 +1,75 @@
+"""Secrets from the control machine's environment."""
+
+import os
+import re
+from collections.abc import Iterable, Sequence
+from urllib.parse import unquote
+
+from roles.app.own_files import missing_file_error, read_app_files
+from roles.app.passwords import SECRET_NAME, secrets_in_text
+from roles.app.settings import AppSettings
+from roles.app.spring import application_json, flattened, owned_property
+from roles.engine.errors import RefusedError
+from roles.engine.text_files import is_one_line
+from session_cluster.shared.cluster.journey import Step, variables
+
+# Masking shorter values, such as "prod" or "1", would make a log unreadable.
+LONG = 8
+# What stands after a name such as "password-policy.enabled", or begins a placeholder.
+NO_SECRET = re.compile(r"(?i)true|false|.{0,3}")
+
+
+def read_secrets(names: Iterable[str], setting: str) -> dict[str, str]:
+    """Return environment variables; raises RefusedError with the names of missing ones."""
+    wanted = list(names)
+    missing = [name for name in wanted if name not in os.environ]
+    if missing:
+        raise RefusedError(
+            f"{setting} needs {' and '.join(missing)} in the environment of this machine: export "
+            f"{'it' if len(missing) == 1 else 'them'} first."
+        )
+    return {name: os.environ[name] for name in wanted}
+
+
+def journey_secrets(journey: Sequence[Step]) -> dict[str, str]:
+    return read_secrets(variables(journey), "journey")
+
+
+def app_secrets(settings: AppSettings) -> dict[str, str]:
+    """Return an app's secret variables; raises RefusedError if a secret is missing or unusable."""
+    if error := missing_file_error(settings.app_files, settings.app_env_file):
+        raise RefusedError(error)
+    exported, in_file = (
+        read_secrets(settings.app_secrets, "app_secrets"),
+        settings.env_file_variables,
+    )
+    for name, value in (exported | in_file).items():
+        if not is_one_line(re.sub(r"[\n\t]", "", value)):
+            raise RefusedError(
+                f"{'app_secrets' if name in exported else 'app_env_file'} has {name}, whose value "
+                "contains a control character, such as a carriage return: remove it, or put the "
+                "secret into one of app_files."
+            )
+        if error := owned_property(application_json({name: value}), f"the value of {name}"):
+            raise RefusedError(error)
+    return exported | in_file
+
+
+def secrets_in_settings(settings: AppSettings) -> list[str]:
+    """Return the values in the app's settings and files that must not be shown in a log."""
+    in_env_file = settings.env_file_variables
+    private = settings.file_properties | in_env_file
+    secrets = [str(value) for name, value in private.items() if SECRET_NAME.search(name)]
+    secrets += [value for value in in_env_file.values() if len(value) >= LONG]
+    properties = [pair for each in settings.given_properties for pair in flattened(each)]
+    texts = [
+        settings.app_java_opts,
+        *(str(value) for _, value in properties),
+        *(os.environ.get(name, "") for name in settings.app_secrets),
+        *(each.decode(errors="replace") for each in read_app_files(settings.app_files).values()),
+    ]
+    likely = [str(value) for name, value in properties if SECRET_NAME.search(name)]
+    likely += [secret for text in texts for secret in secrets_in_text(text)]
+    likely = [each for each in likely if not NO_SECRET.fullmatch(each)]
+    # A driver may log a URL's password after decoding it.
+    return [*secrets, *likely, *map(unquote, likely)]

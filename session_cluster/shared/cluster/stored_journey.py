@@ -1,0 +1,141 @@
+"""A journey as the hosts keep it with a revision: without its passwords and tokens."""
+
+import json
+import re
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
+from urllib.parse import unquote
+
+from roles.app.passwords import SECRET_NAME
+from session_cluster.shared.cluster.journey import TOKEN, StartPage, Step, read_journey
+
+WITHHELD = "<withheld>"
+LOGIN_NAME = re.compile(r"(?i)auth(?!or$)|session|signature|jwt|captcha|(\b|_)(pw|pin|t?otp|code)$")
+# Any other header may be a secret, such as the one that skips a captcha.
+PLAIN_HEADER = re.compile(
+    r"(?i)accept(-\w+)?|content-type|origin|user-agent|x-requested-with|hx-request|faces-request"
+)
+# What may stand next to a placeholder without being a secret.
+SCHEME = re.compile(r"(?i)(bearer |basic |token )?")
+
+# A step as the inventory has it.
+Written = dict[str, Any]
+
+
+class Field(NamedTuple):
+    """A value that a step sends; `request` is its method and path, without the query."""
+
+    request: str
+    name: str
+    value: Any
+    is_header: bool = False
+
+
+class UnusableJourneyError(Exception):
+    """Why a stored journey can't run; the text has no value of it."""
+
+
+def stored_text(journey: Sequence[Step]) -> str:
+    steps = list(map(_written, journey))
+    secrets = [field.value for field in _fields(steps) if field.value and _is_secret(field)]
+
+    def withhold(field: Field) -> Any:
+        # A form may repeat a password under any name.
+        return WITHHELD if _is_secret(field) or field.value in secrets else field.value
+
+    kept = [_with_fields(step, withhold) for step in steps]
+    return json.dumps({"steps": kept, "is_start_page": isinstance(journey[-1], StartPage)}) + "\n"
+
+
+def restored(text: str, today: Sequence[Step]) -> list[Step]:
+    """Return a stored journey with today's secrets; raises UnusableJourneyError."""
+    known = _fields(list(map(_written, today)))
+    seen: list[tuple[str, str]] = []
+
+    def fill(field: Field) -> Any:
+        turn = seen.count((field.request, field.name))
+        seen.append((field.request, field.name))
+        return _todays_value(field, turn, known) if field.value == WITHHELD else field.value
+
+    try:
+        stored = json.loads(text)
+        steps = [_with_fields(step, fill) for step in stored["steps"]]
+        if stored["is_start_page"]:
+            return [StartPage.model_validate(steps[0])]
+        if journey := read_journey(steps):
+            return journey
+    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+        # Their messages quote the steps.
+        pass
+    raise UnusableJourneyError("it is not a valid journey")
+
+
+def _todays_value(field: Field, turn: int, known: Sequence[Field]) -> Any:
+    """Prefer the same request's value, because a journey may log in as several users."""
+    named = [each for each in known if each.name.lower() == field.name.lower()]
+    in_same_request = [each for each in named if each.request == field.request]
+    if turn < len(in_same_request):
+        return in_same_request[turn].value
+    if named and all(each.value == named[0].value for each in named):
+        return named[0].value
+    raise UnusableJourneyError(f"today's journey doesn't tell the {field.name} for {field.request}")
+
+
+def _is_secret(field: Field) -> bool:
+    if isinstance(field.value, str) and SCHEME.fullmatch(TOKEN.sub("", field.value)):
+        return False
+    if field.is_header:
+        return not PLAIN_HEADER.fullmatch(field.name)
+    is_flag = field.value is None or isinstance(field.value, bool)
+    return not is_flag and bool(SECRET_NAME.search(field.name) or LOGIN_NAME.search(field.name))
+
+
+def _written(step: Step) -> Written:
+    rest = step.model_dump(by_alias=True, exclude_defaults=True, exclude={"method", "path"})
+    return {step.method.lower(): step.path, **rest}
+
+
+def _fields(steps: Sequence[Written]) -> list[Field]:
+    found: list[Field] = []
+
+    def note(field: Field) -> Any:
+        found.append(field)
+        return field.value
+
+    for step in steps:
+        _with_fields(step, note)
+    return found
+
+
+def _with_fields(step: Written, change: Callable[[Field], Any]) -> Written:
+    """Return a step in which each value that it sends is replaced."""
+    method, *_ = step
+    path, _, query = step[method].partition("?")
+    request, changed = f"{method.upper()} {path}", dict(step)
+
+    def in_query(pair: str) -> str:
+        name, equals, value = pair.partition("=")
+        return f"{name}={change(Field(request, unquote(name), value))}" if equals else pair
+
+    def in_body(name: str, value: Any) -> Any:
+        field = Field(request, name, value)
+        if isinstance(value, dict) and not _is_secret(field):
+            return {key: in_body(str(key), inner) for key, inner in value.items()}
+        if isinstance(value, list | tuple) and not _is_secret(field):
+            return [in_body(name, inner) for inner in value]
+        return change(field)
+
+    if query:
+        changed[method] = f"{path}?{'&'.join(map(in_query, query.split('&')))}"
+    if "login" in step:
+        user, password = step["login"]
+        changed["login"] = [user, change(Field(request, "password", password))]
+    for part in ("form", "json"):
+        if part in step:
+            changed[part] = in_body(part, step[part])
+    if "headers" in step:
+        changed["headers"] = {
+            name: change(Field(request, name, value, is_header=True))
+            for name, value in step["headers"].items()
+        }
+    return changed

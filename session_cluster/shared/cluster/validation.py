@@ -1,0 +1,135 @@
+"""Validates an inventory's data before any host is touched."""
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from pydantic import ValidationError
+
+from roles.app.artifact import is_sample
+from roles.engine.errors import RefusedError
+from roles.engine.pyinfra_data import CONNECTION_KEYS, STEERING_KEYS, shell_error, steering_sentence
+from roles.engine.short_messages import may_be_secret, short_refusals, shown
+from roles.engine.version import refuse_newer_inventory
+from roles.lb.own_settings import implied_settings
+from session_cluster.shared.cluster.contradictions import contradiction
+from session_cluster.shared.cluster.host_data import data_error
+from session_cluster.shared.cluster.journey import Journey, StartPage, read_journey
+from session_cluster.shared.cluster.setting_errors import setting_sentence, unknown_setting_sentence
+from session_cluster.shared.cluster.settings import Settings
+
+# Data of single hosts, not of the cluster.
+HOST_KEYS = ("address", "sudo_password_from", "visitor_addresses")
+HostData = Mapping[str, Mapping[str, Any]]
+# Old settings, which `journey` has replaced, and their defaults: the sample app's picture upload.
+SMOKE_DEFAULTS = {
+    "smoke_path": "/image",
+    "smoke_field": "image",
+    "smoke_attribute": "uploadedImage",
+}
+
+
+def is_cluster_setting(key: str) -> bool:
+    return key not in CONNECTION_KEYS and key not in HOST_KEYS
+
+
+def refuse_other_keys(data: Iterable[str]) -> None:
+    """Refuse keys of an inventory's data that are unknown or change how steps run."""
+    for key in data:
+        if key in SMOKE_DEFAULTS:
+            continue
+        if key in STEERING_KEYS:
+            raise RefusedError(steering_sentence(key))
+        if key not in Settings.model_fields:
+            known = [*Settings.model_fields, *HOST_KEYS, *CONNECTION_KEYS]
+            raise RefusedError(unknown_setting_sentence(key, known))
+
+
+@short_refusals()
+def build_settings(data: dict[str, Any]) -> Settings:
+    """Validate merged inventory data.
+
+    Raises RefusedError with one sentence that names the key, the value and what is accepted.
+    """
+    if problem := data_error(data):
+        raise RefusedError(problem)
+    refuse_newer_inventory(data.get("minimum_version", ""))
+    refuse_other_keys(data)
+    try:
+        settings = Settings.model_validate(with_journey(data))
+    except ValidationError as error:
+        raise RefusedError(setting_sentence(error.errors()[0])) from None
+    settings = settings.model_copy(update=implied_settings(settings))
+    if reason := contradiction(settings):
+        raise RefusedError(reason)
+    # Raises RefusedError if the settings for Actuator don't fit together.
+    _ = settings.actuator
+    if not settings.journey:
+        return settings.model_copy(update={"journey": default_journey(settings)})
+    return settings
+
+
+def cluster_data(hosts: HostData) -> dict[str, Any]:
+    """Merge the cluster's settings from the data of all hosts.
+
+    Keeps unknown keys, which are refused later. Raises RefusedError if two hosts differ.
+    """
+    merged: dict[str, Any] = {}
+    source: dict[str, str] = {}
+    for name, data in hosts.items():
+        for key, value in data.items():
+            if not is_cluster_setting(key):
+                continue
+            if key in Settings.model_fields and key in merged and merged[key] != value:
+                one, other = shown(merged[key]), shown(value)
+                if may_be_secret(key):
+                    one, other = "one value", "another"
+                raise RefusedError(
+                    f"{key} is {one} on {source[key]} and {other} on {name}: it "
+                    "applies to the whole cluster, so set it once, in group_data/."
+                )
+            merged[key], source[key] = value, name
+    return merged
+
+
+def check_login(hosts: HostData, app_name: str) -> None:
+    """Refuse login data of the wrong type, and an app named like the SSH user."""
+    for name, data in hosts.items():
+        if error := shell_error(data):
+            raise RefusedError(f"{name}: {error}")
+        if data.get("ssh_user") == app_name:
+            raise RefusedError(
+                f"app_name is {app_name!r}, and so is ssh_user of {name}: the app needs its own "
+                "user, without a login. Choose another app_name."
+            )
+
+
+def smoke_journey(data: Mapping[str, Any]) -> list[dict[str, object]] | None:
+    """Return the journey that the old settings describe; None if none is set."""
+    if not SMOKE_DEFAULTS.keys() & data.keys():
+        return None
+    for name in SMOKE_DEFAULTS:
+        if not isinstance(data.get(name) or "", str):
+            raise RefusedError(f"{name} is {shown(data[name])}: expected a string.")
+    path, field, attribute = (data.get(name, default) for name, default in SMOKE_DEFAULTS.items())
+    return [
+        {"get": path},
+        {"post": path, "file": {field or "": "{unique}"}},
+        {"get": f"{path}/raw", "gives": "{unique}", "attribute": attribute},
+    ]
+
+
+def with_journey(data: Mapping[str, Any]) -> dict[str, Any]:
+    """Replace the old settings by a journey, unless the operator has set one."""
+    journey = smoke_journey(data)
+    if journey is None:
+        return dict(data)
+    kept = {key: value for key, value in data.items() if key not in SMOKE_DEFAULTS}
+    is_default = kept.get("journey") in (None, [], smoke_journey(SMOKE_DEFAULTS))
+    return {**kept, "journey": journey} if is_default else kept
+
+
+def default_journey(settings: Settings) -> Journey:
+    """Return the journey for an app whose operator has set none."""
+    if is_sample(settings.jar):
+        return read_journey(smoke_journey(SMOKE_DEFAULTS))
+    return [StartPage.model_validate({"get": f"{settings.actuator.site}/"})]

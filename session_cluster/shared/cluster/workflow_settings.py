@@ -1,0 +1,125 @@
+"""Settings of the rollout, an adoption, the rehearsal, `check`, backups and `patch`."""
+
+from contextlib import suppress
+from datetime import UTC, datetime
+from ipaddress import ip_address
+from typing import Annotated, Literal
+
+from pydantic import AfterValidator, Field, StringConstraints
+
+from roles.app.actuator import ReadinessPath
+from roles.engine.durations import (
+    Seconds,
+    SecondsOrZero,
+    duration_for_spring,
+    duration_in,
+    seconds_of,
+)
+from roles.engine.local_paths import LocalFile, LocalFolder
+from roles.engine.member import url_address
+from roles.engine.setting_types import RoleSettings, ShellCommand, TextLine
+from roles.engine.shares import number_or_share, part_of
+from roles.site import SiteSettings
+from session_cluster.shared.cluster.journey import Journey
+
+MOST_SESSIONS = 2000
+Servers = Annotated[int | str, number_or_share("servers", 1, 1000)]
+TIME = "([01][0-9]|2[0-3]):[0-5][0-9]"
+
+
+def _page(path: str) -> str:
+    if not (path.startswith("/") and path.isprintable()) or "?" in path:
+        raise ValueError('paths without a query, such as ["/old-shop/*"]')
+    return path
+
+
+class RolloutSettings(SiteSettings):
+    """The release, the size of a batch, the health checks, and the operator's hooks."""
+
+    release: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9._-]*$")]
+    keep_releases: Annotated[int, Field(ge=2, le=100)]
+    rollback_on_failure: Literal["fleet", "host"]
+    allow_downtime: bool
+    allow_session_loss: bool
+    linger: Annotated[str, duration_for_spring("0s", "365d")] | None
+    handover: bool
+    restarts: Literal["auto", "in_place", "side_by_side"]
+    migrations: Literal["auto", "compatible", "breaking"]
+    rolling_batch: Servers
+    rolling_keep: Servers
+    journey: Journey
+    smoke_timeout: Seconds
+    session_gate_timeout: Seconds
+    watch_seconds: SecondsOrZero
+    removed_pages: list[Annotated[str, AfterValidator(_page)]]
+    before_roll: ShellCommand
+    after_deploy: ShellCommand
+    hook_timeout: Seconds
+
+    @property
+    def linger_seconds(self) -> int:
+        """Return for how long a previous release keeps the visitors who have a session there."""
+        return int(seconds_of(self.linger or self.session_timeout))
+
+
+def _endpoint(text: str) -> str:
+    host, _, port = text.rpartition(":")
+    with suppress(ValueError):
+        address = ip_address(host.strip("[]"))
+        if port.isascii() and 0 < int(port) < 2**16 and "%" not in host:
+            return f"{url_address(str(address))}:{int(port)}"
+    raise ValueError('IP addresses with ports, such as ["127.0.0.1:8080"]')
+
+
+class AdoptionSettings(RoleSettings):
+    """The apps that were started by hand."""
+
+    adopt_apps: list[Annotated[str, AfterValidator(_endpoint)]]
+
+
+class RehearsalSettings(RoleSettings):
+    """The size of the sample, the page to request, and how many sessions may be unreadable."""
+
+    rehearsal_sessions: Annotated[int, Field(ge=0, le=MOST_SESSIONS)]
+    rehearsal_tolerance: Annotated[int | str, number_or_share("sessions", 0, MOST_SESSIONS)]
+    rehearsal_path: ReadinessPath
+
+    def tolerated_sessions(self, tested: int) -> int:
+        """Return how many of the tested sessions may be unreadable; a share is rounded down."""
+        return int(part_of(self.rehearsal_tolerance, tested))
+
+
+class CheckSettings(RoleSettings):
+    """The scratch database."""
+
+    scratch_database_url: TextLine
+    scratch_database_user: TextLine
+    scratch_database_password_from: Annotated[
+        str, StringConstraints(pattern=r"^([A-Z_][A-Z0-9_]*)?$")
+    ]
+
+
+class BackupSettings(RoleSettings):
+    """The place, encryption, number and age of backups, and the one to restore."""
+
+    backup_folder: LocalFolder
+    backup_public_key: LocalFile
+    keep_backups: Annotated[int, Field(ge=0, le=1000)]
+    backup_max_hours: Annotated[int, duration_in("h", "0h", "10000h")]
+    backup: LocalFile
+    backup_private_key: LocalFile
+
+
+class PatchSettings(RoleSettings):
+    """The updates to install, and the time for it."""
+
+    patch_updates: Literal["all", "security"]
+    patch_window: Annotated[str, StringConstraints(pattern=rf"^({TIME}-{TIME})?$")]
+    reboot_timeout: Seconds
+
+    def window_error(self, now: datetime) -> str | None:
+        """Report that a moment is outside patch_window, which may include midnight."""
+        opens, _, closes = self.patch_window.partition("-")
+        time = f"{now.astimezone(UTC):%H:%M}"
+        is_open = opens <= time < closes if opens < closes else not closes <= time < opens
+        return None if is_open else f"It is {time} UTC, outside patch_window {self.patch_window}."

@@ -1,0 +1,139 @@
+"""Describes how the app's settings change, and finds the secrets that would become empty."""
+
+import re
+from collections.abc import Callable, Iterator, Mapping, Set
+from dataclasses import dataclass
+
+from roles.agent.slots.environment import ANY_REDIS
+from roles.agent.slots.outdated import PROXIES
+from roles.app.environment import EXCLUDE
+from roles.app.passwords import SECRET_NAME, passwords_in_urls
+from roles.app.settings import AppSettings
+from roles.app.spring import canonical
+from session_cluster.shared.comparison.app_setup import AppSetup
+
+LONGEST_VALUE = 40
+# The plan has its own sentence for another profile.
+OF_THE_PROFILE = re.compile(f"{ANY_REDIS}|{EXCLUDE}")
+# A rollback gives them today's values.
+OF_THE_HOSTS = re.compile(
+    r"SPRING_(DATA_)?REDIS_(HOST|PORT|PASSWORD|SENTINEL|SSL)|SPRING_SSL_BUNDLE_PEM_SESSIONCLUSTER"
+    f"|SERVER_ADDRESS|{PROXIES}"
+)
+
+
+def listed_changes(
+    title: str,
+    before: Mapping[str, object],
+    after: Mapping[str, object],
+    detail: Callable[[str], str] = lambda name: "",
+) -> Iterator[str]:
+    """Yield a sentence with the names that differ, if any do."""
+    names = {
+        "changes": [name for name in after if name in before and before[name] != after[name]],
+        "adds": [name for name in after if name not in before],
+        "removes": [name for name in before if name not in after],
+    }
+    parts = [
+        f"{verb} {', '.join(name + detail(name) for name in sorted(found))}"
+        for verb, found in names.items()
+        if found
+    ]
+    if parts:
+        yield f"{title}: {'; '.join(parts)}."
+
+
+@dataclass(frozen=True)
+class AppChange:
+    """`plain_names` are the canonical names of the kit's variables that hold no secret."""
+
+    before: AppSetup
+    after: AppSetup
+    plain_names: Set[str]
+    is_rollback: bool = False
+
+    def sentences(self) -> Iterator[str]:
+        before, after = self.before, self.after
+        yield from listed_changes(
+            "Variables", self._listed(before), self._listed(after), self._values
+        )
+        yield from listed_changes("Properties", before.properties, after.properties)
+        yield from listed_changes("Files", before.files, after.files)
+        yield from listed_changes("Service", before.service, after.service, self._service_values)
+        if before.static != after.static:
+            yield "The files of static_folder change."
+
+    def _listed(self, setup: AppSetup) -> dict[str, str]:
+        is_switch = self.before.profile != self.after.profile
+        return {
+            name: value
+            for name, value in setup.variables.items()
+            if not (is_switch and OF_THE_PROFILE.match(name))
+            if not (self.is_rollback and OF_THE_HOSTS.match(name))
+        }
+
+    def _values(self, name: str) -> str:
+        values = [
+            each.variables[name] for each in (self.before, self.after) if name in each.variables
+        ]
+        is_shown = canonical(name) in self.plain_names and max(map(len, values)) <= LONGEST_VALUE
+        return f" ({' to '.join(value or 'none' for value in values)})" if is_shown else ""
+
+    def _service_values(self, name: str) -> str:
+        return f" ({self.before.service[name] or 'none'} to {self.after.service[name] or 'none'})"
+
+    def _operators_variables(self, setup: AppSetup) -> dict[str, str]:
+        return {
+            name: value
+            for name, value in setup.variables.items()
+            if canonical(name) not in self.plain_names and not OF_THE_PROFILE.match(name)
+            # The JVM's options, and the kit's aliases for Spring Boot 2.
+            if name != "JAVA_OPTS" and not value.startswith("${SERVER_")
+        }
+
+    @property
+    def has_other_configuration(self) -> bool:
+        """Return whether the app may get another database, or other accounts."""
+        before, after = (
+            (
+                self._operators_variables(each),
+                each.variables.get("SPRING_PROFILES_ACTIVE"),
+                each.properties,
+                each.files,
+            )
+            for each in (self.before, self.after)
+        )
+        return before != after
+
+    def emptied_secrets(self, settings: AppSettings) -> Iterator[str]:
+        """Yield the names of the variables, properties and files that would lose their secret."""
+        before, after = self.before, self.after
+        declared = {*settings.app_secrets, *settings.env_file_variables}
+        # A secret may move between a property and a variable, which overrides the property.
+        live = {
+            canonical(name): value
+            for name, value in {**before.properties, **before.variables}.items()
+        }
+        coming = {
+            canonical(name): (name, value)
+            for name, value in {**after.properties, **after.variables}.items()
+        }
+        for key, (name, value) in coming.items():
+            old = live.get(key, "")
+            is_secret = name in declared or SECRET_NAME.search(name) or passwords_in_urls(old)
+            is_emptied = is_secret and old.strip() and not value.strip()
+            # A plan doesn't know the password of a Redis that the run has yet to set up.
+            is_the_kits = name not in declared and OF_THE_PROFILE.match(name)
+            if (is_emptied or _loses_url_password(old, value)) and not is_the_kits:
+                yield name
+        for name, content in after.files.items():
+            if before.files.get(name, b"").strip() and not content.strip():
+                yield name
+        if settings.app_env_file and not settings.env_file_variables:
+            own = self._operators_variables(before)
+            yield from (name for name in own if own[name] and canonical(name) not in coming)
+
+
+def _loses_url_password(old: str, new: str) -> bool:
+    before, after = passwords_in_urls(old), passwords_in_urls(new)
+    return any(before) and after.count("") > before.count("")

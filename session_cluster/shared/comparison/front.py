@@ -1,0 +1,90 @@
+"""What visitors meet at a load balancer: host names, ports and HTTPS."""
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+
+from roles.agent.slots.environment import comment_in
+from roles.lb.existing_sites import http_blocks, listens_of, names_of
+from roles.lb.facts import LbFacts
+from roles.lb.paths import LbPaths
+from roles.lb.settings import LbSettings
+from roles.lb.syntax import Directive, parse
+from session_cluster.shared.comparison.app_changes import listed_changes
+
+ANY_NAME = "any name"
+# The directives of the kit's own site that show a setting.
+SETTINGS = {
+    "client_max_body_size": "upload_limit_mb",
+    "proxy_read_timeout": "read_timeout",
+    "set_real_ip_from": "trusted_proxies",
+    "limit_conn": "the limits per address",
+    "ssl_certificate": "the certificate",
+}
+
+
+@dataclass(frozen=True)
+class Front:
+    """A site without names has ANY_NAME."""
+
+    names: frozenset[str]
+    ports: frozenset[int]
+    has_https: bool
+
+    def shares_a_name(self, other: "Front") -> bool:
+        return not self.names.isdisjoint(other.names)
+
+    def __str__(self) -> str:
+        return ", ".join(sorted(self.names))
+
+
+def _front_of(servers: Iterable[Directive], paths: LbPaths) -> Front:
+    servers = [each for each in servers if paths.check_name not in names_of(each)]
+    names = {name.lower() for each in servers for name in names_of(each)} - {"_", ""}
+    listens = [listen for each in servers for listen in listens_of(each)]
+    has_https = any("ssl" in each.options for each in listens)
+    return Front(
+        frozenset(names or [ANY_NAME]), frozenset(each.port for each in listens), has_https
+    )
+
+
+def running_front(paths: LbPaths, facts: LbFacts) -> Front | None:
+    """Return None if nginx has no such site, or can't read its configuration."""
+    text = facts.nginx_files.get(paths.own_site_link) or facts.nginx_files.get(paths.site_link, "")
+    front = _front_of(http_blocks(parse(text), "server"), paths)
+    return front if front.ports else None
+
+
+def desired_front(settings: LbSettings) -> Front:
+    if settings.own_site:
+        return _front_of(settings.own_site.servers, settings.paths)
+    names = frozenset(map(str.lower, settings.server_names or [ANY_NAME]))
+    return Front(names, frozenset(settings.listen_ports), settings.uses_tls)
+
+
+def front_changes(before: Front, after: Front) -> Iterator[str]:
+    if before.names != after.names:
+        yield f"The site answers for {after}, instead of {before}."
+    if after.has_https and not before.has_https:
+        yield "HTTPS is switched on."
+    if before.has_https and not after.has_https:
+        yield "HTTPS is switched off. If the kit manages the certificate, it deletes it."
+    old, new = (dict.fromkeys(map(str, each.ports)) for each in (before, after))
+    yield from listed_changes("Ports of nginx", old, new)
+
+
+def site_file_changes(before: str, after: str) -> Iterator[str]:
+    """Compare two versions of the kit's own site file."""
+    return listed_changes("nginx", _shown_settings(before), _shown_settings(after))
+
+
+def _shown_settings(text: str) -> dict[str, set[str]]:
+    found: dict[str, set[str]] = {}
+    for server in http_blocks(parse(text), "server"):
+        for each in server.named(*SETTINGS):
+            found.setdefault(SETTINGS[each.name], set()).add(" ".join(each.values))
+        for header in server.named("add_header"):
+            if ages := {value for value in header.values if value.startswith("max-age=")}:
+                found["hsts_seconds"] = ages
+    if checksum := comment_in(text, "Certificate"):
+        found.setdefault("the certificate", set()).add(checksum)
+    return found

@@ -1,0 +1,81 @@
+"""Stops a run that would replace another inventory's site, or empty a live secret."""
+
+from functools import cache
+
+from pyinfra.api.state import StateStage
+
+from roles.app.revisions import ORIGINAL
+from roles.engine.pyinfra_internals import file_of
+from roles.engine.steps.once import Once
+from session_cluster.shared.comparison.app_changes import AppChange
+from session_cluster.shared.comparison.front import desired_front, running_front
+from session_cluster.shared.comparison.inventories import Deployed, is_another_site, name_of
+from session_cluster.shared.comparison.reading import app_changes
+from session_cluster.shared.run.run import Run
+
+
+def destruction_error(run: Run) -> str:
+    """Return what the run would destroy, and the way through; "" if there is nothing."""
+    return _decided(run, run.stage).get()
+
+
+@cache
+def _decided(run: Run, stage: StateStage) -> Once[str]:
+    def decide() -> str:
+        if _is_way_back(run):
+            # The old app has none of the running one's settings, and no revision to compare.
+            return _another_site(run, has_other_configuration=True)
+        changes = app_changes(run)
+        differs = any(each.has_other_configuration for each in changes)
+        return _another_site(run, differs) or _emptied_secrets(run, changes)
+
+    return Once(decide)
+
+
+def _is_way_back(run: Run) -> bool:
+    return run.work == "rollback" and run.settings.release == ORIGINAL
+
+
+def _another_site(run: Run, has_other_configuration: bool) -> str:
+    settings, inventory = run.settings, file_of(run.inventory)
+    if settings.replace_site or inventory is None:
+        return ""
+    desired = desired_front(settings)
+    effect = (
+        "stop it, and bring back the site from before its adoption"
+        if _is_way_back(run)
+        else f"replace it with its own settings, for {desired}"
+    )
+    for member in run.members:
+        facts = run.facts(member)
+        site = Deployed(
+            facts.site_inventory, facts.site_inventory_path, running_front(run.paths, facts)
+        )
+        if is_another_site(site, inventory, desired, has_other_configuration):
+            names = f" for {site.front}" if site.front else ""
+            source = site.path if site.name == name_of(inventory) else site.name
+            return (
+                f"{member.name} runs the site {settings.app_name}{names}, deployed from "
+                f"{source or 'an unknown inventory'}. {inventory.name} would {effect}. "
+                "Nothing was changed.\n"
+                "For a second site, give it its own app_name, app_port and session_namespace. "
+                "If it is the same site, or should replace it, add --data replace_site=true."
+            )
+    return ""
+
+
+def _emptied_secrets(run: Run, changes: list[AppChange]) -> str:
+    settings = run.settings
+    if run.work != "deploy":
+        return ""
+    emptied = {name for each in changes for name in each.emptied_secrets(settings)}
+    if not (refused := emptied.difference(settings.allow_empty.split(","))):
+        return ""
+    has_empty_file = settings.app_env_file and not settings.env_file_variables
+    cause = f" {settings.app_env_file} has no variables." if has_empty_file else ""
+    return (
+        f"The running app has a secret in {', '.join(sorted(refused))}, which would become empty."
+        f"{cause} Nothing was changed.\n"
+        "Check how this machine gets it: a pipeline makes a misspelt secret an empty string. "
+        f"If it should be empty, add --data allow_empty={','.join(sorted(emptied))}."
+    )

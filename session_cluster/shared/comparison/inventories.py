@@ -1,0 +1,62 @@
+"""Tells another inventory's site from one whose inventory was edited, renamed or cloned.
+
+docs/hosts.md has the rules.
+"""
+
+from contextlib import suppress
+from dataclasses import dataclass
+from os.path import abspath, exists, isfile
+from pathlib import Path
+
+from session_cluster.shared.cluster.cluster import GROUPS
+from session_cluster.shared.comparison.front import ANY_NAME, Front
+
+
+@dataclass(frozen=True)
+class Deployed:
+    """A site on the hosts. Earlier kits have left neither its inventory's `name` nor its `path`."""
+
+    name: str
+    path: str
+    front: Front | None
+
+
+def _project_of(inventory: Path) -> Path:
+    folders = Path(abspath(inventory)).parents
+    return next((each for each in folders if exists(each / ".git")), folders[0])
+
+
+def name_of(inventory: Path) -> str:
+    """Return an inventory's path in its repository, which is the same in each clone."""
+    return str(Path(abspath(inventory)).relative_to(_project_of(inventory)))
+
+
+def inventories_beside(inventory: Path) -> list[Path]:
+    """Return the other inventories in a folder, as far as they have settings of their own."""
+    settings = sorted((inventory.parent / "group_data").glob("*.py"))
+    files = (inventory.parent / each.name for each in settings if each.stem not in ("all", *GROUPS))
+    return [each for each in files if _is_another_file(each, inventory)]
+
+
+def _is_another_file(path: Path, inventory: Path) -> bool:
+    """A link with another name counts too, because the name chooses the settings."""
+    with suppress(OSError):
+        return isfile(path) and not (path.name == inventory.name and path.samefile(inventory))
+    return False
+
+
+def is_another_site(
+    deployed: Deployed, inventory: Path, desired: Front, has_other_configuration: bool
+) -> bool:
+    running = deployed.front or desired
+    loses_all_names = not running.shares_a_name(desired)
+    if not deployed.name:
+        gets_first_name = ANY_NAME in running.names and not inventories_beside(inventory)
+        return loses_all_names and not gets_first_name
+    if deployed.name == name_of(inventory):
+        return loses_all_names and _is_another_file(Path(deployed.path), inventory)
+    if _is_another_file(_project_of(inventory) / deployed.name, inventory):
+        loses_https = running.has_https and not desired.has_https
+        loses_address = not (running.names <= desired.names and running.ports <= desired.ports)
+        return loses_address or loses_https or has_other_configuration
+    return loses_all_names

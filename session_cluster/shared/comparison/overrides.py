@@ -1,0 +1,18 @@
+"""The app's own properties that get another value in a cluster."""
+
+from collections.abc import Mapping
+
+from roles.app.artifact import Artifact
+from roles.app.environment import app_environment
+from roles.app.own_values import Override, overrides
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.peers import app_peers
+
+
+def overrides_of(
+    cluster: Cluster, artifact: Artifact, secrets: Mapping[str, str]
+) -> list[Override]:
+    # The real password may not exist yet.
+    peers = app_peers(cluster, redis_password="unknown")
+    environment = app_environment(cluster.settings, cluster.every_app[0], peers, artifact, secrets)
+    return list(overrides(artifact, cluster.settings, environment))

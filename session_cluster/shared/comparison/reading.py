@@ -1,0 +1,79 @@
+"""Reads the app's settings from the servers that a run would update."""
+
+from functools import cache
+
+from roles.agent.slots.candidate import decoded_files
+from roles.app.environment import plain_names
+from roles.app.own_files import read_app_files
+from roles.engine.errors import RefusedError
+from roles.engine.facts import lines_after
+from roles.engine.member import Member
+from roles.redis.app_environment import redis_defaults, redis_tls_variables
+from session_cluster.shared.comparison.app_changes import AppChange
+from session_cluster.shared.comparison.app_setup import AppSetup, read_setup
+from session_cluster.shared.run.run import Run
+
+READING_TIMEOUT = 60
+
+
+def plain_variables(run: Run) -> frozenset[str]:
+    """Return the canonical names of the variables whose values may be shown."""
+    of_redis = [*redis_defaults(run.redis.group), *redis_tls_variables(True, "any")]
+    return plain_names(run.settings, run.settings.uses_tls, of_redis)
+
+
+def app_changes(run: Run) -> list[AppChange]:
+    """Return a change for each state that the servers are in; raises RefusedError."""
+    if run.work not in ("deploy", "rollback"):
+        return []
+    by_state: dict[object, Member] = {}
+    for server in run.cluster.app:
+        facts = run.facts(server)
+        if facts.healthy and run.needs_update(server):
+            is_edited = facts.fingerprint != facts.healthy
+            by_state.setdefault(server if is_edited else facts.revision, server)
+    return [
+        AppChange(
+            _stored(run, server),
+            _desired(run, server),
+            plain_variables(run),
+            run.work == "rollback",
+        )
+        for server in by_state.values()
+    ]
+
+
+def _desired(run: Run, server: Member) -> AppSetup:
+    if run.work == "deploy":
+        environment, properties, unit = run.decision.app_files(server).values()
+        return read_setup(environment, properties, unit, read_app_files(run.settings.app_files))
+    revision = run.decision.revision
+    keepers = (
+        each
+        for each in (server, *run.cluster.app)
+        if any(kept.name == revision for kept in run.facts(each).revisions)
+    )
+    return _stored(run, next(keepers, server), revision)
+
+
+def _stored(run: Run, server: Member, revision: str = "") -> AppSetup:
+    return _read(run, server, revision, run.facts(server).fingerprint)
+
+
+@cache
+def _read(run: Run, server: Member, revision: str, fingerprint: str | None) -> AppSetup:
+    """With the fingerprint, a server is read again only if it has changed."""
+    result = run.ask(server, "read_settings", {"revision": revision}, READING_TIMEOUT)
+    if not result.succeeded:
+        errors = [line for line in result.lines if not line.startswith("file ")]
+        raise RefusedError(
+            f"{server.name}: can't read the app's settings ({''.join(errors[-1:])}). "
+            "Nothing was changed. See `session-cluster status`, and run the command again."
+        )
+    found = decoded_files("\n".join(lines_after("file ", result.lines)))
+    environment, properties, unit = (
+        found.pop(name, b"").decode(errors="replace")
+        for name in ("environment", "properties", "unit")
+    )
+    files = {name.removeprefix("files/"): content for name, content in found.items()}
+    return read_setup(environment, properties, unit, files)

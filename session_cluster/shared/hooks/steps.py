@@ -1,0 +1,112 @@
+"""Runs the operator's own commands on this machine: before_roll and after_deploy."""
+
+import os
+from textwrap import shorten
+from typing import Literal
+
+from pyinfra import host, logger
+from pyinfra.api import FunctionCommand, Host
+from pyinfra.api.output import format_text
+from pyinfra.api.state import State, StateStage
+
+from roles.engine.member import Member
+from roles.engine.steps.changes import Commands, lost_lock, step
+from roles.engine.steps.run import Outcome
+from session_cluster.shared.hooks.command import run_command
+from session_cluster.shared.run.run import Run
+
+# The settings with the commands.
+Hook = Literal["before_roll", "after_deploy"]
+HookOutcome = Literal["pending", "succeeded", "failed"]
+# The prefix of the environment variables.
+PREFIX = "SESSION_CLUSTER_"
+# Messages shorten longer commands.
+SHOWN_LENGTH = 120
+
+
+def command_of(run: Run, hook: Hook) -> str:
+    """Return a hook's command; "" if there is none."""
+    command: str = getattr(run.settings, hook)
+    return command.strip()
+
+
+def named(run: Run, hook: Hook) -> str:
+    """Return the name of a hook and its command, in one line."""
+    return f"{hook} ({shorten(command_of(run, hook), SHOWN_LENGTH, placeholder=' …')})"
+
+
+def hook_environment(run: Run, outcome: HookOutcome, reason: str = "") -> dict[str, str]:
+    """Return a command's environment: this process's own, and variables about the run.
+
+    The kit adds no secrets, but those in this process's environment are passed on.
+    """
+    about = {
+        "WORK": run.work,
+        "APP": run.settings.app_name,
+        "RELEASE": run.decision.release,
+        "PROFILE": run.decision.profile,
+        "HOSTS": " ".join(member.name for member in run.cluster.members),
+        "OUTCOME": outcome,
+        "REASON": reason,
+    }
+    return {**os.environ, **{f"{PREFIX}{name}": value for name, value in about.items()}}
+
+
+def run_hook(run: Run, hook: Hook, outcome: HookOutcome, reason: str = "") -> str | None:
+    """Run a hook's command; return the error with its last lines, or None."""
+    timeout = run.settings.hook_timeout
+    logger.info(f"    Runs on this machine: {named(run, hook)}")
+    end = run_command(hook, command_of(run, hook), hook_environment(run, outcome, reason), timeout)
+    if end.exit_code == 0:
+        return None
+    how = f"ended with exit code {end.exit_code}"
+    if end.exit_code is None:
+        how = f"did not end within {timeout} s (hook_timeout) and was stopped"
+    last = f" Last lines: {' / '.join(end.lines)}." if end.lines else " It printed nothing."
+    return f"{named(run, hook)} {how}.{last}"
+
+
+def after_deploy(run: Run, ended: Outcome) -> None:
+    """Run the after_deploy command; if it fails, print a warning."""
+    failure = ended.failure
+    if not ended.has_worked or not command_of(run, "after_deploy"):
+        return
+    failed = run_hook(run, "after_deploy", "failed" if failure else "succeeded", failure or "")
+    if failed:
+        unchanged = f"This doesn't change the outcome and exit code of the {run.work}."
+        logger.warning(format_text(f"    {failed} {unchanged}", "yellow"))
+
+
+def _is_due(run: Run) -> bool:
+    return bool(command_of(run, "before_roll")) and any(map(run.needs_update, run.cluster.app))
+
+
+def announced_command(run: Run) -> list[str]:
+    """Report in the plan that the run will run before_roll."""
+    if not _is_due(run):
+        return []
+    return [f"Runs on this machine before the first restart: {named(run, 'before_roll')}."]
+
+
+def _stop(state: State, host: Host, reason: str) -> bool:
+    # Without a host's name, because the command ran on this machine.
+    logger.error(format_text(f"    {reason}", "red"))
+    return False
+
+
+@step("Run before_roll on this machine")
+def run_command_before_roll(run: Run, member: Member) -> Commands:
+    """Run before_roll once if app servers will restart; stop the run if it fails."""
+    executes = host.state.current_stage == StateStage.Execute
+    # Runs here and not as the operation's command, which would count as a change of the host.
+    if member != run.cluster.members[0] or not executes or not _is_due(run):
+        return
+    lost_on = run.lease.lost_on
+    failed = lost_lock(lost_on) if lost_on else run_hook(run, "before_roll", "pending")
+    if failed and not lost_on:
+        failed += (
+            f" The {run.work} stopped before any server was taken out of rotation. Fix the command "
+            "and run it again, or skip it with --data before_roll=."
+        )
+    if failed:
+        yield FunctionCommand(_stop, (failed,), {})

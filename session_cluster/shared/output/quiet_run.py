@@ -1,0 +1,154 @@
+"""Prints a run's plan, phases and result instead of pyinfra's output."""
+
+import atexit
+import logging
+import os
+import re
+from collections.abc import Mapping
+from functools import partial
+from pathlib import Path
+from time import monotonic
+
+import click
+import pyinfra
+from pyinfra import logger
+from pyinfra.api import Host
+from pyinfra.api.state import State, StateStage
+
+from roles.engine.pyinfra_internals import Stage, replace_stages
+from roles.engine.steps.run import MEASURED, PHASE, PLAN
+from session_cluster.shared.output.phases import Phases, on_hosts, step_name
+
+# Without its operations, which log the differences for --diff.
+PACKAGES = Path(pyinfra.__path__[0]).parent
+MACHINERY = (f"{PACKAGES}/pyinfra/api/", f"{PACKAGES}/pyinfra_cli/")
+# pyinfra logs one of these when it has read the script for all hosts, before it asks to continue.
+PREPARED = ("--> Detected changes:", "--> Skipping change detection")
+# Errors that name no cause: after each failed step, and at the end.
+STEP_ERROR = re.compile(r"Error: .*executed \d+ commands")
+LAST_ERROR = re.compile(r"No hosts remaining!|for the reason above\.$")
+
+
+def is_for_people(record: logging.LogRecord) -> bool:
+    """Accept messages about hosts, the kit's own messages, and all warnings and errors."""
+    return (
+        record.levelno >= logging.WARNING
+        or record.funcName == Host.log.__name__
+        or not record.pathname.startswith(MACHINERY)
+    )
+
+
+def summary(changes: Mapping[str, int], seconds: float) -> str:
+    """Describe a run; `changes` has the number of steps that changed each host."""
+    made = sum(changes.values())
+    changed = f"{made} change{'s' * (made > 1)} made to {', '.join(changes)}"
+    return f"{changed if made else 'Nothing was changed'}; it took {max(1, round(seconds))} s."
+
+
+class QuietRun(logging.Filter):
+    """Keeps the plan until it is complete, and errors until the end, where people look for them.
+
+    `command` repeats the run.
+    """
+
+    def __init__(self, state: State, command: str) -> None:
+        super().__init__()
+        self.state, self.command, self.phases = state, command, Phases()
+        self.plan: list[str] | None = []
+        self.errors: list[str] = []
+        self.measured = ""
+        self.began, self.seconds = monotonic(), 0.0
+
+    def filter(self, record: logging.LogRecord) -> bool:
+        message = record.getMessage()
+        if hasattr(record, PHASE):
+            self.phases.announce(getattr(record, PHASE), message.lstrip("- "))
+        elif hasattr(record, MEASURED):
+            self.measured = message
+        elif hasattr(record, PLAN):
+            if self.plan is None:
+                # The hosts have changed, so this is a new plan.
+                return True
+            self.plan.append(message.strip())
+        elif message in PREPARED:
+            self._show_plan()
+        elif record.levelno >= logging.ERROR:
+            self.errors += [] if STEP_ERROR.search(message) else [message]
+        elif record.module == "exceptions":
+            return self._fail(message)
+        else:
+            return is_for_people(record)
+        return False
+
+    def begin(self, set_stage: Stage, stage: StateStage) -> None:
+        if stage == StateStage.Connect:
+            self.state.add_callback_handler(self.phases)
+        set_stage(stage)
+        if stage == StateStage.Execute:
+            logger.info("--> The run:")
+            self.began = monotonic()
+            self.phases.start()
+        elif stage == StateStage.Disconnect:
+            self.flush()
+            end = summary(self.phases.changes, self.seconds + monotonic() - self.began)
+            logger.info(f"--> {click.style(end, bold=True)}")
+            self._show_measured()
+
+    def _show_measured(self) -> None:
+        if self.measured:
+            logger.info(f"--> {click.style(self.measured, bold=True)}")
+
+    def flush(self) -> None:
+        self.phases.stop()
+        while self.errors:
+            logger.warning(click.style(self.errors.pop(0).strip().replace("\n", "\n    "), "red"))
+
+    def _fail(self, message: str) -> bool:
+        """Print the errors; return whether pyinfra's last message adds to them."""
+        is_vague = LAST_ERROR.search(message)
+        self.phases.stop()
+        self._show_measured()
+        if self.errors:
+            logger.info(f"--> {click.style('The run has failed:', 'red', bold=True)}")
+        self.flush()
+        if is_vague:
+            logger.info(
+                f"--> Fix the cause, then run `{self.command}` again, with the same options."
+            )
+        return not is_vague
+
+    def _show_plan(self) -> None:
+        if self.state.check_for_changes:
+            logger.info("--> The steps that change a host:")
+            for line in _changes(self.state) or ["none"]:
+                logger.info(line)
+        if self.plan:
+            logger.info("--> The plan:")
+        for sentence in self.plan or ():
+            logger.info(click.style(sentence, fg="cyan", bold=True))
+        # The time that the user takes to confirm doesn't count.
+        self.plan, self.seconds = None, monotonic() - self.began
+
+
+def _changes(state: State) -> list[str]:
+    return [
+        on_hosts(step_name(state, op_hash), hosts)
+        for op_hash in state.get_op_order()
+        if (
+            hosts := [
+                host.name
+                for host in state.inventory
+                if op_hash in state.ops[host]
+                and state.ops[host][op_hash].operation_meta.will_change
+            ]
+        )
+    ]
+
+
+def replace_output(state: State, command: str) -> None:
+    run = QuietRun(state, command)
+    logger.addFilter(run)
+    replace_stages(state, lambda set_stage: partial(run.begin, set_stage))
+    atexit.register(run.flush)
+    # pyinfra's own spinner would overwrite the kit's.
+    os.environ["PYINFRA_PROGRESS"] = "off"

@@ -1,0 +1,175 @@
+"""Measures at the end of a run what its visitors got."""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from time import time
+
+from gevent import Timeout
+from gevent.pool import Group
+
+from roles.app.facts import SlotFacts
+from roles.app.revisions import ORIGINAL
+from roles.engine.member import Member
+from roles.lb.access_log import BASELINE_BYTES, AccessLog
+from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.reports.requests import (
+    Visited,
+    counts_of,
+    needs_earlier_requests,
+    sort_requests,
+)
+from session_cluster.shared.run.run import Run
+
+# The run may have failed because a host doesn't respond.
+WAIT_SECONDS = 15
+# For the requests that are open at the end, such as those that were held.
+OPEN_SECONDS = 5
+NEW_SITE = "The site is new, so there are no requests or sessions to compare."
+
+
+@dataclass(frozen=True)
+class Measured:
+    """The hosts before and after a run, and each load balancer's requests; None is unknown."""
+
+    before: Mapping[Member, HostFacts]
+    after: Mapping[Member, HostFacts]
+    logs: Mapping[Member, Visited | None]
+    # What the logs lack; each continues "unknown …".
+    gaps: Sequence[str] = ()
+
+    @property
+    def visited(self) -> Visited:
+        logs = list(filter(None, self.logs.values()))
+        return Visited(
+            [each for log in logs for each in log.served],
+            [each for log in logs for each in log.failed],
+            sum(log.abandoned for log in logs),
+            max((log.longest_wait_seconds for log in logs), default=0),
+        )
+
+
+def _facts_now(run: Run) -> dict[Member, HostFacts]:
+    members, found = [*run.cluster.app, *run.cluster.redis], {}
+    for member in members:
+        run.forget(member)
+    with suppress(TimeoutError), Timeout(WAIT_SECONDS, TimeoutError):
+        for member in members:
+            if isinstance(facts := run.facts_or_error(member), HostFacts):
+                found[member] = facts
+    return found
+
+
+def _read_log(run: Run, lb: Member, began: float) -> tuple[Visited | None, list[str]]:
+    """Return a load balancer's requests, and what its log lacks."""
+    # Without a position, the whole log would count.
+    if not (first := run.first_facts.get(lb)):
+        return None, [f"on {lb.name}"]
+    settings, log = run.settings, AccessLog(run, lb, first.log_end)
+    still = log.open_requests((settings.app_port, settings.second_port), OPEN_SECONDS)
+    if still.nginx_seconds is None or (requests := log.read()) is None:
+        return None, [f"on {lb.name}"]
+    log.position = first.log_end
+    earlier = (needs_earlier_requests(requests) and log.read(BASELINE_BYTES)) or []
+    gaps = []
+    if count := len(still.waits) + still.held:
+        gaps.append(f"for {count} still open on {lb.name}")
+    if first.upstream and still.nginx_seconds < int(time() - began) - 1:
+        gaps.append(f"while nginx was down on {lb.name}")
+    refusing = record_of(run).refusing
+    return sort_requests(requests, earlier, began, settings.removed_pages, refusing), gaps
+
+
+def measure(run: Run, has_worked: bool, began: float) -> Measured:
+    """Read the hosts again, unless the run has changed nothing."""
+    first = dict(run.first_facts)
+    last = _facts_now(run) if has_worked else first
+    before, after = ({m: each.get(m, HostFacts()) for m in run.members} for each in (first, last))
+    lbs = run.cluster.lb if has_worked else ()
+    read = Group().map(lambda lb: _read_log(run, lb, began), lbs)
+    logs = {lb: visited for lb, (visited, _) in zip(lbs, read, strict=True)}
+    return Measured(before, after, logs, [gap for _, gaps in read for gap in gaps])
+
+
+def _crashed(run: Run, measured: Measured) -> Iterator[SlotFacts]:
+    """Yield the active slots whose JVM has ended without the run's doing, as they were before."""
+    for server in run.cluster.app:
+        old, after = measured.before[server].slot("active"), measured.after[server]
+        is_gone = after != HostFacts() and old.process not in (
+            0,
+            *(each.process for each in after.slots),
+        )
+        if is_gone and (server.name, old.name) not in record_of(run).changed:
+            yield old
+
+
+def in_memory(facts: HostFacts) -> int | None:
+    """Return the sessions of a server's current and previous release; None if unknown."""
+    slots = [slot for slot in facts.slots if slot.state == "active" or not slot.is_shared]
+    counts = [slot.sessions for slot in slots if slot.store not in ("", "clustered")]
+    return None if None in counts or facts == HostFacts() else sum(filter(None, counts))
+
+
+def in_redis(hosts: Iterable[HostFacts]) -> int | None:
+    return max((n for each in hosts if (n := each.sessions_in_redis) is not None), default=None)
+
+
+def _sum(counts: Sequence[int | None]) -> str:
+    known = sum(filter(None, counts))
+    if None not in counts:
+        return str(known)
+    return f"at least {known}" if known else "an unknown number"
+
+
+def _on_old_release(facts: HostFacts) -> int | None:
+    # The kit can't count those of an app that was started by hand.
+    if facts == HostFacts() or facts.old_apps:
+        return None
+    slot = facts.slot("draining")
+    if slot.store != "sticky" or slot.revision == facts.slot("active").revision:
+        return 0
+    return slot.staying if slot.is_shared else slot.sessions
+
+
+def _sessions(run: Run, measured: Measured, ended: Sequence[int | None]) -> str:
+    before = [measured.before[each] for each in run.cluster.app]
+    after = [measured.after[each] for each in run.cluster.app]
+    stores = {slot.store for each in (*before, *after) for slot in each.slots} - {""}
+    counts = []
+    if any(slot.store == "clustered" for each in after for slot in each.slots):
+        counts.append(f"{_sum([in_redis(measured.after.values())])} in Redis")
+    if stores != {"clustered"} or any(each.old_apps for each in after):
+        counts.append(f"{sum(record_of(run).moved_sessions.values())} moved")
+        counts.append(f"{_sum(list(map(_on_old_release, after)))} still on the old release")
+    return ", ".join([*counts, f"{_sum(ended)} ended"])
+
+
+def _requests(visited: Visited, gaps: Iterable[str]) -> str:
+    found = counts_of(visited)
+    kinds = (f"{found[k]} {k.replace('_', ' ')}" for k in ("given_up", "refused") if found[k])
+    details = f" ({named})" if (named := ", ".join(kinds)) else ""
+    return (
+        f"{found['served']} served, {found['failed']} failed{details}, longest wait "
+        f"{visited.longest_wait_seconds:.1f} s{''.join(f', unknown {gap}' for gap in gaps)}"
+    )
+
+
+def sentence(run: Run, measured: Measured) -> str:
+    """Return the numbers that a run ends with."""
+    record, before = record_of(run), measured.before.values()
+    if not any(e.upstream or e.release or e.old_apps or e == HostFacts() for e in before):
+        return NEW_SITE
+    crashed, gaps = list(_crashed(run, measured)), list(measured.gaps)
+    if crashed or record.has_crashed:
+        gaps.append("for responses that a crash cut off")
+    is_adopting = any(each.old_apps and each.adoption != "done" for each in before)
+    if is_adopting or run.settings.release == ORIGINAL:
+        gaps.append("for the old site")
+    uncounted = [None for slot in crashed if slot.store == "sticky" and not slot.is_shared]
+    # Each exercise has reported these, and "0 failed" would seem to deny that.
+    left_out = " That leaves out the drill's own visitors." if record.exercises else ""
+    return (
+        f"Requests: {_requests(measured.visited, gaps)}. "
+        f"Sessions: {_sessions(run, measured, [*record.lost_sessions, *uncounted])}.{left_out}"
+    )

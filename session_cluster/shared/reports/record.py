@@ -1,0 +1,72 @@
+"""The events of a run, for its report."""
+
+from dataclasses import dataclass, field
+from functools import cache
+from time import monotonic, time
+
+from session_cluster.shared.run.run import Run
+
+
+@dataclass(frozen=True)
+class Check:
+    """A health check that has run."""
+
+    host: str
+    check: str
+    seconds: float
+    passed: bool
+
+
+@dataclass
+class Phase:
+    """A phase of a rollout, from a Unix time."""
+
+    title: str
+    began: float
+    passed: bool = True
+
+
+@dataclass
+class Record:
+    """The events of a rollout, and the exercises of a drill."""
+
+    checks: list[Check] = field(default_factory=list)
+    phases: list[Phase] = field(default_factory=list)
+    exercises: list[dict[str, object]] = field(default_factory=list)
+    # From which time an address has served a release.
+    releases: list[tuple[float, str, str]] = field(default_factory=list)
+    # The sessions that each restart, stop or crash has ended; None is an unknown number.
+    lost_sessions: list[int | None] = field(default_factory=list)
+    lost_by_candidate: dict[str, int | None] = field(default_factory=dict)
+    # The sessions that a handover or a restart has moved, by server or draining slot.
+    moved_sessions: dict[str, int] = field(default_factory=dict)
+    moved_by_candidate: dict[str, int] = field(default_factory=dict)
+    # The JVMs that the run has stopped for good, by server and process. Its facts still list them.
+    stopped: set[tuple[str, int]] = field(default_factory=set)
+    # The slots that it has started or stopped, by server and name.
+    changed: set[tuple[str, str]] = field(default_factory=set)
+    # What the watch has found: a crash, and pages that refuse their visitors.
+    has_crashed: bool = False
+    refusing: list[str] = field(default_factory=list)
+    # Whether a release has been started, and what became of each migration, by host and name.
+    started: bool = False
+    migrations: dict[tuple[str, str], str] = field(default_factory=dict)
+    # Whether visitors may have reached the slots that an adoption stops.
+    has_visitors: bool = False
+
+    def note_check(self, host: str, check: str, began: float, passed: bool) -> None:
+        """Record a health check that has just ended; `began` is from the monotonic clock."""
+        self.checks.append(Check(host, check, round(monotonic() - began, 2), passed))
+
+    def begin_phase(self, title: str) -> None:
+        if title and [title] != [each.title for each in self.phases[-1:] if each.passed]:
+            self.phases.append(Phase(title, time()))
+
+    def fail_phase(self) -> None:
+        for each in self.phases[-1:]:
+            each.passed = False
+
+
+@cache
+def record_of(run: Run) -> Record:
+    return Record()

@@ -1,0 +1,105 @@
+"""Writes the report of a run on this machine, as JSON and as an HTML page."""
+
+import json
+from dataclasses import asdict
+from datetime import UTC, datetime
+from pathlib import Path
+
+from pyinfra import logger
+
+from roles.engine.steps.run import MEASURED, Outcome
+from roles.engine.templates import render
+from roles.engine.version import VERSION
+from session_cluster.shared.reports.measuring import (
+    Measured,
+    in_memory,
+    in_redis,
+    measure,
+    sentence,
+)
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.reports.requests import counts_of
+from session_cluster.shared.reports.timeline import failed_pages, timeline
+from session_cluster.shared.run.run import Run
+
+Row = dict[str, object]
+
+
+def _tables(run: Run, measured: Measured, began: float) -> dict[str, list[Row]]:
+    before, after, record = measured.before, measured.after, record_of(run)
+    has_redis = run.cluster.redis or run.settings.uses_redis
+    sessions = {
+        **({"Redis": [in_redis(before.values()), in_redis(after.values())]} if has_redis else {}),
+        **{m.name: [in_memory(before[m]), in_memory(after[m])] for m in run.cluster.app},
+    }
+    return {
+        "phases": [
+            {
+                "number": number,
+                "phase": each.title,
+                "at_second": round(each.began - began, 1),
+                "passed": each.passed,
+            }
+            for number, each in enumerate(record.phases, start=1)
+        ],
+        "failed_pages": failed_pages(measured.visited.failed),
+        "exercises": record.exercises,
+        "revisions": [
+            {"host": m.name, "before": before[m].revision, "after": after[m].revision}
+            for m in run.cluster.app
+        ],
+        "health_checks": [asdict(each) for each in sorted(record.checks, key=lambda c: c.host)],
+        "requests": [
+            {"load_balancer": lb.name, **counts_of(log)} for lb, log in measured.logs.items()
+        ],
+        "sessions": [
+            {"store": store, "before": old, "after": new} for store, (old, new) in sessions.items()
+        ],
+    }
+
+
+def _releases(run: Run, measured: Measured) -> list[tuple[float, str, str]]:
+    at_first = [
+        (0.0, f"{server.url_address}:{slot.port}", slot.release)
+        for server in run.cluster.app
+        for slot in measured.before[server].slots
+        if slot.release
+    ]
+    return [*at_first, *record_of(run).releases]
+
+
+def write_report(run: Run, outcome: Outcome) -> None:
+    """Print what was measured, and write both files; if that fails, print a warning."""
+    lock, failure, has_worked = outcome.lock, outcome.failure, outcome.has_worked
+    settings, began = run.settings, datetime.fromisoformat(lock.since)
+    measured = measure(run, has_worked, began.timestamp())
+    seconds, numbers = int((datetime.now(UTC) - began).total_seconds()), sentence(run, measured)
+    if has_worked:
+        logger.info(numbers, extra={MEASURED: True})
+    if not settings.report_folder:
+        return
+    report = {
+        "what": lock.what,
+        "who": lock.holder,
+        "began": lock.since,
+        "seconds": seconds,
+        "outcome": f"failed: {failure}" if failure else "succeeded",
+        "measured": numbers if has_worked else None,
+        "nothing_to_do": not has_worked,
+        "kit_version": VERSION,
+    }
+    tables = _tables(run, measured, began.timestamp())
+    bars = timeline(measured.visited, _releases(run, measured), began.timestamp(), seconds)
+    name = f"{settings.app_name}-{began:%Y%m%dT%H%M%SZ}-{run.work}.html"
+    page = Path(settings.report_folder) / name
+    try:
+        page.parent.mkdir(parents=True, exist_ok=True)
+        html = render("reports/report.html.j2", report=report, tables=tables, timeline=bars)
+        page.write_text(html, "utf-8")
+        page.with_suffix(".json").write_text(
+            json.dumps({**report, **tables, "timeline": bars}, indent=2) + "\n"
+        )
+    except OSError as error:
+        logger.warning(f"No report in {page.parent}: {error.strerror}. Set another report_folder.")
+    else:
+        logger.info(f"Report: {page}")

@@ -1,0 +1,131 @@
+"""Reads a host's facts for all roles in one round trip."""
+
+from collections.abc import Mapping
+
+from roles.engine.errors import RefusedError, UnreachableError
+from roles.engine.member import Member
+from roles.engine.ssh.advice import ADVICE
+from roles.engine.steps.run import Hosts
+from roles.lb.files import lb_paths
+from roles.lb.includes import included_patterns
+from roles.virtual_ip.paths import VirtualIpPaths, keepalived_file
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import HostFacts, parse_facts
+from session_cluster.shared.cluster.old_apps import old_ports
+from session_cluster.shared.cluster.packages import known_packages
+from session_cluster.shared.cluster.paths import Paths
+
+FACTS_TIMEOUT = 60
+# Tries to open an IPv6 socket: the kernel may lack IPv6, or a filter may forbid it. bash is on
+# every Debian and Ubuntu, and starts faster than Python. It sends nothing; its connect may fail.
+TRY_IPV6_SOCKET = "LC_ALL=C bash --norc -c ': </dev/udp/::1/9' 2>&1"
+OPENS_IPV6_SOCKET = f"! {TRY_IPV6_SOCKET} | grep -q ': socket: '"
+# facts.sh replaces this name to find other apps' files.
+ANOTHER = Paths("ANOTHER")
+# Actuator's number of sessions in a server's memory, if the app exposes its metrics.
+SESSIONS_METRIC = "/metrics/tomcat.sessions.active.current"
+# The app's unit hides them (ProtectHome) or replaces them with private ones.
+HIDDEN_FOLDERS = ("/home", "/root", "/run/user", "/tmp", "/var/tmp")
+# Their disks need free space for a deploy.
+GROWING_FOLDERS = ("/opt", "/var", "/etc")
+
+
+def gather_facts(hosts: Hosts, member: Member, variables: Mapping[str, str]) -> HostFacts:
+    """Read a host's facts.
+
+    Raises RefusedError if root can't read the host, UnreachableError if there is no connection.
+    """
+    host = hosts.host(member)
+    if ADVICE in host.connector_data:
+        raise UnreachableError(host.connector_data[ADVICE])
+    result = hosts.ask(member, "facts", variables, FACTS_TIMEOUT)
+    if not result.succeeded:
+        raise RefusedError(
+            f"{host.name} could not be read: {' / '.join(result.lines[-3:])}. Check that its "
+            "SSH user may use sudo, that `_sudo` is True in the inventory, and that "
+            "sudo_password_from is set if sudo needs a password."
+        )
+    return parse_facts(result.lines)
+
+
+def fact_variables(
+    cluster: Cluster, member: Member, desired_release: str = "", checks_health: bool = False
+) -> dict[str, str]:
+    """Return the variables of facts.sh. Health checks send requests, so a deploy does without."""
+    settings = cluster.settings
+    host = f"{settings.site_host or member.url_address}:{settings.visitor_port}"
+    pages = (s.path for s in settings.journey if s.method == "GET" and "{" not in s.path)
+    return {
+        "health_of": " ".join(cluster.roles(member)) if checks_health else "",
+        "site_url": f"{settings.scheme}://{host}",
+        "health_page": settings.public_path(next(pages, f"{settings.actuator.site}/")),
+        "removed_pages": "\n".join(settings.removed_pages),
+        "visitor_port": str(settings.visitor_port),
+        "by_proxy": "--haproxy-protocol" if settings.proxy_protocol else "",
+        "old_ports": " ".join(map(str, old_ports(cluster, member))),
+        "replicas": str(max(0, len(cluster.every_redis) - 1)),
+        **_system_variables(cluster),
+        **_app_variables(cluster, member, desired_release),
+        **_lb_variables(cluster, member),
+    }
+
+
+def _system_variables(cluster: Cluster) -> dict[str, str]:
+    settings = cluster.settings
+    # The ports of all roles, not only the host's own.
+    ports = {settings.http_port, settings.https_port, settings.app_port, settings.actuator.port}
+    ports |= {
+        settings.second_port,
+        settings.redis_port,
+        settings.redis_tls_port,
+        settings.sentinel_port,
+        *(each.port for each in (settings.own_site.listens if settings.own_site else ())),
+    }
+    return {
+        "opens_ipv6_socket": OPENS_IPV6_SOCKET,
+        "folders": " ".join(GROWING_FOLDERS),
+        "packages": " ".join(known_packages(cluster)),
+        "ports": " ".join(map(str, sorted(ports))),
+        "firewall": settings.firewall,
+        "another_environment_file": ANOTHER.environment_file,
+        "another_site_link": ANOTHER.site_link,
+    }
+
+
+def _app_variables(cluster: Cluster, member: Member, desired_release: str) -> dict[str, str]:
+    settings, has_app = cluster.settings, member in cluster.app
+    return {
+        **settings.actuator.urls,
+        "url_address": member.url_address,
+        "sessions_metric": SESSIONS_METRIC,
+        "desired_release": desired_release,
+        "java_package": settings.java_package if has_app else "",
+        "java_command": settings.java_command if has_app else "",
+        "hidden_folders": " ".join(HIDDEN_FOLDERS),
+        "session_namespace": settings.session_namespace,
+        "redis_port": str(settings.redis_port),
+    }
+
+
+def _lb_variables(cluster: Cluster, member: Member) -> dict[str, str]:
+    settings, is_lb = cluster.settings, member in cluster.lb
+    serves_tls, own = is_lb and settings.uses_tls, settings.own_site
+    certificate, key = settings.certificate_files(settings.paths.certificate_file)
+    virtual_ip = settings.virtual_ip if is_lb else ""
+    keepalived = (
+        VirtualIpPaths.keepalived_check,
+        VirtualIpPaths.keepalived_let_go,
+        VirtualIpPaths.keepalived_unit_options,
+        keepalived_file(virtual_ip),
+    )
+    return {
+        "lb_files": " ".join(lb_paths(settings)),
+        "own_includes": "\n".join(included_patterns(own.tree)) if own and is_lb else "",
+        "certificate": certificate if serves_tls else "",
+        "certificate_key": key if serves_tls else "",
+        # With the PROXY protocol, a plain TLS client can't read nginx's certificate.
+        "shown_at": str(settings.https_port) if serves_tls and not settings.proxy_protocol else "",
+        "shown_name": settings.site_host or "",
+        "virtual_ip": virtual_ip,
+        "keepalived_files": " ".join(keepalived) if virtual_ip else "",
+    }

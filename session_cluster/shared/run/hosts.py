@@ -1,0 +1,115 @@
+"""The hosts of an inventory with their facts, which are read at the same time, once per stage."""
+
+from collections.abc import Iterable
+from functools import cache
+
+from gevent import Greenlet, spawn
+from pyinfra.api import Inventory
+from pyinfra.api.state import StateStage
+
+from roles.engine.errors import RefusedError
+from roles.engine.facts import facts_in
+from roles.engine.member import InventoryHost, Member
+from roles.engine.pyinfra_internals import are_readers_replaced
+from roles.engine.steps.run import Hosts
+from roles.system.preflight import not_root
+from session_cluster.shared.cluster.cluster import Cluster, build_cluster
+from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.cluster.paths import Paths
+from session_cluster.shared.run.gathering import FACTS_TIMEOUT, fact_variables, gather_facts
+
+
+def inventory_hosts(inventory: Inventory) -> list[InventoryHost]:
+    """Return the hosts of a pyinfra inventory with their merged data.
+
+    Raises RefusedError if pyinfra has not read the kit's config.py.
+    """
+    if not are_readers_replaced():
+        raise RefusedError(
+            "This run would miss the kit's defaults and safety checks, because pyinfra was started "
+            "outside the kit's folder: run `session-cluster pyinfra` with the same arguments."
+        )
+    return [InventoryHost(host.name, tuple(host.groups), host.data.dict()) for host in inventory]
+
+
+@cache
+def cluster_of(inventory: Inventory) -> Cluster:
+    """Return the cluster of a pyinfra inventory; all its hosts share one."""
+    return build_cluster(inventory_hosts(inventory))
+
+
+class ClusterHosts(Hosts):
+    """The hosts of an inventory, with their cluster, its settings and their facts."""
+
+    paths: Paths
+    # Its files are verified, like those of the running release.
+    desired_release = ""
+    checks_health = False
+
+    def __init__(self, inventory: Inventory) -> None:
+        """Read the cluster; raises RefusedError."""
+        self.cluster = cluster_of(inventory)
+        self.settings = self.cluster.settings
+        super().__init__(inventory, self.cluster.members, self.settings.paths)
+        self._facts: dict[StateStage, dict[str, Greenlet[..., HostFacts | RefusedError]]] = {}
+        # Each host's first facts in the latest stage, from before the run changed it.
+        self.first_facts: dict[Member, HostFacts] = {}
+
+    def facts(self, member: Member) -> HostFacts:
+        """Return a host's facts; raises RefusedError if they can't be read."""
+        found = self.facts_or_error(member)
+        if isinstance(found, RefusedError):
+            raise found
+        return found
+
+    def require_root(self, member: Member) -> None:
+        if reason := not_root(self.facts(member)):
+            raise RefusedError(f"{member.name}: {reason}")
+
+    def facts_or_error(self, member: Member) -> HostFacts | RefusedError:
+        if self.stage not in self._facts:
+            self.first_facts.clear()
+        jobs = self._facts.setdefault(self.stage, {})
+        if member.name not in jobs:
+            for each in self.members:
+                if each.name not in jobs:
+                    jobs[each.name] = spawn(self._try_to_read, each)
+        return jobs[member.name].get()
+
+    def forget(self, member: Member) -> None:
+        """Discard a host's facts, because the host has changed."""
+        self._facts.get(self.stage, {}).pop(member.name, None)
+
+    def refresh(self, member: Member) -> None:
+        """Read a host again, but keep its last facts if that fails."""
+        job = spawn(self._try_to_read, member)
+        if isinstance(job.get(), HostFacts):
+            self._facts.setdefault(self.stage, {})[member.name] = job
+
+    def inspect_sessions(self, servers: Iterable[Member]) -> None:
+        """Add to the facts of app servers whether their sessions in memory can move."""
+        for server in servers:
+            facts = self.facts(server)
+            if any(slot.needs_inspection for slot in facts.slots):
+                self._facts[self.stage][server.name] = spawn(self._inspect, server, facts)
+
+    def _inspect(self, server: Member, facts: HostFacts) -> HostFacts:
+        result = self.ask(server, "inspect_slots", timeout=FACTS_TIMEOUT)
+        return facts.with_inspection(facts_in(result.lines))
+
+    def used_redis(self) -> set[str]:
+        """Return the addresses at which app servers without Sentinel keep their sessions."""
+        return {
+            app.session_redis[0].rpartition(":")[0].strip("[]")
+            for app in map(self.facts, self.cluster.app)
+            if app.answers and app.sessions == "clustered" and len(app.session_redis) == 1
+        }
+
+    def _try_to_read(self, member: Member) -> HostFacts | RefusedError:
+        variables = fact_variables(self.cluster, member, self.desired_release, self.checks_health)
+        try:
+            facts = gather_facts(self, member, variables)
+        except RefusedError as error:
+            return error
+        self.first_facts.setdefault(member, facts)
+        return facts

@@ -1,0 +1,140 @@
+"""Replaces how pyinfra reads inventories, group_data and --data.
+
+pyinfra prints a traceback for a file with an unexpected encoding, ignores files and settings that
+it doesn't know, and turns texts into numbers. It also reads no defaults outside the current folder.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from os.path import isfile
+from pathlib import Path
+from typing import Any
+
+import click
+from pyinfra import logger
+from pyinfra.api import Inventory
+from pyinfra.context import ctx_inventory, state
+
+from roles.app.artifact import read_artifact
+from roles.engine.errors import RefusedError
+from roles.engine.folders import KIT
+from roles.engine.pyinfra_internals import (
+    add_missing_data,
+    after_reading_inventory,
+    replace_readers,
+)
+from roles.engine.ssh.known_hosts import known_hosts
+from roles.engine.ssh.route import read_configuration
+from session_cluster.shared.run.hosts import cluster_of
+from session_cluster.shared.startup.invocation import deploys_a_jar
+from session_cluster.shared.startup.local_files import (
+    KNOWN_HOSTS,
+    group_with_files_of,
+    prepared,
+    typed_files,
+    with_files_of,
+)
+from session_cluster.shared.startup.operator_files import (
+    ROLES,
+    groups_of,
+    misnamed_file,
+    run_file,
+    settings_of,
+    stray_settings,
+)
+from session_cluster.shared.startup.typed_data import typed_data
+
+# Settings in an inventory file, where they have no effect, with that file.
+_stray: dict[str, tuple[str, Any]] = {}
+DEFAULTS = KIT / "group_data"
+
+
+def _folder() -> Path:
+    """Return the inventory's folder, where its relative paths are looked up first."""
+    return Path(click.get_current_context().params["inventory"]).absolute().parent
+
+
+def _groups(inventory: str) -> dict[str, Any]:
+    names = run_file(Path(inventory))
+    stray = prepared(stray_settings(names))
+    _stray.update((name, (inventory, value)) for name, value in stray.items())
+    groups = groups_of(Path(inventory), names)
+    return {name: group_with_files_of(_folder(), group) for name, group in groups.items()}
+
+
+def validate_cluster(inventory: Inventory) -> None:
+    """Refuse an inventory that can't be deployed, or has settings without effect."""
+    settings = cluster_of(inventory).settings
+    for name, (file, value) in _stray.items():
+        if getattr(settings, name) != value:
+            raise RefusedError(
+                f"{file} has {name}, but settings only have an effect in group_data/: move it "
+                f"to group_data/{Path(file).stem}.py."
+            )
+    if deploys_a_jar():
+        # A refusal shouldn't wait for the hosts.
+        read_artifact(settings.jar)
+
+
+def _group_data(folder: str) -> dict[str, dict[str, Any]]:
+    """Return the user's settings for each group. In a checkout, they lie next to the defaults."""
+    has_defaults = Path(folder).resolve() == DEFAULTS.resolve()
+    return {
+        group: with_files_of(_folder(), settings)
+        for group, settings in _settings_in(Path(folder))
+        if not (has_defaults and group in ROLES)
+    }
+
+
+def _add_defaults(inventory: Inventory) -> None:
+    """Give each host the defaults that it still lacks.
+
+    As data of a group, they would outrank the user's all.py.
+    """
+    defaults = _read_defaults(["all", *inventory.groups])
+    for host in inventory:
+        own = dict(defaults["all"])
+        for group in host.groups:
+            own |= defaults.get(group, {})
+        add_missing_data(host, own)
+
+
+def _read_defaults(groups: Sequence[str]) -> dict[str, dict[str, Any]]:
+    files = (DEFAULTS / f"{group}.py" for group in groups)
+    defaults = {file.stem: settings_of(run_file(file)) for file in files if file.is_file()}
+    _warn_of_repeated_defaults(defaults)
+    if not Path(state.cwd or "").samefile(KIT) and not isfile(defaults["all"][KNOWN_HOSTS]):
+        # The default is for a checkout, which has its inventories in a folder.
+        defaults["all"][KNOWN_HOSTS] = "known_hosts"
+    return {group: with_files_of(_folder(), settings) for group, settings in defaults.items()}
+
+
+def _warn_of_repeated_defaults(defaults: Mapping[str, Mapping[str, Any]]) -> None:
+    """In a checkout, users can edit these files. The kit can't tell which line is theirs."""
+    for group in ROLES:
+        for name, value in defaults.get(group, {}).items():
+            if defaults["all"].get(name, value) != value:
+                logger.warning(
+                    f"{name} in {DEFAULTS}/all.py has no effect, because {group}.py sets it too: "
+                    "remove one of the two lines."
+                )
+
+
+def _settings_in(path: Path) -> Iterator[tuple[str, dict[str, Any]]]:
+    if path.is_file():
+        yield path.stem, settings_of(run_file(path))
+        return
+    if error := misnamed_file(path, set(ctx_inventory.get().groups)):
+        raise RefusedError(error)
+    # macOS adds files such as ._production.py to archives and shared disks.
+    for file in sorted(path.glob("[!.]*.py")) if path.is_dir() else []:
+        yield file.stem, settings_of(run_file(file))
+
+
+def _command_line_data(typed: Sequence[str], login: Mapping[str, Any]) -> dict[str, Any]:
+    """Read the items of --data, and find their files; options such as --ssh-user win."""
+    return typed_files(_folder(), {**typed_data(typed), **login})
+
+
+def replace_pyinfra_readers() -> None:
+    replace_readers(_groups, _group_data, _command_line_data, read_configuration, known_hosts)
+    after_reading_inventory(_add_defaults)

@@ -1,0 +1,169 @@
+"""Runs the operator's Python files, inventories and group_data, and reports errors by line."""
+
+import ast
+import sys
+from collections.abc import Iterator, Mapping
+from contextlib import redirect_stdout
+from difflib import get_close_matches
+from pathlib import Path
+from traceback import extract_tb
+from types import FunctionType, ModuleType
+from typing import Any
+
+from roles.engine.errors import RefusedError
+from roles.engine.pyinfra_data import CONNECTION_KEYS, STEERING_KEYS
+from roles.engine.ssh import transport
+from roles.engine.text_files import decoded, garbled_line
+from session_cluster.shared.cluster.settings import Settings
+
+PYINFRA_KEYS = [name for name in (*CONNECTION_KEYS, *STEERING_KEYS) if name.startswith("_")]
+# JSON and YAML literals, and what Python calls them.
+LITERALS = {"true": "True", "false": "False", "null": "None", "yes": "True", "no": "False"}
+# The kit's groups, and pyinfra's group of all hosts.
+ROLES = ("lb", "app", "redis", "all")
+HOST = 'a host is a name, "app1", or a name with its data, ("app1", {"ssh_hostname": "…"})'
+# Copies of group_data/all.py from earlier versions import it by these names.
+sys.modules.update(dict.fromkeys(("roles.transport", "roles.connection.transport"), transport))
+
+
+def run_file(path: Path) -> dict[str, Any]:
+    """Run a file and return its variables; raises RefusedError with the line of an error."""
+    try:
+        content = path.read_bytes()
+    except OSError as error:
+        raise RefusedError(f"{path} can't be read ({error.strerror}): make it readable.") from None
+    if number := garbled_line(content):
+        raise RefusedError(f"{path} has an unknown encoding in line {number}: save it as UTF-8.")
+    source = decoded(content)
+    lines = source.splitlines()
+    try:
+        tree = ast.parse(source, str(path))
+    except SyntaxError as error:
+        raise _error(path, lines, error.lineno, f"is not valid Python ({error.msg})") from None
+    except (ValueError, RecursionError, MemoryError) as error:
+        raise _error(path, lines, None, f"is not valid Python ({error})") from None
+    for line, problem in _bare_annotations(tree):
+        raise _error(path, lines, line, problem)
+    names: dict[str, Any] = {"__file__": str(path)}
+    try:
+        # Programs read the kit's standard output as JSON.
+        with redirect_stdout(sys.stderr):
+            exec(compile(tree, str(path), "exec"), names)
+    except RefusedError:
+        raise
+    except Exception as error:
+        frames = extract_tb(error.__traceback__)
+        own_lines = [frame.lineno for frame in frames if frame.filename == str(path)]
+        problem = f"fails ({type(error).__name__}: {error})"
+        literal = LITERALS.get(getattr(error, "name", None) or "")
+        hint = f" In Python, write {literal}." if literal else ""
+        raise _error(path, lines, own_lines[-1] if own_lines else None, problem, hint) from None
+    imported = set(_imported(tree))
+    return {name: value for name, value in names.items() if name not in imported}
+
+
+def settings_of(names: dict[str, Any]) -> dict[str, Any]:
+    """Return a file's settings, without functions and private helpers (_name)."""
+    wanted = names.get("__all__", names)
+    return {
+        name: value
+        for name, value in names.items()
+        if name in wanted
+        and not _is_helper(name)
+        and not isinstance(value, FunctionType | ModuleType | type)
+    }
+
+
+def _is_helper(name: str) -> bool:
+    """Return whether a name is private to the file, and not a misspelt key of pyinfra's."""
+    if not name.startswith("_"):
+        return False
+    return name.startswith("__") or not get_close_matches(name, PYINFRA_KEYS, cutoff=0.8)
+
+
+def _error(
+    path: Path, lines: list[str], line: int | None, problem: str, hint: str = ""
+) -> RefusedError:
+    where = f", line {line}," if line else ""
+    text = lines[line - 1].strip() if line and line <= len(lines) else ""
+    return RefusedError(f"{path}{where} {problem}: {text}.{hint}".replace(": .", "."))
+
+
+def _bare_annotations(tree: ast.Module) -> Iterator[tuple[int, str]]:
+    """Yield lines such as `session_profile: "sticky"`, which Python reads as a type annotation."""
+    for node in tree.body:
+        if isinstance(node, ast.AnnAssign) and node.value is None:
+            value = node.annotation
+            if isinstance(value, ast.Constant | ast.List | ast.Dict | ast.Tuple):
+                wanted = f"{ast.unparse(node.target)} = {ast.unparse(value)}"
+                yield node.lineno, f"sets nothing; write {wanted}"
+
+
+def _imported(tree: ast.Module) -> Iterator[str]:
+    for node in tree.body:
+        if isinstance(node, ast.Import | ast.ImportFrom):
+            for alias in node.names:
+                yield alias.asname or alias.name.partition(".")[0]
+
+
+def misnamed_file(folder: Path, groups: set[str]) -> str | None:
+    """Report a file of group_data that is ignored because of its case or its ending."""
+    known = {group.lower(): group for group in groups}
+    for file in sorted(folder.iterdir()) if folder.is_dir() else []:
+        group = known.get(file.stem.lower())
+        if group is None or (file.stem in groups and file.suffix == ".py"):
+            continue
+        if file.suffix == ".py":
+            return f"{file} is not read: the group is {group}, so rename it to {group}.py."
+        if file.suffix.lower() in (".yml", ".yaml", ".json", ".toml"):
+            return f"{file} is not read: put the settings into {group}.py, as name = value."
+    return None
+
+
+def groups_of(path: Path, names: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the groups of hosts; raises RefusedError for entries that pyinfra would ignore."""
+    return {
+        name: _group(path, name, value)
+        for name, value in names.items()
+        if not name.startswith("_") and isinstance(value, list | tuple)
+        # Other lists may be anything.
+        if name in ROLES or (name not in Settings.model_fields and _names_hosts(value))
+    }
+
+
+def stray_settings(names: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the settings in an inventory file, which pyinfra ignores there."""
+    return {name: value for name, value in names.items() if name in Settings.model_fields}
+
+
+def _names_hosts(value: Any) -> bool:
+    hosts = value[0] if _has_data(value) else value
+    return all(isinstance(host, str) or _is_pair(host) for host in hosts)
+
+
+def _group(path: Path, name: str, value: Any) -> Any:
+    # A trailing comma after the bracket makes a tuple of the list.
+    if isinstance(value, tuple) and len(value) == 1 and isinstance(value[0], list):
+        value = value[0]
+    hosts = value[0] if _has_data(value) else value
+    found: dict[str, Any] = {}
+    for host in hosts:
+        host_name, data = host if _is_pair(host) else (host, {})
+        if not isinstance(host_name, str):
+            raise RefusedError(f"{path}: the group {name} has {host!r}: {HOST}.")
+        if host_name in found and found[host_name] != data:
+            raise RefusedError(
+                f"{path}: the group {name} has two hosts named {host_name}, and pyinfra would "
+                "ignore one of them: give each its own name."
+            )
+        found[host_name] = data
+    return value if _has_data(value) else list(hosts)
+
+
+def _has_data(value: Any) -> bool:
+    return _is_pair(value) and isinstance(value[0], list)
+
+
+def _is_pair(value: Any) -> bool:
+    """Return whether a value is a name, or a list of hosts, with its data."""
+    return isinstance(value, tuple) and len(value) == 2 and isinstance(value[1], dict)

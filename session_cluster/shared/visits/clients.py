@@ -1,0 +1,124 @@
+"""HTTP clients for test visitors: directly to an app server, or through a load balancer."""
+
+import ssl
+from collections.abc import Iterable
+from typing import Any
+
+import httpcore
+import httpx
+from paramiko import Transport
+
+from roles.agent.machine.network import TEST_HEADER
+from roles.engine.member import Member
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.visits.forwarding import ForwardedTransport, Forwarding
+from session_cluster.shared.visits.site import PROXY_PROTOCOL, site_url
+from session_cluster.shared.visits.visitor import cookie_jar
+
+AS_TEST = {TEST_HEADER: "1"}
+
+
+def trusting(certificate: bytes | None) -> ssl.SSLContext:
+    """Return a TLS context that trusts a certificate and its chain, whoever issued it.
+
+    Without a certificate the connection is plain HTTP. The system's certificates are never loaded:
+    that would take longer than a journey.
+    """
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    if certificate is not None:
+        context.load_verify_locations(cadata=certificate.decode())
+        context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+    return context
+
+
+class LoadBalancer(httpcore.NetworkBackend):
+    """Opens every connection to one load balancer, regardless of the URL's host."""
+
+    def __init__(self, address: str, port: int, begins_with: bytes = b"") -> None:
+        self._address, self._port, self._begins_with = address, port, begins_with
+        self._backend = httpcore.SyncBackend()
+
+    def connect_tcp(
+        self,
+        host: str,
+        port: int,
+        timeout: float | None = None,
+        local_address: str | None = None,
+        socket_options: Iterable[Any] | None = None,
+    ) -> httpcore.NetworkStream:
+        stream = self._backend.connect_tcp(
+            self._address, self._port, timeout, local_address, socket_options
+        )
+        if self._begins_with:
+            stream.write(self._begins_with)
+        return stream
+
+
+class SiteTransport(httpx.HTTPTransport):
+    """Connects to a load balancer, optionally from a given source address."""
+
+    def __init__(
+        self, load_balancer: LoadBalancer, context: ssl.SSLContext, source: str | None = None
+    ) -> None:
+        super().__init__(verify=context)
+        # httpx has no argument for a network backend, and only uses this pool to send requests.
+        self._pool = httpcore.ConnectionPool(
+            network_backend=load_balancer, ssl_context=context, local_address=source
+        )
+
+
+def forwarded_headers(cluster: Cluster) -> dict[str, str]:
+    """Return the headers that a load balancer adds (server.conf.j2 of the nginx site)."""
+    lb, settings = cluster.lb[0], cluster.settings
+    return {
+        "X-Real-IP": lb.address,
+        "X-Forwarded-For": lb.address,
+        "X-Forwarded-Host": site_url(settings, lb.url_address).partition("://")[2],
+        "X-Forwarded-Port": str(settings.visitor_port),
+        "X-Forwarded-Proto": settings.scheme,
+    }
+
+
+def server_client(
+    cluster: Cluster, server: Member, port: int, transport: Transport, seconds: float
+) -> httpx.Client:
+    """Return a client that connects to a server through its host's SSH connection.
+
+    It sends the headers of a load balancer, over plain HTTP.
+    """
+    return httpx.Client(
+        base_url=site_url(cluster.settings, cluster.lb[0].url_address),
+        headers=forwarded_headers(cluster) | AS_TEST,
+        cookies=cookie_jar(),
+        transport=ForwardedTransport(Forwarding(transport, server.address, port)),
+        timeout=seconds,
+    )
+
+
+def lb_client(
+    settings: Settings,
+    address: str,
+    source: str | None,
+    seconds: float,
+    certificate: bytes | None = None,
+) -> httpx.Client:
+    """Return a client that connects to a load balancer from a source address of this machine.
+
+    `address` is written as in a URL. Over HTTPS, the client trusts `certificate` and its chain.
+    """
+    context = trusting(certificate)
+    # The operator's own certificate may have any name; the verification reports that.
+    context.check_hostname = not (settings.nginx_site and settings.has_certificate_on_hosts)
+    return httpx.Client(
+        base_url=site_url(settings, address),
+        cookies=cookie_jar(),
+        transport=SiteTransport(load_balancer(settings, address), context, source),
+        timeout=seconds,
+    )
+
+
+def load_balancer(settings: Settings, address: str) -> LoadBalancer:
+    """Return the network backend for the load balancer at an address, written as in a URL."""
+    begins_with = PROXY_PROTOCOL if settings.proxy_protocol else b""
+    return LoadBalancer(address.strip("[]"), settings.visitor_port, begins_with)

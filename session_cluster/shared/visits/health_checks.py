@@ -1,0 +1,291 @@
+"""Health checks with test visitors, from this machine, before a server returns to the rotation.
+
+The new release must read a session of the previous one, and a new visitor must get a session,
+which must be in Redis if the profile stores sessions there.
+"""
+
+import re
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
+from time import monotonic
+
+import httpx
+
+from roles.agent.machine.network import Answer
+from roles.engine.member import Member
+from roles.engine.pyinfra_internals import transport_of
+from session_cluster.shared.cluster.journey import StartPage, Step, may_have_session
+from session_cluster.shared.cluster.secrets import journey_secrets
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.clients import server_client
+from session_cluster.shared.visits.in_redis import Forgotten, clear_caches, forget, refused_sessions
+from session_cluster.shared.visits.journeys import journeys_of
+from session_cluster.shared.visits.retrying import Tried, keep_trying, within
+from session_cluster.shared.visits.sessions import expects_session, session_cookies, session_keys
+from session_cluster.shared.visits.visitor import Visitor
+from session_cluster.shared.visits.walk import StepFailedError
+
+# The names of these checks. The host itself checks "start" and "readiness".
+SESSIONS, SMOKE = "sessions", "smoke"
+# A JVM is slow after its start: better for the test visitor than for real ones. It is warm when the
+# last looks were about as fast as the ones before, and in any case after the most.
+LAST_LOOKS, MOST_LOOKS = 4, 30
+AS_FAST = 0.9
+OLD_SESSION = "a session of the previous release can't be read"
+OTHER_JOURNEY = (
+    "This is today's journey, which may not fit that release: `--data journey=…` sets one that does"
+)
+
+
+def is_warm(seconds: Sequence[float]) -> bool:
+    """Return whether a server no longer gets faster; `seconds` has the duration of each look."""
+    last, before = seconds[-LAST_LOOKS:], seconds[:-LAST_LOOKS]
+    return len(before) >= LAST_LOOKS and min(last) >= AS_FAST * min(before)
+
+
+class Visits:
+    """The test visitors of one slot; `said` has their lines for the user.
+
+    With `is_plain`, they ask for the site over HTTP: an app that the kit has not started may ignore
+    the forwarded headers, and redirect there. The slot's `revision` decides their journey; by
+    default, it is the one that the run wants there.
+    """
+
+    def __init__(
+        self, run: Run, member: Member, port: int, is_plain: bool = False, revision: str = ""
+    ) -> None:
+        self.run, self.member, self.settings = run, member, run.settings
+        self.port, self._cluster, self.revision = port, run.cluster, revision
+        if is_plain:
+            plain = run.settings.model_copy(update={"tls": "off", "http_port": 80})
+            self._cluster = replace(run.cluster, settings=plain)
+        self.said: list[str] = []
+        # The server gave errors or no answer for all of smoke_timeout.
+        self.has_timed_out = False
+        self._since = monotonic()
+        self._secrets = journey_secrets(self.settings.journey)
+        self._visitors: list[Visitor] = []
+        self._probe: Visitor | None = None
+        # The probe may get another session later.
+        self._probe_keys = set[str]()
+        self._probe_cookies = dict[str, str]()
+
+    @property
+    def journeys(self) -> list[list[Step]]:
+        return journeys_of(self.run).of(self.member, self.revision)
+
+    def expects_session(self, visitor: Visitor) -> bool:
+        settings = self.settings.model_copy(update={"journey": visitor.journey})
+        return expects_session(settings, visitor.cookies)
+
+    def write_probe(self) -> None:
+        """Create a session with the running release, for the next one to read."""
+        facts, seconds = self.run.facts(self.member), self.settings.session_gate_timeout
+        if not facts.active or not may_have_session(self.journeys[0]):
+            return
+        probe = self.visitor(facts.port or self.settings.app_port, seconds, self.journeys[0])
+        try:
+            within(seconds, probe.arrive)
+            if self.expects_session(probe):
+                self._probe, self._probe_keys = probe, set(self._keys(probe))
+                self._probe_cookies = session_cookies(self.settings, probe.cookies)
+        except StepFailedError as error:
+            self.said.append(f"no test session from the running release: {error}")
+        finally:
+            # The server is drained next, which waits for open connections.
+            probe.client.close()
+
+    def failed_check(self, keeps_in_redis: bool, warms_up: bool = True) -> str | None:
+        """Return the check that the server fails, with the error; None if it passes all.
+
+        The old session is checked first, because an app may end it at the next login of the same
+        user. A server that fails both checks reports smoke, since no visitor can use it.
+        """
+        unread = self._session_check()
+        began = monotonic()
+        smoke, failed = self._smoke_check()
+        if smoke and warms_up and not unread:
+            self._warm_up(smoke)
+        forgotten = self.forget()
+        if smoke and keeps_in_redis and self.expects_session(smoke):
+            failed = self._redis_check(smoke, forgotten)
+        record_of(self.run).note_check(self.member.name, SMOKE, began, not failed)
+        return failed or unread
+
+    def unreadable(self, visitor: Visitor) -> str | None:
+        """Return the error of a visitor who comes from another release; None if there is none."""
+        if not self.expects_session(visitor):
+            return None
+        seconds = self.settings.session_gate_timeout
+        self._probe, self._probe_cookies = visitor, session_cookies(self.settings, visitor.cookies)
+        self._probe_keys = set(self._keys(visitor))
+        visitor.client.close()
+        visitor.move_to(self.visitor(self.port, seconds))
+        try:
+            within(seconds, self._look_again)
+        except StepFailedError as error:
+            # The visitor may have another session now.
+            self.forget()
+            return str(error)
+        return None
+
+    def forget(self) -> Forgotten:
+        """Delete the sessions of these visitors, if they are in Redis."""
+        keys = self._probe_keys | {key for each in self._visitors for key in self._keys(each)}
+        for each in self._visitors:
+            each.client.close()
+        self._visitors.clear()
+        return forget(self.run, keys)
+
+    def _keys(self, visitor: Visitor) -> dict[str, str]:
+        return session_keys(self.settings, visitor.cookies)
+
+    def visitor(self, port: int, seconds: int, journey: Sequence[Step] = ()) -> Visitor:
+        """Return a new visitor; one who only lends its client needs no journey."""
+        transport = transport_of(self.run.host(self.member))
+        client = server_client(self._cluster, self.member, port, transport, seconds)
+        visitor = Visitor(client, journey, self._secrets)
+        self._visitors.append(visitor)
+        return visitor
+
+    def attempt(self, arrive: Callable[[Visitor], None], seconds: int, port: int) -> Visitor:
+        """Return a visitor who has completed a journey; raises the first one's StepFailedError."""
+        first, *others = self.journeys
+        try:
+            return self._arrived(first, arrive, seconds, port)
+        except StepFailedError as error:
+            # A server error is the release's fault; a refusal may be that of an outdated journey.
+            if error.is_passing or not others:
+                raise
+            try:
+                visitor = self._arrived(others[0], arrive, seconds, port)
+            except StepFailedError as again:
+                error.is_passing = again.is_passing
+                raise error from None
+            passed, failed = "today's journey", "its own"
+            if first == self.settings.journey:
+                passed, failed = "its own journey", "today's"
+            line = f"{self.revision or 'the release'} passes {passed}, but not {failed}: {error}"
+            journeys_of(self.run).say_once(self.member, line)
+            return visitor
+
+    def _arrived(
+        self, journey: Sequence[Step], arrive: Callable[[Visitor], None], seconds: int, port: int
+    ) -> Visitor:
+        visitor = self.visitor(port, seconds, journey)
+        within(seconds, partial(arrive, visitor))
+        return visitor
+
+    def _session_check(self) -> str | None:
+        if self._probe is None:
+            return None
+        seconds, probe = self.settings.session_gate_timeout, self._probe
+        # The new release may use another port.
+        probe.move_to(self.visitor(self.port, seconds))
+        began = monotonic()
+        check = f"{SESSIONS}: {OLD_SESSION}"
+        tried = keep_trying(check, seconds, self._look_again, before_retry=self._clear_caches)
+        record_of(self.run).note_check(self.member.name, SESSIONS, began, not tried.failed)
+        self.said += tried.said
+        return tried.failed
+
+    def _clear_caches(self) -> None:
+        """On the way back to a release, delete what the later one has cached meanwhile."""
+        if self.run.work == "rollback" or self.run.failure:
+            self.said += [line for line in clear_caches(self.run) if line not in self.said]
+
+    def _look_again(self) -> None:
+        """Repeat the probe's last request; a start page shows only by its cookie what it lost."""
+        assert self._probe is not None
+        self._probe.look()
+        cookies = session_cookies(self.settings, self._probe.cookies)
+        step = self._probe.journey[-1]
+        if isinstance(step, StartPage) and cookies != self._probe_cookies:
+            raise StepFailedError(1, step, "the same session", "a new one", is_passing=False)
+
+    def _smoke_check(self) -> tuple[Visitor | None, str | None]:
+        visitor, tried = self.new_session(self.port)
+        self.said += tried.said
+        self.has_timed_out = tried.has_timed_out
+        if visitor:
+            self.said += filter(None, [visitor.walk.doubt])
+            return visitor, None
+        refused = refused_sessions(self.run, monotonic() - self._since)
+        failed = f"{tried.failed}; {refused}" if refused else tried.failed
+        is_in_doubt = journeys_of(self.run).is_in_doubt(self.member, self.revision)
+        if self.run.work == "rollback" and is_in_doubt:
+            return None, f"{failed}. {OTHER_JOURNEY}"
+        return None, failed
+
+    def new_session(self, port: int) -> tuple[Visitor | None, Tried]:
+        """Get a session, with a new visitor for each attempt."""
+        seconds, passed = self.settings.smoke_timeout, list[Visitor]()
+        # Before the attempts, whose time limit is for the app.
+        journeys_of(self.run).read(self.member, self.revision)
+
+        def arrive() -> None:
+            passed.append(self.attempt(Visitor.arrive_for_sure, seconds, port))
+
+        # Unlike Actuator, a page answers before the app's start-up tasks have ended.
+        page = self.settings.readiness_path
+        is_starting = bool(page) and not re.search("/health|/readyz", page)
+        tried = keep_trying(SMOKE, seconds, arrive, is_starting, self._clear_caches)
+        return passed[0] if passed else None, tried
+
+    def failed_journey(self) -> str | None:
+        """Return why a new visitor gets no session, even after retries; None if one does."""
+        try:
+            return self.new_session(self.port)[1].failed
+        finally:
+            self.forget()
+
+    def failed_attempt(self) -> str | None:
+        """Return why the journey fails right now; None if it doesn't."""
+        try:
+            self.attempt(Visitor.arrive_for_sure, self.settings.smoke_timeout, self.port)
+        except StepFailedError as error:
+            return str(error)
+        finally:
+            self.forget()
+        return None
+
+    def answer(self, path: str) -> Answer:
+        """Return what a visitor without a session gets."""
+        client = self.visitor(self.port, self.settings.smoke_timeout).client
+        try:
+            # The path is from the log: it must not be taken for another host's URL.
+            with client.stream(
+                "GET", client.base_url.copy_with(raw_path=path.encode())
+            ) as response:
+                return Answer(response.status_code, response.headers.get("Location", ""))
+        except httpx.InvalidURL:
+            return Answer(httpx.codes.BAD_REQUEST)
+        except httpx.HTTPError:
+            return Answer(0)
+        finally:
+            self.forget()
+
+    def _redis_check(self, smoke: Visitor, forgotten: Forgotten) -> str | None:
+        if forgotten.trouble:
+            return f"{SMOKE}: {forgotten.trouble}"
+        if forgotten.keys.intersection(self._keys(smoke)):
+            return None
+        names = ", ".join(sorted(smoke.cookies)) or "none"
+        return (
+            f"{SMOKE}: the test visitor has no session in the kit's Redis under "
+            f"{self.settings.session_namespace}:sessions: (its cookies: {names}). Check that the "
+            "JAR has Spring Session's Redis starter, that its code sets no other namespace or "
+            "Redis, and that the journey creates a session."
+        )
+
+    def _warm_up(self, visitor: Visitor) -> None:
+        seconds = list[float]()
+        try:
+            while len(seconds) < MOST_LOOKS and not is_warm(seconds):
+                began = monotonic()
+                within(self.settings.smoke_timeout, visitor.look)
+                seconds.append(monotonic() - began)
+        except StepFailedError as error:
+            self.said.append(f"failed while warming up: {error}")

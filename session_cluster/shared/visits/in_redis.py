@@ -1,0 +1,130 @@
+"""Deletes test visitors' sessions and cache entries, and finds out why Redis denied access."""
+
+import json
+from collections.abc import Collection, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import Any
+
+from pyinfra import logger
+
+from roles.engine.scripts import ScriptResult
+from roles.engine.steps.changes import change
+from roles.redis.access import redis_access
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.sessions import INDEX_SECONDS
+
+FORGET_TIMEOUT = 10
+CLEAR_TIMEOUT = 60
+ASK_TIMEOUT = 10
+# Redis's ACL log has 128 entries; those of the test visitors are among the newest.
+MOST = 32
+SESSIONS = ":sessions:"
+
+
+@dataclass(frozen=True)
+class Forgotten:
+    """The keys that existed; `trouble` has the error if Redis couldn't be queried."""
+
+    keys: frozenset[str] = frozenset()
+    trouble: str | None = None
+
+
+def _as_app(run: Run, script: str, own: Mapping[str, str], seconds: int) -> ScriptResult:
+    """Run a script with the app's login for the primary Redis; a failure has one line."""
+    access = redis_access(run.redis.group)
+    login = {
+        "busy_timeout": str(seconds),
+        "redis_password": run.decision.redis_password() or "",
+        "client": " ".join(access.client),
+        "leading": access.leading,
+    }
+    result = change(run, run.host(access.member), script, {**login, **own}, timeout=2 * seconds)
+    if result.succeeded:
+        return result
+    error = " / ".join(result.lines[-1:]) or "no output"
+    return ScriptResult(False, [f"can't query Redis from {access.member.name} ({error})"])
+
+
+def forget(run: Run, keys: Collection[str]) -> Forgotten:
+    if not keys or run.decision.profile != "clustered":
+        return Forgotten()
+    variables = {"keys": " ".join(sorted(keys)), "index_seconds": str(INDEX_SECONDS)}
+    result = _as_app(run, "redis_forget", variables, FORGET_TIMEOUT)
+    if not result.succeeded:
+        return Forgotten(trouble=result.lines[0])
+    return Forgotten(frozenset(result.lines).intersection(keys))
+
+
+def clear_caches(run: Run) -> list[str]:
+    """Delete the app's cache entries, which may have another release's classes; return lines."""
+    settings = run.settings
+    if not (caches := settings.cache_prefixes):
+        return []
+    # "cache:locks:" is inside of "cache:".
+    others = [
+        prefix
+        for prefix in (settings.session_keys, *settings.redis_key_prefixes)
+        if prefix not in caches and prefix.startswith(tuple(caches))
+    ]
+    variables = {"caches": " ".join(caches), "others": " ".join(others)}
+    result = _as_app(run, "redis_caches", variables, CLEAR_TIMEOUT)
+    which = f"the caches in Redis ({', '.join(caches)})"
+    if not result.succeeded:
+        return [
+            f"Could not empty {which}: {result.lines[0]}. If the app can't read what another "
+            "release has cached, delete those keys."
+        ]
+    deleted = sum(int(line) for line in result.lines if line.isdigit())
+    return [f"Emptied {which}, as another release may have filled them."] if deleted else []
+
+
+@contextmanager
+def fresh_caches(run: Run) -> Iterator[None]:
+    """Empty the caches before visitors leave a release, and again when it no longer fills them."""
+    lines = clear_caches(run)
+    yield
+    for line in dict.fromkeys(lines + clear_caches(run)):
+        logger.info(line)
+
+
+def refused_sessions(run: Run, seconds: float) -> str | None:
+    """Report whether the kit's Redis has just denied the app access to another namespace.
+
+    None if it hasn't, if Redis is external, or if it can't be queried.
+    """
+    cluster, settings = run.cluster, run.settings
+    if run.decision.profile != "clustered" or not cluster.redis:
+        return None
+    variables = {"port": str(settings.redis_port), "most": str(MOST)}
+    # Any of them may have been the primary at that time.
+    results = [
+        run.ask(member, "redis_refusals", variables, ASK_TIMEOUT) for member in cluster.redis
+    ]
+    found = [
+        namespace
+        for result in results
+        if result.succeeded
+        for namespace in _namespaces(result.lines, settings.app_name, seconds)
+    ]
+    if not found:
+        return None
+    return (
+        f"Redis denied the app access to sessions under {found[0]}{SESSIONS}, a namespace set by "
+        f"its code or JVM options; configured is {settings.session_namespace}{SESSIONS}. Remove "
+        f"that setting, or set session_namespace={found[0]}"
+    )
+
+
+def _namespaces(lines: list[str], user: str, seconds: float) -> list[str]:
+    try:
+        refusals: list[dict[str, Any]] = json.loads("\n".join(lines))
+    except ValueError:
+        return []
+    return [
+        str(each["object"]).partition(SESSIONS)[0]
+        for each in refusals
+        if (each["username"], each["reason"]) == (user, "key")
+        and float(each["age-seconds"]) <= seconds
+        and SESSIONS in str(each["object"])
+    ]

@@ -1,0 +1,93 @@
+"""Chooses the journeys that judge a revision: its own, which its hosts keep, and today's."""
+
+from functools import cache
+
+from roles.engine.facts import lines_after
+from roles.engine.member import Member
+from session_cluster.shared.cluster.journey import StartPage, Step, proves_sessions, variables
+from session_cluster.shared.cluster.stored_journey import UnusableJourneyError, restored
+from session_cluster.shared.run.run import Run
+
+READING_SECONDS = 20
+
+
+class Journeys:
+    """The journeys of one run. A revision's own is read from its host when it is first needed."""
+
+    def __init__(self, run: Run) -> None:
+        self._run, self.today = run, run.settings.journey
+        self._own: dict[tuple[Member, str], list[Step] | None] = {}
+        self._settled: dict[str, list[Step]] = {}
+        self._said: set[tuple[Member, str]] = set()
+
+    def of(self, member: Member, revision: str) -> list[list[Step]]:
+        """Return a revision's journey, and perhaps one to try if it fails without a 5xx."""
+        if revision in self._settled:
+            return [self._settled[revision]]
+        own = self._own_journey(member, revision)
+        if own is None or own == self.today:
+            return [self.today]
+        return [self.today, own] if self.is_in_doubt(member, revision) else [own, self.today]
+
+    def is_in_doubt(self, member: Member, revision: str) -> bool:
+        """Return whether a revision gets today's journey first, although that may not fit it.
+
+        So does one whose own proves less: users often write a journey after their first deploy.
+        """
+        own = self._own_journey(member, revision)
+        return own is None or (proves_sessions(self.today) and not proves_sessions(own))
+
+    def read(self, member: Member, revision: str) -> None:
+        """Get a revision's own journey now, so that no later step waits for it."""
+        self._own_journey(member, revision)
+
+    def is_settled(self, revision: str) -> bool:
+        return revision in self._settled
+
+    def keep_todays(self, revision: str) -> None:
+        """For the rest of the run, judge a revision by today's journey alone."""
+        self._settled[revision] = self.today
+
+    def give_up_todays(self, member: Member, revision: str) -> None:
+        """For the rest of the run, judge a revision by its own journey, or else its start page."""
+        start_page = StartPage.model_validate({"get": f"{self._run.settings.actuator.site}/"})
+        self._settled[revision] = self._own_journey(member, revision) or [start_page]
+
+    def say_once(self, member: Member, line: str) -> None:
+        if (member, line) not in self._said:
+            self._said.add((member, line))
+            self._run.host(member).log(line)
+
+    def _own_journey(self, member: Member, revision: str) -> list[Step] | None:
+        """An empty `revision` is the one that the run wants on that server."""
+        run = self._run
+        if run.work == "deploy" and (not revision or revision == run.decision.revision_of(member)):
+            return self.today
+        revision = revision or run.decision.revision_of(member)
+        if (member, revision) not in self._own:
+            self._own[member, revision] = self._read(member, revision)
+        return self._own[member, revision]
+
+    def _read(self, member: Member, revision: str) -> list[Step] | None:
+        result = self._run.ask(member, "read_journey", {"revision": revision}, READING_SECONDS)
+        try:
+            if not result.succeeded:
+                raise UnusableJourneyError("it can't be read from this host")
+            text = "".join(lines_after("journey ", result.lines))
+            return self._usable(text) if text else None
+        except UnusableJourneyError as error:
+            self.say_once(member, f"{revision} gets today's journey instead of its own: {error}")
+            return None
+
+    def _usable(self, text: str) -> list[Step]:
+        journey = restored(text, self.today)
+        # Otherwise a host could ask for any variable of this machine.
+        allowed = variables(self.today)
+        if others := [name for name in variables(journey) if name not in allowed]:
+            raise UnusableJourneyError(f"it needs {others[0]}, which today's journey doesn't use")
+        return journey
+
+
+@cache
+def journeys_of(run: Run) -> Journeys:
+    return Journeys(run)

@@ -1,0 +1,86 @@
+"""Repeats a health check as long as its error may be temporary."""
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from time import monotonic
+
+from gevent import Timeout, sleep
+from tenacity import (
+    RetryCallState,
+    Retrying,
+    retry_if_exception,
+    stop_after_attempt,
+    stop_after_delay,
+    wait_fixed,
+)
+
+from session_cluster.shared.visits.walk import StepFailedError
+
+RETRY_SECONDS = 0.5
+# On a small, busy host, the first request to a new JVM alone may outlast the timeout.
+LEAST_ATTEMPTS = 3
+# Longer, because an app may lock a user after many failed logins.
+STARTING_RETRY_SECONDS = 3
+
+
+@dataclass
+class Tried:
+    """The result of a check: the error if it `failed`, and other lines for the user (`said`)."""
+
+    failed: str | None = None
+    said: list[str] = field(default_factory=list)
+    has_timed_out: bool = False
+
+
+def keep_trying(
+    check: str,
+    seconds: int,
+    attempt: Callable[[], None],
+    is_starting: bool = False,
+    before_retry: Callable[[], None] = lambda: None,
+) -> Tried:
+    """Repeat a check until it passes or the time is up, as long as its error may be temporary.
+
+    The first requests after a start may be too slow: the app connects to Redis, and its code isn't
+    compiled yet. Other errors are final, unless the app may still be starting.
+    """
+    errors: list[str] = []
+
+    def keep_error(state: RetryCallState) -> None:
+        assert state.outcome is not None
+        errors.append(str(state.outcome.exception()))
+
+    def pause(duration: float) -> None:
+        sleep(duration)
+        before_retry()
+
+    trying = Retrying(
+        stop=stop_after_delay(seconds) & stop_after_attempt(LEAST_ATTEMPTS),
+        wait=wait_fixed(STARTING_RETRY_SECONDS if is_starting else RETRY_SECONDS),
+        retry=retry_if_exception(
+            lambda error: isinstance(error, StepFailedError) and (error.is_passing or is_starting)
+        ),
+        before_sleep=keep_error,
+        sleep=pause,
+        reraise=True,
+    )
+    began = monotonic()
+    try:
+        trying(within, seconds, attempt)
+    except StepFailedError as error:
+        times = f"; tried {len(errors) + 1} times in {monotonic() - began:.0f} s" if errors else ""
+        return Tried(f"{check}: {error}{times}", has_timed_out=error.is_passing)
+    if not errors:
+        return Tried()
+    attempt_number = len(errors) + 1
+    return Tried(said=[f"passed on attempt {attempt_number}; last error: {check}: {errors[-1]}"])
+
+
+def within(seconds: int, attempt: Callable[[], None]) -> None:
+    """Limit the duration of an attempt.
+
+    httpx's own timeouts apply to each read, so a response that trickles in would never end. The
+    HTTP client reports this TimeoutError like its own.
+    """
+    with Timeout(2 * seconds, TimeoutError(f"not complete after {2 * seconds} s")):
+        attempt()

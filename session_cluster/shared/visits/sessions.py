@@ -1,0 +1,57 @@
+"""The session that a visitor's cookies refer to."""
+
+import re
+from base64 import b64decode
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+
+from roles.app.environment import configured_cookie_value
+from session_cluster.shared.cluster.journey import StartPage, proves_sessions
+from session_cluster.shared.cluster.settings import Settings
+
+# The default names of the session cookie in Spring Session and the Servlet specification.
+SESSION_COOKIES = ("SESSION", "JSESSIONID")
+# Safe in a command, and enough for Spring's session IDs.
+SESSION = re.compile(r"[0-9A-Za-z._-]+")
+# How long Redis keeps an expired session of the indexed repository, so that the app can remove it
+# from its index of users.
+INDEX_SECONDS = 2
+
+
+def session_cookie_names(settings: Settings) -> set[str]:
+    configured = (settings.session_cookie, configured_cookie_value(settings, "name"))
+    return {*SESSION_COOKIES, *filter(None, configured)}
+
+
+def session_cookies(settings: Settings, cookies: Mapping[str, str]) -> dict[str, str]:
+    return {name: cookies[name] for name in session_cookie_names(settings) & cookies.keys()}
+
+
+def expects_session(settings: Settings, cookies: Mapping[str, str]) -> bool:
+    """Return whether a visitor with these cookies must have a session after the journey.
+
+    A start page may have none, but if it sets a session cookie, the session must be kept.
+    """
+    if isinstance(settings.journey[-1], StartPage):
+        return bool(session_cookies(settings, cookies))
+    return proves_sessions(settings.journey)
+
+
+def session_keys(settings: Settings, cookies: Mapping[str, str]) -> dict[str, str]:
+    """Return the Redis keys that cookies may refer to, each with its cookie's name.
+
+    Spring Session encodes the session ID in base64, unless the app disables that.
+    """
+    return {
+        f"{settings.session_namespace}:sessions:{session}": name
+        for name, value in cookies.items()
+        for session in _session_ids(value)
+        if settings.session_cookie in ("", name)
+    }
+
+
+def _session_ids(cookie: str) -> Iterator[str]:
+    found = [cookie]
+    with suppress(ValueError):
+        found.append(b64decode(cookie, validate=True).decode("ascii"))
+    yield from filter(SESSION.fullmatch, found)

@@ -1,0 +1,99 @@
+"""A test visitor that handles cookies like a browser and gives each request an ID."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from http.cookiejar import CookieJar, DefaultCookiePolicy
+
+import httpx
+
+from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.visits.walk import Steps, Walk
+
+REQUEST_ID = "X-Request-ID"
+
+
+def cookie_jar() -> CookieJar:
+    """Return a cookie jar that also sends Secure cookies over plain HTTP.
+
+    TLS may end in front of the load balancers, which then receive plain HTTP.
+    """
+    return CookieJar(DefaultCookiePolicy(secure_protocols=("http", "https")))
+
+
+def keep_cookies(client: httpx.Client | httpx.AsyncClient, request: httpx.Request) -> None:
+    """Set a request's cookies by the rules of the client's jar, which httpx replaces by its own."""
+    request.headers.pop("Cookie", None)
+    client.cookies.set_cookie_header(request)
+
+
+@dataclass
+class Visitor:
+    """Sends the requests of a journey; `requests` are their IDs."""
+
+    client: httpx.Client
+    journey: Sequence[Step]
+    secrets: Mapping[str, str]
+    requests: list[str] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        self.walk = Walk(self.client, self.journey, self.secrets)
+
+    @property
+    def name(self) -> str:
+        """The prefix of the visitor's request IDs."""
+        return self.walk.unique.text
+
+    def arrive(self) -> None:
+        """Send all requests; raises StepFailedError."""
+        self._go(self.walk.arrive())
+
+    def arrive_for_sure(self) -> None:
+        """Like arrive, but also fail on error pages with status 200."""
+        self.arrive()
+        self.rule_out_error_page()
+
+    def rule_out_error_page(self) -> None:
+        """Compare the pages so far with a missing one; raises StepFailedError."""
+        self._go(self.walk.rule_out_error_page())
+
+    def look(self) -> None:
+        """Repeat the last request; raises StepFailedError."""
+        self._go(self.walk.look())
+
+    def repeat(self, number: int) -> None:
+        """Repeat a step; raises StepFailedError."""
+        self._go(self.walk.repeat(number))
+
+    def change_journey(self, journey: Sequence[Step]) -> None:
+        """Continue with other steps, but keep the cookies and the placeholders' values."""
+        self.journey = self.walk.journey = journey
+
+    def move_to(self, other: "Visitor") -> None:
+        """Continue with another visitor's client, but keep the cookies."""
+        other.client.cookies = self.client.cookies.jar
+        self.client = self.walk.client = other.client
+
+    @property
+    def cookies(self) -> dict[str, str]:
+        """The site's cookies; the last one if several have the same name."""
+        return {cookie.name: cookie.value or "" for cookie in self.client.cookies.jar}
+
+    def _go(self, steps: Steps) -> None:
+        try:
+            request = next(steps)
+            while True:
+                try:
+                    answer = self._send(request)
+                except httpx.HTTPError as error:
+                    request = steps.throw(error)
+                else:
+                    request = steps.send(answer)
+        except StopIteration:
+            return
+
+    def _send(self, request: httpx.Request) -> httpx.Response:
+        identity = f"{self.name}-{len(self.requests)}"
+        self.requests.append(identity)
+        request.headers[REQUEST_ID] = identity
+        keep_cookies(self.client, request)
+        return self.client.send(request)

@@ -1,0 +1,246 @@
+"""Runs a journey: yields its requests, and checks the responses that the caller sends back."""
+
+import re
+from collections.abc import Generator, Mapping, Sequence
+from dataclasses import dataclass, field
+from io import BytesIO
+from secrets import token_bytes, token_hex
+from string import punctuation
+from typing import Any, Never
+from urllib.parse import quote
+
+import httpx
+from PIL import Image
+
+from roles.app.log import MISSING_PAGE
+from session_cluster.shared.cluster.journey import TOKEN, UNIQUE, StartPage, Step, substitute
+from session_cluster.shared.visits.pages import (
+    LoginForm,
+    contains_text,
+    hidden_fields,
+    is_error_page,
+    login_form,
+    title,
+)
+
+SIDE = 16
+# Yields each request, and receives its response, with the body read.
+Steps = Generator[httpx.Request, httpx.Response, None]
+MOST_REDIRECTS = 10
+SERVER_FAULT = 500
+# Spring's names for the CSRF token of scripts (CookieCsrfTokenRepository).
+CSRF_COOKIE, CSRF_HEADER = "XSRF-TOKEN", "X-XSRF-TOKEN"
+# A form's own token is encoded differently, and Spring would ignore it if the header were set.
+CSRF_FIELD = "_csrf"
+
+
+def new_picture(size: int = 0) -> bytes:
+    """Return a random PNG, padded to `size` bytes if it is smaller."""
+    stream = BytesIO()
+    Image.frombytes("RGB", (SIDE, SIDE), token_bytes(3 * SIDE**2)).save(stream, "PNG")
+    png = stream.getvalue()
+    # Decoders ignore bytes after a PNG's end, and the site stores them unchanged.
+    return png + token_bytes(max(0, size - len(png)))
+
+
+@dataclass(frozen=True)
+class Unique:
+    """A visitor's unique text and picture, which identify its session."""
+
+    text: str = field(default_factory=lambda: f"smoke{token_hex(8)}")
+    picture: bytes = field(default_factory=new_picture)
+
+
+class StepFailedError(Exception):
+    """An unexpected response to a step.
+
+    `is_passing` is true if a retry may succeed: there was no response, or a server error (5xx).
+    `status` is that of the unexpected response, if there is one.
+    """
+
+    def __init__(
+        self, number: int, step: Step, expected: str, found: str, is_passing: bool, status: int = 0
+    ) -> None:
+        super().__init__(f"step {number} ({step.request}): expected {expected}, found {found}")
+        self.number, self.step, self.status = number, step, status
+        self.expected, self.found, self.is_passing = expected, found, is_passing
+
+
+def _in_headers(pattern: str, answer: httpx.Response) -> re.Match[str] | None:
+    lines = "\n".join(f"{name}: {value}" for name, value in answer.headers.multi_items())
+    return re.search(pattern, lines, re.IGNORECASE)
+
+
+def _leaves_site(answer: httpx.Response) -> bool:
+    assert answer.next_request is not None
+    here, there = answer.request.url, answer.next_request.url
+    return (there.scheme, there.netloc) != (here.scheme, here.netloc)
+
+
+@dataclass
+class Walk:
+    """One visitor's journey; `secrets` are environment variables of the control machine.
+
+    Raises StepFailedError at the first unexpected response.
+    """
+
+    client: httpx.Client | httpx.AsyncClient
+    journey: Sequence[Step]
+    secrets: Mapping[str, str]
+    unique: Unique = field(default_factory=Unique)
+    # Set by rule_out_error_page, if the journey proves little.
+    doubt: str | None = None
+    # The responses with status 200 that have shown a step's text, by its number.
+    _shown: dict[int, httpx.Response] = field(default_factory=dict)
+    _taken: dict[str, str] = field(default_factory=dict)
+    _page: httpx.Response | None = None
+    _redirected: bool = False
+
+    def arrive(self) -> Steps:
+        """Send all requests."""
+        for number in range(1, len(self.journey) + 1):
+            yield from self._take(number)
+
+    def look(self) -> Steps:
+        """Repeat the last request, which proves that the session still exists."""
+        yield from self._take(len(self.journey))
+
+    def repeat(self, number: int) -> Steps:
+        yield from self._take(number)
+
+    def can_take(self, step: Step) -> bool:
+        """Return whether all placeholders of a step, perhaps of another journey, have a value."""
+        tokens = (token[0] for text in step.texts() for token in TOKEN.finditer(text))
+        return all(token in self._values for token in tokens)
+
+    def rule_out_error_page(self) -> Steps:
+        """After the journey, request a missing page, and fail if a step has got the same one.
+
+        An app's error page may have status 200, and the step's text in its layout.
+        """
+        last = self.journey[-1]
+        if not self._shown or UNIQUE in f"{last.shows}{last.gives}":
+            return
+        # Next to a page of the app, so that it is inside of the context path.
+        url = self._shown[max(self._shown)].url.join(MISSING_PAGE)
+        try:
+            missing = yield self.client.build_request("GET", url)
+        except httpx.HTTPError:
+            return
+        for number, page in self._shown.items():
+            if is_error_page(page, missing):
+                step, found = self.journey[number - 1], "the app's error page, with status 200"
+                expected = f"a page that shows {step.shows}"
+                raise StepFailedError(number, step, expected, found, is_passing=True)
+        text = substitute(last.shows, self._values)
+        if text and missing.is_success and contains_text(missing, text):
+            self.doubt = (
+                f"the journey proves little: a page that doesn't exist shows {last.shows} too, "
+                f"with status {missing.status_code}. Let its last step look for a text that only "
+                "the working page has (docs/journey.md)."
+            )
+
+    @property
+    def last_path(self) -> str:
+        """The path and query of the last page, which may contain a secret.
+
+        A download isn't a page: an app may load the session there only in its controller.
+        """
+        pages = [step for step in self.journey if step.method == "GET" and step.gives is None]
+        return self._request((pages or self.journey)[-1]).url.raw_path.decode()
+
+    @property
+    def proof(self) -> bytes:
+        """The visitor's content in the session: its picture, or else its text."""
+        sends_picture = any(step.file for step in self.journey)
+        return self.unique.picture if sends_picture else self.unique.text.encode()
+
+    def _take(self, number: int) -> Steps:
+        step = self.journey[number - 1]
+        self._redirected = False
+        try:
+            answer = yield self._request(step)
+            redirects = 0
+            while step.follows and answer.next_request is not None:
+                if isinstance(step, StartPage) and _leaves_site(answer):
+                    break
+                redirects += 1
+                self._check_redirect(number, answer, redirects)
+                self._redirected = True
+                answer = yield answer.next_request
+        except httpx.HTTPError as error:
+            found = f"{type(error).__name__} {error}".strip()
+            raise StepFailedError(number, step, "a response", found, is_passing=True) from None
+        self._check(number, answer)
+        for name, pattern in step.takes.items():
+            match = re.search(pattern, answer.text) or _in_headers(pattern, answer)
+            if match is None:
+                self._fail(number, answer, f"text that matches {pattern!r}", "none")
+            self._taken[name] = match[1]
+        self._page = answer
+        if step.shows is not None and answer.status_code == httpx.codes.OK:
+            self._shown[number] = answer
+
+    def _request(self, step: Step) -> httpx.Request:
+        values = self._values
+        content: dict[str, Any] = {}
+        path, form = substitute(step.path, values), substitute(step.form, values)
+        if step.login:
+            path, *names = login_form(self._page, path) if self._page else LoginForm(path)
+            form |= zip(names, substitute(step.login, values), strict=True)
+        if step.json_body is not None:
+            content["json"] = substitute(step.json_body, values)
+        elif step.method != "GET":
+            hidden = hidden_fields(self._page, path) if self._page is not None else {}
+            content["data"] = hidden | form
+        if step.file:
+            name = f"{self.unique.text}.png"
+            content["files"] = {
+                each: (name, self.unique.picture, "image/png") for each in step.file
+            }
+        tokens = [each.value for each in self.client.cookies.jar if each.name == CSRF_COOKIE]
+        needs_token = step.method != "GET" and CSRF_FIELD not in content.get("data", {})
+        headers = {CSRF_HEADER: tokens[-1] or ""} if tokens and needs_token else {}
+        for name, value in substitute(step.headers, values).items():
+            # httpx would quote an invalid value in its error, and it may be a secret.
+            headers[name] = quote(value.strip(), safe=f" {punctuation}")
+        return self.client.build_request(step.method, path, headers=headers, **content)
+
+    @property
+    def _values(self) -> dict[str, str]:
+        return {
+            UNIQUE: self.unique.text,
+            **{f"{{{name}}}": value for name, value in self._taken.items()},
+            **{f"{{env:{name}}}": value for name, value in self.secrets.items()},
+        }
+
+    def _check_redirect(self, number: int, answer: httpx.Response, redirects: int) -> None:
+        assert answer.next_request is not None
+        there = answer.next_request.url
+        if _leaves_site(answer):
+            self._fail(number, answer, "a redirect within this site", f"one to {there}")
+        if redirects > MOST_REDIRECTS:
+            found = f"another to {there.path}"
+            self._fail(number, answer, f"at most {MOST_REDIRECTS} redirects", found)
+
+    def _check(self, number: int, answer: httpx.Response) -> None:
+        step, values = self.journey[number - 1], self._values
+        if not step.accepts(answer.status_code):
+            self._fail(number, answer, step.expected_status, f"status {answer.status_code}")
+        if step.shows is not None and not contains_text(answer, substitute(step.shows, values)):
+            self._fail(number, answer, f"a page that shows {step.shows}", "one that does not")
+        if step.gives is not None:
+            wanted = self.proof if step.gives == UNIQUE else substitute(step.gives, values).encode()
+            if answer.content != wanted:
+                found = f"{len(answer.content):,} other bytes"
+                self._fail(number, answer, f"{step.gives}, {len(wanted):,} bytes", found)
+
+    def _fail(self, number: int, answer: httpx.Response, expected: str, found: str) -> Never:
+        page = title(answer)
+        where = f' on the page "{page}"' if page else ""
+        # Only after a redirect, because the step's own path may contain a secret.
+        via = f" from {answer.request.url.path}" if self._redirected else ""
+        step = self.journey[number - 1]
+        status = answer.status_code
+        is_passing = status >= SERVER_FAULT
+        raise StepFailedError(number, step, expected, f"{found}{via}{where}", is_passing, status)
