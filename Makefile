@@ -23,7 +23,7 @@ WORKERS := 3
 QUEUE = $(PYTEST) -q -n $(WORKERS) --dist loadscope -m "not sweep" $(REPORT)
 TESTS := tests/lab tests/apps tests/browser tests/unit
 
-.PHONY: help demo test test-all test-rest core-tests all-tests rest-tests lint unit core-unit site full-site upgrade rest-set-up $(REST_LABS) rest-local jars core-jars lab-images lab-tests app-tests sample-app library lab-up lab-down bench evidence sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
+.PHONY: history help demo test test-all test-rest core-tests all-tests rest-tests lint unit core-unit site full-site upgrade rest-set-up $(REST_LABS) rest-local jars core-jars lab-images lab-tests app-tests sample-app library lab-up lab-down bench evidence sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
 
 help: ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 14
@@ -34,14 +34,20 @@ demo: ## Start a cluster on this machine and verify it
 SET_UP := packages python -- engine lint
 REST_NEEDS := browser jars
 
-test: ## Tests of the main features: about 15 minutes, including the set-up
+test: history ## Tests of the main features: about 15 minutes, including the set-up
 	@PART=core setup/timed.sh $(SET_UP) core-jars -- core-tests
 
-test-all: ## All tests except the sweep
+test-all: history ## All tests except the sweep
 	@PART=core setup/timed.sh $(SET_UP) $(REST_NEEDS) -- all-tests
 
-test-rest: ## The tests that `make test` leaves out; QUARTER=1 to 4 runs a quarter of them
+test-rest: history ## The tests that `make test` leaves out; QUARTER=1 to 4 runs a quarter of them
 	@setup/timed.sh rest-set-up -- rest-tests
+
+# The tests of upgrades run released versions of the kit, back to this commit.
+history:
+	@git cat-file -e '16bd434^{commit}' 2>/dev/null || { \
+	    echo "The tests need the commits of earlier releases: in a shallow clone, run 'git fetch --unshallow'." >&2; \
+	    exit 1; }
 
 core-tests:
 	@$(QUEUE) --part=core $(filter-out tests/browser,$(TESTS))
@@ -112,7 +118,7 @@ lab-images: set-up engine ## Build the images of the lab's hosts
 lab-tests: browser engine jars ## The tests that need lab hosts
 	@$(QUEUE) tests/lab
 
-sweep: browser engine jars ## Exhaustive tests, such as a kill at every step; takes hours
+sweep: history browser engine jars ## Exhaustive tests, such as a kill at every step; takes hours
 	@$(PYTEST) -q -m sweep $(REPORT) tests/lab tests/apps
 
 define app-jar
