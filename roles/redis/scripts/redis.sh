@@ -18,10 +18,10 @@ start_timeout=30
 rewrite_timeout=120
 
 own_users() {
-    echo "user default on $(sums_of "$redis_admin_password_file") ~* &* +@all"
-    echo "user $app_name on $(sums_of "$redis_password_file") $rights"
+    echo "user default on $(password_hashes "$redis_admin_password_file") ~* &* +@all"
+    echo "user $app_name on $(password_hashes "$redis_password_file") $rights"
     [ -z "$replicates" ] ||
-        echo "user $sentinel_user on $(sums_of "$sentinel_password_file") $redis_rights"
+        echo "user $sentinel_user on $(password_hashes "$sentinel_password_file") $redis_rights"
 }
 
 # Sorted, so that the order doesn't depend on which app was deployed last. A new Redis host gets the other
@@ -38,12 +38,12 @@ users() {
 # Redis 7.4, ACL LOAD would close those of every app.
 set_users() {
     own_users | sed 's/^user \([^ ]*\)/ACL SETUSER \1 reset/' | ask_redis | sort -u | grep -qx OK || {
-        not_taken "the users in $redis_users"
+        report_rejected "the users in $redis_users"
         return 1
     }
 }
 
-wanted() {
+desired_checksum() {
     {
         printf '%s' "$configuration"
         users
@@ -53,7 +53,7 @@ wanted() {
 ready() {
     # shellcheck disable=SC2046
     REDISCLI_AUTH=$(cat "$redis_password_file") \
-        "$redis_cli" --user "$app_name" -h "$address" $(way_to_redis "$port") ping 2>/dev/null | grep -q PONG
+        "$redis_cli" --user "$app_name" -h "$address" $(redis_options "$port") ping 2>/dev/null | grep -q PONG
 }
 
 has_unit_options() { printf '%s' "$unit_options" | cmp -s - "$redis_unit_options"; }
@@ -63,24 +63,24 @@ is_seeded() { [ "$(head -n 2 "$redis_conf" 2>/dev/null)" = "$(printf '%s' "$seed
 
 is_current() {
     has_unit_options && is_seeded && [ -s "$redis_password_file" ] && [ -s "$redis_admin_password_file" ] &&
-        [ "$(wanted)" = "$(present)" ] &&
-        [ "$(cat "$redis_loaded" 2>/dev/null)" = "$(present)" ] &&
+        [ "$(desired_checksum)" = "$(installed_checksum)" ] &&
+        [ "$(cat "$redis_loaded" 2>/dev/null)" = "$(installed_checksum)" ] &&
         printf '%s' "$repair_script" | cmp -s - "$redis_repair_script" &&
-        ready && plays_its_part && sentinel_is_current
+        ready && replication_is_current && sentinel_is_current
 }
 
 set_directives() {
     for directive in $(printf '%s\n' "$configuration" | sed -n 's/^\([a-z][a-z-]*\) .*/\1/p'); do
-        [ "$(running "$directive")" = "$(desired "$directive")" ] || is_too_early "$directive" ||
-            ask_redis config set "$directive" "$(desired "$directive")" | grep -qx OK || {
-            not_taken "$directive $(desired "$directive")"
+        [ "$(running_value "$directive")" = "$(desired_value "$directive")" ] || must_wait_for_replicas "$directive" ||
+            ask_redis config set "$directive" "$(desired_value "$directive")" | grep -qx OK || {
+            report_rejected "$directive $(desired_value "$directive")"
             return 1
         }
     done
 }
 
 # A restart would help, but the plan announced none.
-not_taken() {
+report_rejected() {
     say "Redis rejected $1. Its files are in place: at a quiet time, run" \
         "systemctl restart $redis_server on this host, then deploy again"
 }
@@ -92,11 +92,11 @@ fi
 
 if [ "$action" = check ]; then
     ! is_current || exit 0
-    choose_way
+    choose_restart_method
     if [ "$way" = restart ]; then
         sed 's/^/restart /' "$work/reasons"
         echo "holds $(ask_redis dbsize)"
-        echo "occupies $(occupied)"
+        echo "occupies $(dataset_bytes)"
     fi
     exit 3
 fi
@@ -107,7 +107,7 @@ for file in $originals; do
     [ -e "$file.before-session-cluster" ] || cp -p "$file" "$file.before-session-cluster"
     say "kept a copy of $file in $file.before-session-cluster"
 done
-choose_way
+choose_restart_method
 [ "$way" != restart ] || write_append_only_file
 keep_password "$redis_password_file" "$app_password"
 keep_password "$redis_admin_password_file" ""
@@ -119,7 +119,7 @@ place "$redis_users" 0640 "$(users)
 "
 is_newcomer="$([ -e "$redis_loaded" ] || echo yes)"
 if [ -n "$is_newcomer" ] || ! is_seeded; then
-    place "$redis_conf" 0640 "$seed$(seed_of_replication)
+    place "$redis_conf" 0640 "$seed$(replication_seed)
 "
 fi
 chown "$redis_account:$redis_account" "$redis_settings" "$redis_conf" "$redis_users"
@@ -131,7 +131,7 @@ if ! has_unit_options; then
     systemctl daemon-reload
 fi
 systemctl is-enabled --quiet "$redis_server" || systemctl enable --quiet "$redis_server"
-if [ "$way" = restart ] && leads_others; then
+if [ "$way" = restart ] && has_replicas; then
     say "$(sed 's/^/Redis is restarted after a failover: /' "$work/reasons")"
     hand_over
 elif [ "$way" = restart ]; then
@@ -149,6 +149,6 @@ await "$start_timeout" ready || {
     exit 1
 }
 live_port=$port
-play_its_part
+configure_replication
 update_sentinel
-present >"$redis_loaded"
+installed_checksum >"$redis_loaded"

@@ -4,4 +4,4 @@
 REDISCLI_AUTH=$(cat "$redis_admin_password_file")
 export REDISCLI_AUTH
 # shellcheck disable=SC2046
-"$redis_cli" $(way_to_redis "$port") --json acl log "$most"
+"$redis_cli" $(redis_options "$port") --json acl log "$most"

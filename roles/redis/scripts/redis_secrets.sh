@@ -3,7 +3,7 @@
 # the users of all apps. During a rotation, prints the next passwords. The kit keeps them in memory only and
 # never logs them.
 [ -s "$redis_password_file" ] && [ -s "$sentinel_password_file" ] || exit 1
-to_be() { cat "$1.coming" 2>/dev/null || cat "$1"; }
-printf 'app_password %s\n' "$(to_be "$redis_password_file")"
-printf 'sentinel_password %s\n' "$(to_be "$sentinel_password_file")"
+next_password() { cat "$1.coming" 2>/dev/null || cat "$1"; }
+printf 'app_password %s\n' "$(next_password "$redis_password_file")"
+printf 'sentinel_password %s\n' "$(next_password "$sentinel_password_file")"
 grep "^user " "$redis_users"

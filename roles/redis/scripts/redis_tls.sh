@@ -15,7 +15,7 @@ tell_redis() {
     systemctl is-active --quiet "$redis_server" || return 0
     # shellcheck disable=SC2046
     said=$(REDISCLI_AUTH=$(cat "$redis_admin_password_file") \
-        "$redis_cli" $(way_to_redis "$port") config set "$@" 2>&1) || true
+        "$redis_cli" $(redis_options "$port") config set "$@" 2>&1) || true
     [ "$said" = OK ] || {
         say "Redis rejected $*: $said"
         return 1

@@ -12,8 +12,8 @@
 
 ask() { # ask UNIT [COMMAND...]: without a command, reads commands from standard input
     case $1 in
-    "$redis_server") way=$(way_to_redis "$port") ;;
-    *) way=$(way_to_sentinel) ;;
+    "$redis_server") way=$(redis_options "$port") ;;
+    *) way=$(sentinel_options) ;;
     esac
     shift
     # shellcheck disable=SC2086
@@ -50,7 +50,7 @@ prepare() { # prepare FILE PASSWORD: stores the next one; if it is "" and begins
 # ACL SETUSER keeps existing connections; before Redis 7.4, ACL LOAD would close those of every app.
 save_users() { # save_users USERS_FILE UNIT
     logins | while read -r name file; do
-        echo "$name $(sums_of "$file")"
+        echo "$name $(password_hashes "$file")"
     done >"$work/sums"
     place "$1.saved" 0640 "$(awk 'NR == FNR { name = $1; sub(/^[^ ]* /, ""); sums[name] = $0; next }
         $1 == "user" && $2 in sums { gsub(/ #[0-9a-f]+/, ""); sub(/^user [^ ]* on/, "& " sums[$2]) }
@@ -62,13 +62,13 @@ save_users() { # save_users USERS_FILE UNIT
 }
 
 save_all_users() {
-    is_loaded=$([ "$(cat "$redis_loaded" 2>/dev/null)" != "$(present)" ] || echo yes)
+    is_loaded=$([ "$(cat "$redis_loaded" 2>/dev/null)" != "$(installed_checksum)" ] || echo yes)
     save_users "$redis_users" "$redis_server"
-    [ -z "$is_loaded" ] || present >"$redis_loaded"
+    [ -z "$is_loaded" ] || installed_checksum >"$redis_loaded"
     [ ! -s "$sentinel_password_file" ] || save_users "$sentinel_users_file" "$sentinel_service"
 }
 
-use_coming() {
+use_next_passwords() {
     logins | while read -r _ file; do
         [ -s "$file.coming" ] || continue
         (umask 077 && hash_of "$file" >>"$file.leaving")
@@ -110,7 +110,7 @@ accept)
     [ ! -s "$sentinel_password_file" ] || prepare "$sentinel_password_file" "$sentinel_password"
     save_all_users
     ;;
-use) use_coming ;;
+use) use_next_passwords ;;
 forget)
     logins | while read -r _ file; do
         rm -f "$file.leaving"

@@ -10,6 +10,6 @@ REDISCLI_AUTH=$(cat "$redis_admin_password_file")
 export REDISCLI_AUTH
 # shellcheck disable=SC2046
 printf '%s\n' "ACL DELUSER $sentinel_user" 'CONFIG SET masterauth ""' 'CONFIG SET masteruser ""' \
-    "CONFIG REWRITE" | "$redis_cli" $(way_to_redis "$port") >"$work/said"
+    "CONFIG REWRITE" | "$redis_cli" $(redis_options "$port") >"$work/said"
 delete_sentinel_files
 systemctl daemon-reload

@@ -2,18 +2,18 @@
 # Reports if the app can log in to a host's Redis, how many sessions it has there, and which host is the
 # primary.
 
-find_redis_way() { redis_way=${redis_way:-$(way_to_redis "$redis_port")}; }
+find_redis_options() { found_options=${found_options:-$(redis_options "$redis_port")}; }
 
 ask_redis_for() { # ask_redis_for PASSWORD_FILE COMMAND...
     read -r password <"$1"
     shift
     # shellcheck disable=SC2086
-    REDISCLI_AUTH=$password timeout 2 "$redis_cli" $redis_way "$@" 2>/dev/null
+    REDISCLI_AUTH=$password timeout 2 "$redis_cli" $found_options "$@" 2>/dev/null
 }
 
 # The app's user may not list keys. The indexed repository has further keys, which aren't sessions.
 print_sessions() {
-    find_redis_way
+    find_redis_options
     case "$(ask_redis_for "$redis_password_file" --user "$app_name" ping)" in
     *PONG*) echo "redis_answers yes" ;;
     *) return 0 ;;
@@ -26,7 +26,7 @@ print_sessions() {
 
 # Passwords that all Redis hosts must share are compared by their hash.
 print_replication() {
-    find_redis_way
+    find_redis_options
     ask_redis_for "$redis_admin_password_file" info replication |
         awk -F: '{ sub(/\r$/, ""); found[$1] = substr($0, index($0, ":") + 1) }
             "role" in found { said = found["role"] " " found["master_host"] " " found["master_link_status"] }

@@ -2,7 +2,7 @@
 # Tests whether Redis accepts the app's writes; of several hosts, only the primary must.
 
 print_redis_health() {
-    find_redis_way
+    find_redis_options
     key=$session_namespace:sessions:health:check
     reply=$(printf '%s\n' "hmset $key a b" "del $key" | ask_redis_for "$redis_password_file" --user "$app_name" | head -n 1)
     case "$reply" in

@@ -7,7 +7,7 @@ of_redis_tls() { # of_redis_tls DIRECTIVE: its value in the TLS files, which ove
     [ ! -e "$redis_tls" ] || sed -n "s/^$1 //p" "$redis_tls"/*.conf 2>/dev/null || true
 }
 
-way_to_redis() { # way_to_redis PORT: prints the client's options; PORT is used if TLS is off
+redis_options() { # redis_options PORT: prints the client's options; PORT is used if TLS is off
     tls_way=$(of_redis_tls tls-port)
     if [ -n "$tls_way" ]; then
         echo "--tls --insecure --cacert $(of_redis_tls tls-cert-file) -p $tls_way"
@@ -21,7 +21,7 @@ way_to_redis() { # way_to_redis PORT: prints the client's options; PORT is used 
 ask_redis() {
     # shellcheck disable=SC2046
     REDISCLI_AUTH=$(cat "$redis_admin_password_file") \
-        "$redis_cli" $(way_to_redis "$port") "$@" 2>/dev/null | tr -d '\r'
+        "$redis_cli" $(redis_options "$port") "$@" 2>/dev/null | tr -d '\r'
 }
 
 redis_says() { ask_redis info "$1" | sed -n "s/^$2://p"; } # redis_says SECTION FIELD

@@ -14,7 +14,7 @@ keep_password() { # keep_password FILE PASSWORD: stores it; if it is "", generat
 
 hash_of() { printf '%s' "$(cat "$1")" | sha256sum | cut -d' ' -f1; }
 
-sums_of() { # sums_of FILE: prints the hashes of all valid passwords, in Redis's ACL format
+password_hashes() { # password_hashes FILE: prints the hashes of all valid passwords, in Redis's ACL format
     {
         hash_of "$1"
         [ ! -s "$1.coming" ] || hash_of "$1.coming"
@@ -22,4 +22,4 @@ sums_of() { # sums_of FILE: prints the hashes of all valid passwords, in Redis's
     } | sort -u | sed 's/^/#/' | paste -sd' ' -
 }
 
-present() { cat "$redis_settings" "$redis_users" 2>/dev/null | sha256sum; }
+installed_checksum() { cat "$redis_settings" "$redis_users" 2>/dev/null | sha256sum; }

@@ -8,7 +8,7 @@ live_port=$port
 
 ask_redis() {
     REDISCLI_AUTH=$(cat "$redis_admin_password_file" 2>/dev/null) \
-        "$redis_cli" $(way_to_redis "$live_port") "$@" 2>/dev/null
+        "$redis_cli" $(redis_options "$live_port") "$@" 2>/dev/null
 }
 
 # Sets live_port: the configured port or, if that is about to change, the one in Redis's files.
@@ -20,11 +20,11 @@ find_redis() {
     return 1
 }
 
-occupied() { ask_redis info memory | sed -n 's/^used_memory_dataset:\([0-9]*\).*/\1/p'; }
+dataset_bytes() { ask_redis info memory | sed -n 's/^used_memory_dataset:\([0-9]*\).*/\1/p'; }
 
-running() { ask_redis config get "$1" | tail -n 1; }
+running_value() { ask_redis config get "$1" | tail -n 1; }
 
-desired() { # desired DIRECTIVE: its configured value, in the format of CONFIG GET
+desired_value() { # desired_value DIRECTIVE: its configured value, in the format of CONFIG GET
     value=$(of_redis_tls "$1")
     [ -n "$value" ] || value=$(printf '%s\n' "$configuration" | sed -n "s/^$1 //p")
     case "$value" in
@@ -41,26 +41,26 @@ reasons_to_restart() {
         return
     fi
     for directive in $fixed; do
-        found=$(running "$directive")
-        shall=$(desired "$directive")
-        [ "$found" = "$shall" ] || echo "$directive from ${found:-nothing} to ${shall:-nothing}"
+        found=$(running_value "$directive")
+        expected=$(desired_value "$directive")
+        [ "$found" = "$expected" ] || echo "$directive from ${found:-nothing} to ${expected:-nothing}"
     done
 }
 
-persistence() { ask_redis info persistence | sed -n "s/^$1:\([a-z0-9]*\).*/\1/p"; }
+persistence_info() { ask_redis info persistence | sed -n "s/^$1:\([a-z0-9]*\).*/\1/p"; }
 
 # If the append-only file is enabled but doesn't exist yet, Redis starts empty, whatever its dump contains. So
 # a Redis without one writes it before the restart.
 write_append_only_file() {
-    [ "$(running appendonly)" = no ] || return 0
+    [ "$(running_value appendonly)" = no ] || return 0
     ask_redis config set appendonly yes | grep -qx OK || {
         say "Redis can't write its append-only file, so it is not restarted: see its log"
         return 1
     }
     limit=$(($(now) + rewrite_timeout))
-    until [ "$(persistence aof_rewrite_in_progress)" = 0 ] &&
-        [ "$(persistence aof_rewrite_scheduled)" = 0 ] &&
-        [ "$(persistence aof_last_bgrewrite_status)" = ok ]; do
+    until [ "$(persistence_info aof_rewrite_in_progress)" = 0 ] &&
+        [ "$(persistence_info aof_rewrite_scheduled)" = 0 ] &&
+        [ "$(persistence_info aof_last_bgrewrite_status)" = ok ]; do
         if [ "$(now)" -ge "$limit" ]; then
             say "Redis did not write its append-only file within $rewrite_timeout s: see its log"
             return 1
@@ -75,7 +75,7 @@ has_no_restart_pending() { [ "$(systemctl show -p SubState --value "$redis_serve
 
 # Sets way to how Redis gets its new configuration: by a start, a restart or a change while it runs. Must be
 # called before Redis's files are replaced, because they contain the current port.
-choose_way() {
+choose_restart_method() {
     way=start
     systemctl is-active --quiet "$redis_server" || return 0
     reasons_to_restart >"$work/reasons"

@@ -3,56 +3,56 @@
 
 replicates() { [ -n "$replicates" ]; }
 
-replication() { ask_redis info replication | tr -d '\r' | sed -n "s/^$1://p"; }
+replication_info() { ask_redis info replication | tr -d '\r' | sed -n "s/^$1://p"; }
 
-leads() { [ "$(replication role)" = master ]; }
+is_primary() { [ "$(replication_info role)" = master ]; }
 
-leads_others() { replicates && leads && [ "$(replication connected_slaves)" != 0 ]; }
+has_replicas() { replicates && is_primary && [ "$(replication_info connected_slaves)" != 0 ]; }
 
-hears() { [ "$(replication master_link_status)" = up ]; }
+link_is_up() { [ "$(replication_info master_link_status)" = up ]; }
 
 # A primary requires a majority of replicas only once it has one: before that, it would reject all writes.
-is_too_early() { # is_too_early DIRECTIVE
-    [ "$1" = min-replicas-to-write ] && replicates && leads &&
-        [ "$(replication connected_slaves)" -lt "$(desired "$1")" ]
+must_wait_for_replicas() { # must_wait_for_replicas DIRECTIVE
+    [ "$1" = min-replicas-to-write ] && replicates && is_primary &&
+        [ "$(replication_info connected_slaves)" -lt "$(desired_value "$1")" ]
 }
 
-seed_of_replication() {
+replication_seed() {
     replicates || return 0
     printf '\nmasterauth %s' "$(cat "$sentinel_password_file")"
     [ "$address" = "$primary" ] || printf '\nreplicaof %s %s' "$primary" "$app_port"
 }
 
-knows_the_others() { [ "$(running masterauth)" = "$(cat "$sentinel_password_file" 2>/dev/null)" ]; }
+has_masterauth() { [ "$(running_value masterauth)" = "$(cat "$sentinel_password_file" 2>/dev/null)" ]; }
 
-plays_its_part() {
+replication_is_current() {
     if ! replicates; then
-        leads
-    elif leads; then
-        knows_the_others &&
-            [ "$(running min-replicas-to-write)" = "$(desired min-replicas-to-write)" ]
+        is_primary
+    elif is_primary; then
+        has_masterauth &&
+            [ "$(running_value min-replicas-to-write)" = "$(desired_value min-replicas-to-write)" ]
     else
-        knows_the_others && hears
+        has_masterauth && link_is_up
     fi
 }
 
-play_its_part() {
+configure_replication() {
     if replicates; then
-        knows_the_others || {
+        has_masterauth || {
             printf 'CONFIG SET masterauth %s\nCONFIG REWRITE\n' "$(cat "$sentinel_password_file")" |
                 ask_redis | sort -u | grep -qx OK
         }
-        if [ -n "$is_newcomer" ] && [ "$address" != "$primary" ] && leads; then
+        if [ -n "$is_newcomer" ] && [ "$address" != "$primary" ] && is_primary; then
             ask_redis replicaof "$primary" "$app_port" >/dev/null
             ask_redis config rewrite >/dev/null
         fi
-        leads || await "$rewrite_timeout" hears || {
-            say "Redis on $address did not follow $(replication master_host) within" \
+        is_primary || await "$rewrite_timeout" link_is_up || {
+            say "Redis on $address did not follow $(replication_info master_host) within" \
                 "$rewrite_timeout s; the last lines of its log:"
             tail -n 12 "$redis_log"
             return 1
         }
-    elif ! leads; then
+    elif ! is_primary; then
         # The replica with the lowest priority number takes over. Sentinel reads the numbers every ten
         # seconds.
         ask_redis config set replica-priority 1 >/dev/null

@@ -12,7 +12,7 @@ ask_own_redis() {
     redis_port=$(cat "$redis_settings" "$redis_conf" 2>/dev/null | sed -n '/^port / { s///p; q; }')
     # shellcheck disable=SC2046
     REDISCLI_AUTH=$(cat "$redis_admin_password_file" 2>/dev/null) \
-        timeout 5 "$redis_cli" $(way_to_redis "${redis_port:-6379}") "$@" 2>/dev/null
+        timeout 5 "$redis_cli" $(redis_options "${redis_port:-6379}") "$@" 2>/dev/null
 }
 
 # Prints the user and the address of each client on another host; local clients don't count.

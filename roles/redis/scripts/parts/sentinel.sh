@@ -5,15 +5,15 @@
 ask_sentinel() {
     # shellcheck disable=SC2046
     REDISCLI_AUTH=$(cat "$redis_admin_password_file" 2>/dev/null) \
-        timeout 5 "$redis_cli" $(way_to_sentinel) "$@" 2>/dev/null
+        timeout 5 "$redis_cli" $(sentinel_options) "$@" 2>/dev/null
 }
 
-leading_as_sentinel_has_it() { ask_sentinel sentinel get-master-addr-by-name "$redis_group" | head -n 1; }
+sentinel_primary() { ask_sentinel sentinel get-master-addr-by-name "$redis_group" | head -n 1; }
 
 own_sentinel_users() {
-    echo "user default on $(sums_of "$redis_admin_password_file") ~* &* +@all"
-    echo "user $app_name on $(sums_of "$redis_password_file") $sentinel_app_rights"
-    echo "user $sentinel_user on $(sums_of "$sentinel_password_file") $sentinel_rights"
+    echo "user default on $(password_hashes "$redis_admin_password_file") ~* &* +@all"
+    echo "user $app_name on $(password_hashes "$redis_password_file") $sentinel_app_rights"
+    echo "user $sentinel_user on $(password_hashes "$sentinel_password_file") $sentinel_rights"
 }
 
 sentinel_users() {
@@ -25,18 +25,18 @@ sentinel_users() {
 }
 
 # Prints the lines of the configuration that Sentinel itself never changes.
-fixed_of_sentinel() {
+fixed_sentinel_lines() {
     grep -E '^((tls-)?port|bind|aclfile|protected-mode|sentinel (announce-ip|[a-z-]*-script)) ' | tr -d '"'
 }
 
 sentinel_is_seeded() {
     [ "$(head -n 1 "$sentinel_conf" 2>/dev/null)" = "$(printf '%s' "$sentinel_seed" | head -n 1)" ] &&
-        [ "$(fixed_of_sentinel <"$sentinel_conf")" = "$(printf '%s\n' "$sentinel_seed" | fixed_of_sentinel)" ]
+        [ "$(fixed_sentinel_lines <"$sentinel_conf")" = "$(printf '%s\n' "$sentinel_seed" | fixed_sentinel_lines)" ]
 }
 
-watched() { ask_sentinel sentinel master "$redis_group" | sed -n "/^$1\$/{ n; p; q; }"; }
+sentinel_option() { ask_sentinel sentinel master "$redis_group" | sed -n "/^$1\$/{ n; p; q; }"; }
 
-shall_be() { # shall_be OPTION: prints its configured value
+desired_option() { # desired_option OPTION: prints its configured value
     case $1 in
     quorum) printf '%s\n' "$sentinel_seed" | sed -n 's/^sentinel monitor .* //p' ;;
     *) printf '%s\n' "$sentinel_seed" | sed -n "s/^sentinel $1 $redis_group //p" ;;
@@ -44,7 +44,7 @@ shall_be() { # shall_be OPTION: prints its configured value
 }
 
 # Prints the Sentinels and replicas that are no longer among the Redis hosts: they would still count in votes.
-strangers() {
+former_peers() {
     for kind in sentinels replicas; do
         ask_sentinel sentinel "$kind" "$redis_group" | sed -n '/^ip$/{ n; p; }'
     done | while read -r known; do
@@ -55,16 +55,16 @@ strangers() {
     done
 }
 
-watches_as_desired() {
+has_desired_options() {
     for option in quorum down-after-milliseconds failover-timeout; do
-        [ "$(watched "$option")" = "$(shall_be "$option")" ] || return 1
+        [ "$(sentinel_option "$option")" = "$(desired_option "$option")" ] || return 1
     done
-    [ -z "$(strangers)" ]
+    [ -z "$(former_peers)" ]
 }
 
 sentinel_is_current() {
     replicates || return 0
-    sentinel_is_seeded && watches_as_desired &&
+    sentinel_is_seeded && has_desired_options &&
         [ "$(sentinel_users)" = "$(cat "$sentinel_users_file" 2>/dev/null)" ] &&
         grep -qxF "sentinel auth-pass $redis_group $(cat "$sentinel_password_file")" "$sentinel_conf" &&
         printf '%s' "$sentinel_script" | cmp -s - "$sentinel_script_file" &&
@@ -81,7 +81,7 @@ place_scripts() {
     place "$handover_script_file" 0755 "$handover_script"
 }
 
-place_sentinels_files() {
+place_sentinel_files() {
     place "$sentinel_users_file" 0640 "$(sentinel_users)
 "
     mkdir -p "$(dirname "$sentinel_unit_options_file")"
@@ -100,34 +100,34 @@ sentinel auth-pass $redis_group $secret
     systemctl restart "$sentinel_service"
 }
 
-tell_sentinel() {
+sentinel_commands() {
     for option in quorum down-after-milliseconds failover-timeout; do
-        [ "$(watched "$option")" = "$(shall_be "$option")" ] ||
-            echo "SENTINEL SET $redis_group $option $(shall_be "$option")"
+        [ "$(sentinel_option "$option")" = "$(desired_option "$option")" ] ||
+            echo "SENTINEL SET $redis_group $option $(desired_option "$option")"
     done
     echo "SENTINEL SET $redis_group auth-pass $(cat "$sentinel_password_file")"
     echo "SENTINEL CONFIG SET sentinel-pass $(cat "$sentinel_password_file")"
     own_sentinel_users | sed 's/^user \([^ ]*\)/ACL SETUSER \1 reset/'
     # Sentinel doesn't save a reset by itself, and would count the former hosts again after a restart.
-    [ -z "$(strangers)" ] || printf 'SENTINEL %s\n' "RESET $redis_group" FLUSHCONFIG
+    [ -z "$(former_peers)" ] || printf 'SENTINEL %s\n' "RESET $redis_group" FLUSHCONFIG
 }
 
-sees_the_leading() { [ -n "$(leading_as_sentinel_has_it)" ]; }
+sentinel_knows_primary() { [ -n "$(sentinel_primary)" ]; }
 
 update_sentinel() {
     replicates || return 0
     ! sentinel_is_current || return 0
     is_running="$(systemctl is-active --quiet "$sentinel_service" && sentinel_is_seeded && echo yes)" || true
     has_options=$(printf '%s' "$sentinel_unit_options" | cmp -s - "$sentinel_unit_options_file" && echo yes) || true
-    place_sentinels_files
+    place_sentinel_files
     if [ -z "$is_running" ]; then
         seed_sentinel
     else
-        tell_sentinel | ask_sentinel >/dev/null
+        sentinel_commands | ask_sentinel >/dev/null
         [ -n "$has_options" ] || systemctl restart "$sentinel_service"
     fi
     systemctl is-enabled --quiet "$sentinel_service" || systemctl enable --quiet "$sentinel_service"
-    await "$start_timeout" sees_the_leading || {
+    await "$start_timeout" sentinel_knows_primary || {
         say "Sentinel did not answer on port $sentinel_port within $start_timeout s; the end of its log:"
         tail -n 12 "$sentinel_log"
         return 1

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Functions for the Sentinel of this host.
 
-way_to_sentinel() { # prints the client's options; redis_cli.sh explains them
+sentinel_options() { # prints the client's options; redis_cli.sh explains them
     tr -d '"' <"$sentinel_conf" 2>/dev/null | awk '
         $1 == "tls-cert-file" { tls = "--tls --insecure --cacert " $2 " " }
         ($1 == "port" || $1 == "tls-port") && $2 != 0 { port = "-p " $2 }
@@ -12,7 +12,7 @@ way_to_sentinel() { # prints the client's options; redis_cli.sh explains them
 forget_in_sentinel() {
     # shellcheck disable=SC2046
     REDISCLI_AUTH=$(cat "$redis_admin_password_file") \
-        timeout 5 "$redis_cli" $(way_to_sentinel) acl deluser "$app_name" >/dev/null 2>&1 || true
+        timeout 5 "$redis_cli" $(sentinel_options) acl deluser "$app_name" >/dev/null 2>&1 || true
 }
 
 # Deletes a removed Sentinel's files, including its passwords.

@@ -7,7 +7,7 @@ wait_for_other_runs "$state" "$busy_timeout"
 
 primary() {
     # shellcheck disable=SC2046
-    REDISCLI_AUTH=$(cat "$redis_admin_password_file") timeout 2 "$redis_cli" $(way_to_sentinel) \
+    REDISCLI_AUTH=$(cat "$redis_admin_password_file") timeout 2 "$redis_cli" $(sentinel_options) \
         sentinel get-master-addr-by-name "$redis_group" 2>/dev/null | head -n 1
 }
 

@@ -13,7 +13,8 @@ OPTIONS = sentinel_texts(redis_group(3).settings.paths)["sentinel_unit_options"]
 # A Sentinel that runs, and lacks some other change, such as a new app's user.
 OUTDATED = """
 sentinel_is_current() { false; }
-for name in replicates sentinel_is_seeded place_sentinels_files tell_sentinel ask_sentinel await; do
+for name in replicates sentinel_is_seeded place_sentinel_files sentinel_commands \\
+    ask_sentinel await; do
     eval "$name() { :; }"
 done
 systemctl() { [ "$1" != restart ] || echo restarted; }

@@ -57,7 +57,7 @@ def test_lock_sh_supports_every_action() -> None:
 def test_redis_sh_prints_the_reasons_and_the_data_size_of_a_restart() -> None:
     assert re.findall(r"sed 's/\^/(.*)/' \"\$work/reasons\"$", REDIS, re.MULTILINE) == [RESTART]
     assert re.findall(r'echo "(.*)\$\(ask_redis dbsize\)"', REDIS) == [HOLDS]
-    assert re.findall(r'echo "(.*)\$\(occupied\)"', REDIS) == [OCCUPIES]
+    assert re.findall(r'echo "(.*)\$\(dataset_bytes\)"', REDIS) == [OCCUPIES]
 
 
 def test_redis_sh_supports_every_action() -> None:
