@@ -41,6 +41,7 @@ from session_cluster.shared.startup.invocation import (
     runs_own_code,
     runs_shell_command,
 )
+from session_cluster.shared.startup.own_roles import admit_own_roles
 from session_cluster.shared.startup.selection import select_hosts, warn_before_shell_command
 
 RUN_AGAIN = "Finished steps stay in effect: run the same deploy again to continue."
@@ -69,5 +70,6 @@ elif is_quiet():
     replace_output(state, kit_command())
 # Inventories and group_data may import the operator's modules.
 show_own_modules()
+admit_own_roles()
 if not runs_own_code():
     before_connecting(state, hide_own_modules)

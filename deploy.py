@@ -17,11 +17,12 @@ from roles.virtual_ip import steps as virtual_ip
 from session_cluster.adoption import steps as adoption
 from session_cluster.commands.deploy import firewall, front, hosts, network, rollout
 from session_cluster.runs import begin
+from session_cluster.shared.catalog import DEPLOY
 from session_cluster.shared.cluster.peers import unit_patterns
 from session_cluster.shared.comparison.steps import record_site
 from session_cluster.shared.hooks import steps as hooks
 
-run, member = begin("deploy")
+run, member = begin(DEPLOY)
 cluster, artifact = run.cluster, run.decision.artifact
 roles = cluster.roles(member)
 

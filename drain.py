@@ -8,8 +8,9 @@ from roles.engine.steps import locking
 from session_cluster.adoption import steps as adoption
 from session_cluster.commands.deploy import front, hosts, rollout
 from session_cluster.runs import begin
+from session_cluster.shared.catalog import DRAIN
 
-run, member = begin("drain")
+run, member = begin(DRAIN)
 
 locking.take(run, member)
 rollout.print_new_plan(run, member)

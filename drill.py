@@ -7,8 +7,9 @@ from roles.engine.steps import locking
 from session_cluster.commands.deploy import hosts
 from session_cluster.commands.drill import steps as drill
 from session_cluster.runs import begin
+from session_cluster.shared.catalog import DRILL
 
-run, member = begin("drill")
+run, member = begin(DRILL)
 
 drill.refuse_unconfirmed(run)
 locking.take(run, member)

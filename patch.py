@@ -7,8 +7,9 @@ from roles.engine.steps import locking
 from session_cluster.commands.deploy import front, hosts, rollout
 from session_cluster.commands.patch import steps as patching
 from session_cluster.runs import begin
+from session_cluster.shared.catalog import PATCH
 
-run, member = begin("patch")
+run, member = begin(PATCH)
 
 locking.take(run, member)
 hosts.check_host(run, member)

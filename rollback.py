@@ -11,9 +11,10 @@ from roles.engine.steps import locking
 from session_cluster.adoption import way_back
 from session_cluster.commands.deploy import firewall, front, hosts, rollout
 from session_cluster.runs import begin
+from session_cluster.shared.catalog import ROLLBACK
 from session_cluster.shared.hooks import steps as hooks
 
-run, member = begin("rollback")
+run, member = begin(ROLLBACK)
 
 locking.take(run, member)
 if run.settings.release == ORIGINAL:

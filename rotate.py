@@ -7,9 +7,10 @@ from roles.engine.steps import locking
 from roles.redis import password_rotation
 from session_cluster.commands.deploy import front, hosts, rollout
 from session_cluster.runs import begin
+from session_cluster.shared.catalog import ROTATE
 from session_cluster.shared.hooks import steps as hooks
 
-run, member = begin("rotation")
+run, member = begin(ROTATE)
 
 locking.take(run, member)
 rollout.print_new_plan(run, member)

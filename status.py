@@ -7,5 +7,6 @@ from pyinfra import inventory
 
 from session_cluster.commands.status.showing import show_status
 from session_cluster.runs import run_of
+from session_cluster.shared.catalog import STATUS
 
-show_status(run_of(inventory, work="status"))
+show_status(run_of(inventory, STATUS))

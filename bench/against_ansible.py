@@ -11,7 +11,7 @@ from bench.repeating import repeat
 from bench.site import Site, fresh_hosts, removed_afterwards
 from lab.phases import Phases
 from lab.topology import ALL, SUITES, Topology
-from roles.site import Profile
+from roles.profile import Profile
 
 FOUR = Topology(
     "session-bench-ansible", SUITES[0], {"lb": 1, "app": 2, "redis": 1}, python=True, bare=ALL
@@ -79,7 +79,7 @@ def _by_kit(site: Site, models: Models) -> float:
 
 def _by_ansible(site: Site, models: Models) -> float:
     with playbook(site, models) as ansible:
-        seconds = ansible.play("clustered").seconds
+        seconds = ansible.play(Profile.CLUSTERED).seconds
     # Equal files don't prove that the site works.
     site.verify()
     return seconds
@@ -87,7 +87,7 @@ def _by_ansible(site: Site, models: Models) -> float:
 
 def _swaps(phases: Phases, site: Site, models: Models) -> Mapping[Profile, Sequence[float]]:
     """Measure swaps to sticky and back; the kit's swaps provide the models for Ansible."""
-    seconds: dict[Profile, list[float]] = {"sticky": [], "clustered": []}
+    seconds: dict[Profile, list[float]] = {Profile.STICKY: [], Profile.CLUSTERED: []}
 
     def swap_there_and_back(tool: str, swap: Swap) -> None:
         with phases.phase(f"Swap to sticky and back by {tool}"):
@@ -114,5 +114,7 @@ def _no_ops(phases: Phases, site: Site, models: Models) -> list[Round]:
             phases,
             "Deploy again by the kit and by Ansible",
             NO_OPS,
-            lambda: Round(site.deploy_again().seconds, ansible.play_again("clustered").seconds),
+            lambda: Round(
+                site.deploy_again().seconds, ansible.play_again(Profile.CLUSTERED).seconds
+            ),
         )

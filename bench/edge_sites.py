@@ -16,6 +16,7 @@ from roles.lb.backends import Backend
 from roles.lb.nginx_features import FIRST_TO_FINISH_ANSWERS, FIRST_TO_SAY_HTTP2, HostNginx
 from roles.lb.site import SiteState, render_own_site, render_site
 from roles.lb.upstream import ProxiedApp, render_upstream
+from roles.profile import Profile
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.paths import Paths
 
@@ -134,7 +135,7 @@ def _kit_files(
     other, paths = replace(cluster, settings=settings), settings.paths
     state = SiteState(maintenance=False, actuators=())
     backends = [
-        Backend(f"{number:010}", f"{server.url_address}:{settings.app_port}", "clustered")
+        Backend(f"{number:010}", f"{server.url_address}:{settings.app_port}", Profile.CLUSTERED)
         for number, server in enumerate(servers or cluster.app)
     ]
     own = render_own_site(settings, (), nginx, state)

@@ -23,7 +23,7 @@ from bench.playbook_hosts import (
 )
 from bench.site import Site
 from lab.topology import PROJECT
-from roles.site import Profile
+from roles.profile import Profile
 
 ANSIBLE = PROJECT / "bench" / "ansible"
 PROGRAM = PROJECT / ".venv-ansible" / "bin" / "ansible-playbook"

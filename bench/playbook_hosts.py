@@ -8,8 +8,8 @@ from bench.end_state import EndState
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
 from roles.engine.member import Member
 from roles.lb.files import lb_paths
+from roles.profile import Profile
 from roles.redis.cache_eviction import eviction_files
-from roles.site import Profile
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.packages import packages
 from session_cluster.shared.cluster.paths import Paths

@@ -6,6 +6,7 @@ from bench import floors
 from bench.figures import Round
 from bench.releases import additional_releases
 from bench.site import Site
+from roles.profile import Profile
 
 # The maximum of keep_releases.
 MANY_RELEASES = 100
@@ -55,8 +56,8 @@ def swaps(site: Site) -> tuple[Round, Round]:
     floor of clustered is measured before and after, as the machine's load may change meanwhile.
     """
     before = floors.restarts_seconds(site)
-    sticky = site.swap("sticky").seconds
+    sticky = site.swap(Profile.STICKY).seconds
     floor_of_sticky = floors.restarts_seconds(site)
-    clustered = site.swap("clustered").seconds
+    clustered = site.swap(Profile.CLUSTERED).seconds
     after = floors.restarts_seconds(site)
     return Round(sticky, floor_of_sticky), Round(clustered, fmean((before, after)))

@@ -13,7 +13,7 @@ from lab.hosts import remove_hosts
 from lab.inventory import lab_groups
 from lab.lifecycle import bring_down, bring_up
 from lab.topology import ALL, SUITES, Topology, read_topology
-from roles.site import Profile
+from roles.profile import Profile
 from session_cluster.verify.target import Target, open_target
 
 

@@ -16,7 +16,7 @@ from evidence.visit import Event, Phase, Visit
 from lab.commands import BIN, LAB_INVENTORY, lab_environment
 from lab.ledger.traffic import Traffic
 from lab.phases import Phases
-from roles.site import Profile
+from roles.profile import Profile
 from session_cluster.verify.target import Target
 
 LAB = "session-evidence"
@@ -32,18 +32,18 @@ def measure(phases: Phases) -> Findings:
         with phases.phase("Start a lab of bare hosts"):
             site = lab.enter_context(bare_site(LAB))
         story = Story(site, phases)
-        story.deploy("local")
-        story.look("local")
-        story.deploy("sticky")
-        story.look("sticky")
-        story.release("sticky")
-        story.kill_a_server("sticky")
-        story.settle("sticky")
-        story.swap("clustered")
-        story.look("clustered")
-        story.release("clustered")
-        story.kill_a_server("clustered")
-        story.swap("sticky")
+        story.deploy(Profile.LOCAL)
+        story.look(Profile.LOCAL)
+        story.deploy(Profile.STICKY)
+        story.look(Profile.STICKY)
+        story.release(Profile.STICKY)
+        story.kill_a_server(Profile.STICKY)
+        story.settle(Profile.STICKY)
+        story.swap(Profile.CLUSTERED)
+        story.look(Profile.CLUSTERED)
+        story.release(Profile.CLUSTERED)
+        story.kill_a_server(Profile.CLUSTERED)
+        story.swap(Profile.STICKY)
         return Findings(made, describe(site.target), "make evidence", story.visits, story.sizes)
 
 
@@ -122,7 +122,7 @@ class Story:
         # The same JAR with another label counts as a new release.
         data = {
             "session_profile": profile,
-            "allow_session_loss": str(profile == "local" or script == "drain.py").lower(),
+            "allow_session_loss": str(profile == Profile.LOCAL or script == "drain.py").lower(),
             "release_label": f"evidence-{self.releases}",
         }
         overrides = [part for item in data.items() for part in ("--data", "=".join(item))]

@@ -39,8 +39,13 @@ def lab_environment(topology: Topology) -> dict[str, str]:
     """Return the environment variables that select this lab."""
     counts = ",".join(f"{group}={count}" for group, count in topology.counts.items())
     chosen = {"LAB_NAME": topology.name, "SUITE": topology.suite, "TOPOLOGY": counts}
-    chosen["NAT"] = "yes" * topology.cloud.nat
-    return {**os.environ, **chosen, "ADDRESSES": topology.family, "LIGHT": "yes" * topology.light}
+    chosen["NAT"] = "yes" if topology.cloud.nat else ""
+    return {
+        **os.environ,
+        **chosen,
+        "ADDRESSES": topology.family,
+        "LIGHT": "yes" if topology.light else "",
+    }
 
 
 def run_process(

@@ -6,10 +6,10 @@ from pydantic import Field, StringConstraints
 
 from roles.engine.durations import Seconds, duration_for_spring, seconds_of
 from roles.engine.paths import AppPath, EnginePaths
-from roles.engine.setting_types import CookieName, RoleSettings
+from roles.engine.setting_types import CookieName, RoleSettings, setting
 from roles.engine.shares import Percent
+from roles.profile import Profile
 
-Profile = Literal["clustered", "sticky", "local"]
 # Fits a header of 16 KB with the rest of its line.
 HEADER_BUFFER_KB = 20
 # The number of these buffers for a request's headers.
@@ -23,14 +23,18 @@ FORM_ALLOWANCE_MB = 1
 class SiteSettings(RoleSettings):
     """The sessions, and the limits of requests and restarts."""
 
-    session_profile: Profile
-    session_namespace: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9:_-]+$")]
-    session_timeout: Annotated[str, duration_for_spring("1s", "365d")]
-    session_cookie: CookieName
-    upload_limit_mb: Annotated[int, Field(ge=1, le=1024)]
-    app_heap_percent: Percent
-    drain_timeout: Seconds
-    readiness_timeout: Seconds
+    session_profile: Literal[Profile.CLUSTERED, Profile.STICKY, Profile.LOCAL] = setting(
+        example="sticky"
+    )
+    session_namespace: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9:_-]+$")] = setting(
+        example="shop", accepts="letters, digits and : _ -"
+    )
+    session_timeout: Annotated[str, duration_for_spring("1s", "365d")] = setting(example="2h")
+    session_cookie: CookieName = setting(example="SHOPSESSION", accepts="the name of a cookie")
+    upload_limit_mb: Annotated[int, Field(ge=1, le=1024)] = setting(example=50)
+    app_heap_percent: Percent = setting(example=40)
+    drain_timeout: Seconds = setting(example=60)
+    readiness_timeout: Seconds = setting(example="5min")
 
     @property
     def session_timeout_seconds(self) -> int:

@@ -8,9 +8,7 @@ def deploy_site() -> None:
     """
     from runpy import run_path
 
-    from roles.engine.folders import KIT
-    from session_cluster.shared.startup.invocation import refuse_unsafe_inclusion
+    from session_cluster.shared.catalog import DEPLOY
 
-    refuse_unsafe_inclusion()
     # pyinfra's local.include would put the kit's whole path before each operation's name.
-    run_path(str(KIT / "deploy.py"))
+    run_path(str(DEPLOY.script))

@@ -9,28 +9,16 @@ from io import TextIOWrapper
 
 import click
 
+from roles.engine.command import Command
 from roles.engine.folders import KIT
 from session_cluster.commands.check.command import check
 from session_cluster.commands.init.command import init
 from session_cluster.commands.manual import docs, settings
 from session_cluster.commands.monitoring import prometheus, show_status
 from session_cluster.commands.pyinfra_runs import run_command, run_pyinfra, run_script, show_logs
+from session_cluster.shared.catalog import COMMANDS, STATUS
 from session_cluster.shared.startup.refusals import showing_refusals
 
-# Each script has a command with its name.
-SCRIPTS = {
-    "deploy": "Deploy the app and everything it needs.",
-    "status": "Show what every host runs, and its health.",
-    "rollback": "Return to the previous release and settings.",
-    "drain": "End draining now, without waiting for linger.",
-    "backup": "Back up the sessions and certificates.",
-    "restore": "Restore a backup.",
-    "patch": "Update packages and reboot, one host at a time.",
-    "drill": "Cause failures, and report what visitors notice.",
-    "rotate": "Replace the passwords of Redis.",
-    "retire": "Clean up a host that has left the inventory.",
-    "unlock": "Release the deploy lock by hand.",
-}
 CHANGES = """
 -y                 don't ask for confirmation
 --dry, --diff      show the plan, and the changes in files, without changing anything"""
@@ -39,12 +27,11 @@ OPTIONS = """
 -v                 show every step
 
 `session-cluster pyinfra --help` lists pyinfra's other options, which work too."""
-# These change no host, and have other options.
-READS = {"status": "\n--check            one line, and an exit code for monitoring", "backup": ""}
+CHECK = "\n--check            one line, and an exit code for monitoring"
 Run = Callable[[Sequence[str]], None]
 
 
-class Commands(click.Group):
+class OrderedGroup(click.Group):
     """Lists its commands in the order in which users need them."""
 
     def list_commands(self, ctx: click.Context) -> list[str]:
@@ -78,7 +65,7 @@ def _show_version(ctx: click.Context, _: click.Parameter, is_given: bool) -> Non
         ctx.exit()
 
 
-@click.group(cls=Commands, context_settings={"help_option_names": ["-h", "--help"]})
+@click.group(cls=OrderedGroup, context_settings={"help_option_names": ["-h", "--help"]})
 @click.option(
     "--version",
     is_flag=True,
@@ -97,24 +84,29 @@ def cli() -> None:
         sys.stdout.reconfigure(errors="backslashreplace")
 
 
-def _script_command(name: str, summary: str) -> click.Command:
-    text = ast.get_docstring(ast.parse((KIT / f"{name}.py").read_text(encoding="utf-8"))) or ""
+def _script_command(command: Command) -> click.Command:
+    name = command.name
+    text = ast.get_docstring(ast.parse(command.script.read_text(encoding="utf-8"))) or ""
     explanation, _, usage = text.partition("\n\n")
     example = re.sub(rf"pyinfra (.+) {name}\.py", rf"session-cluster {name} \1", usage)
-    command = PassedOn(
+    run: Run = partial(run_script, command)
+    options = CHANGES if command.changes_hosts else ""
+    if command is STATUS:
+        run, options = show_status, CHECK
+    passed_on = PassedOn(
         name,
-        "HOST [OPTIONS]" if name == "retire" else "INVENTORY [OPTIONS]",
-        f"{explanation}\n\n\b\n{example}\n\n\b{READS.get(name, CHANGES)}{OPTIONS}",
-        show_status if name == "status" else partial(run_script, name),
+        "HOST [OPTIONS]" if command.hosts == "retired" else "INVENTORY [OPTIONS]",
+        f"{explanation}\n\n\b\n{example}\n\n\b{options}{OPTIONS}",
+        run,
     )
-    command.short_help = summary
-    return command
+    passed_on.short_help = command.summary
+    return passed_on
 
 
 cli.add_command(init)
 cli.add_command(check)
-for _name, _summary in SCRIPTS.items():
-    cli.add_command(_script_command(_name, _summary))
+for _command in COMMANDS:
+    cli.add_command(_script_command(_command))
 
 
 @cli.command(short_help="Make a backup every day.")

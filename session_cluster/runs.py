@@ -5,23 +5,27 @@ from functools import cache, partial
 from pyinfra import host
 from pyinfra.api import Inventory
 
+from roles.engine.command import Command
 from roles.engine.member import Member
 from roles.engine.steps.failures import stop_at_failures
 from session_cluster.shared.hooks.steps import after_deploy
 from session_cluster.shared.reports.steps import write_report
-from session_cluster.shared.run.run import Run, Work
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.startup.invocation import refuse_unsafe_inclusion
 
 
 @cache
-def run_of(hosts: Inventory, work: Work) -> Run:
+def run_of(hosts: Inventory, command: Command) -> Run:
     """Return the run of a pyinfra inventory; all its hosts share one."""
     stop_at_failures(hosts.state)
-    run = Run(hosts, work)
+    run = Run(hosts, command)
     run.at_end += [partial(write_report, run), partial(after_deploy, run)]
     return run
 
 
-def begin(work: Work) -> tuple[Run, Member]:
+def begin(command: Command) -> tuple[Run, Member]:
     """Return the run, and the host for which pyinfra is reading the script."""
-    run = run_of(host.inventory, work)
+    # A user's own file may have included the script.
+    refuse_unsafe_inclusion()
+    run = run_of(host.inventory, command)
     return run, run.cluster.member(host.name)

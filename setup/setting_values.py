@@ -1,18 +1,17 @@
-"""Says which values a setting accepts, from the types that validate it."""
+"""Says which values a setting accepts, and gives an example, from the field that validates it."""
 
 import json
 from typing import Annotated, Any
 
 from pydantic import TypeAdapter, ValidationError
 
-from session_cluster.shared.cluster.setting_errors import ACCEPTED
 from session_cluster.shared.cluster.settings import Settings
 
-# Those that pyinfra or the SSH connection reads, instead of `Settings`.
+# The values and an example of those that the SSH connection reads, instead of `Settings`.
 OF_SSH = {
-    "ssh_strict_host_key_checking": '"yes", "accept-new" or "no"',
-    "ssh_known_hosts_file": "a path on this machine",
-    "sudo_password_from": "the name of an environment variable",
+    "ssh_strict_host_key_checking": ('"yes", "accept-new" or "no"', "accept-new"),
+    "ssh_known_hosts_file": ("a path on this machine", "keys/known_hosts"),
+    "sudo_password_from": ("the name of an environment variable", "DEPLOY_SUDO"),
 }
 KINDS = {"boolean": "True or False", "array": "a list", "object": "a dictionary", "string": "text"}
 # Types with their own validator name their range when they refuse this.
@@ -24,9 +23,17 @@ def adapter_of(name: str) -> TypeAdapter[Any]:
     return TypeAdapter(Annotated[field.annotation, field])  # type: ignore[arg-type]
 
 
+def example_of(name: str) -> object:
+    if name in OF_SSH:
+        return OF_SSH[name][1]
+    examples = Settings.model_fields[name].examples
+    assert examples, f"{name} has no example: declare its field with setting()."
+    return examples[0]
+
+
 def values_of(name: str) -> str:
     if name in OF_SSH:
-        return OF_SSH[name]
+        return OF_SSH[name][0]
     adapter = adapter_of(name)
     schema, *others = adapter.json_schema().get("anyOf") or [adapter.json_schema()]
     if "enum" in schema:
@@ -34,11 +41,11 @@ def values_of(name: str) -> str:
         values = f"{', '.join(first)} or {last}"
     elif "maximum" in schema:
         values = f"{schema['minimum']} to {schema['maximum']}"
-    elif name in ACCEPTED:
-        values = ACCEPTED[name]
+    elif accepts := Settings.model_fields[name].description:
+        values = accepts
     else:
         values = KINDS.get(schema.get("type", "")) or _range_of(adapter)
-    return values + "; or None" * bool(others)
+    return f"{values}; or None" if others else values
 
 
 def _range_of(adapter: TypeAdapter[Any]) -> str:

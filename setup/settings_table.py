@@ -14,8 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from setup.command_reference import command_tables
-from setup.setting_examples import EXAMPLES
-from setup.setting_values import values_of
+from setup.setting_values import example_of, values_of
 
 PROJECT = Path(__file__).parent.parent
 DOCS = PROJECT / "docs"
@@ -68,7 +67,7 @@ def _entry(defaults: dict[str, str], explanation: str) -> Iterator[str]:
     yield re.sub(r"docs/([a-z-]+\.md)", r"[\1](\1)", text) + "\n"
     yield "| default | values | example |\n| --- | --- | --- |"
     for name, default in defaults.items():
-        values, example = values_of(name).replace("*", r"\*"), _as_python(EXAMPLES[name])
+        values, example = values_of(name).replace("*", r"\*"), _as_python(example_of(name))
         yield f"| `{name} = {default}` | {values} | `{example}` |"
     yield ""
 

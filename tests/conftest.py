@@ -1,9 +1,15 @@
 """Selects a part of the tests, orders it in batches, and records its progress."""
 
 import json
+from contextlib import chdir
+from importlib import import_module
 from pathlib import Path
 
 import pytest
+
+# Wherever pytest starts, the relative paths of a site's settings start at the checkout's root.
+with chdir(Path(__file__).parents[1]):
+    import_module("roles.engine.folders")
 
 from tests.batches import batches
 from tests.durations import has_hosts

@@ -1,7 +1,7 @@
 """Calls an entry point: a module with a function `main(machine, ...)`.
 
 Its other parameters are named tuples. Each field gets the variable of the same name, which the
-control machine has sent, as a `str`, `int` or `bool`.
+control machine has sent, as a `str`, `int`, `bool` or `Profile`.
 """
 
 import os

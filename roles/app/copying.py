@@ -8,9 +8,11 @@ from pyinfra import host
 from pyinfra.api import FunctionCommand, operation
 from pyinfra.api.state import StateStage
 
+from roles.agent.steps import receive
 from roles.app.facts import Revision
 from roles.app.revisions import has_kept
 from roles.app.steps import AppRun, incoming_file
+from roles.engine.agent import call_of
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, script_step
 from roles.engine.steps.transfers import download, file_sum, upload
@@ -40,17 +42,7 @@ def bring_revision(
             return
         incoming = incoming_file(run, "tar")
         yield from upload(run, file, incoming, run.settings.paths.uploads)
-        variables = {
-            **names,
-            "incoming": incoming,
-            "sha256": file_sum(file),
-            "address": member.address,
-        }
-        yield script_step(run, "receive", variables)
-
-
-def apply(
-    run: AppRun, member: Member, servers: Sequence[Member], desired: Callable[[], Revision]
-) -> None:
-    name = f"Copy {desired().name} to servers that lack it"
-    bring_revision(name=name, run=run, member=member, servers=servers, desired=desired)
+        sent = receive.Upload(
+            incoming, file_sum(file), revision.release, revision.name, member.address
+        )
+        yield script_step(run, *call_of(receive.main, run.settings.paths.layout, sent))

@@ -46,7 +46,8 @@ def delta(jar: Path, kept: frozenset[str]) -> Delta:
 def _pieces(jar: Path, kept: Collection[str]) -> Iterator[tuple[int, int, str | None]]:
     """Yield where each piece starts and ends, and its SHA-256 if the server has it."""
     sent = 0
-    for start, end, checksum in _libraries(jar) if kept else ():
+    libraries = _libraries(jar) if kept else ()
+    for start, end, checksum in libraries:
         if checksum in kept:
             yield sent, start, None
             yield start, end, checksum

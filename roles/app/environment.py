@@ -107,7 +107,7 @@ def app_environment(
         and not has_library(artifact, "spring-webmvc")
     ):
         defaults["SERVER_REACTIVE_SESSION_TIMEOUT"] = settings.session_timeout
-    if settings.session_profile != "clustered":
+    if not settings.session_profile.in_redis:
         # An app that uses Redis for caches and locks only loses Spring Session.
         own = SESSION_AUTO_CONFIGURATIONS if peers.redis else REDIS_AUTO_CONFIGURATIONS
         needed = SESSION_AUTO_CONFIGURATIONS if artifact and keeps_own_sessions(artifact) else ()

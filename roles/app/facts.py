@@ -1,11 +1,12 @@
 """Facts about the app on a host."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import Self, cast
+from typing import Self
 
 from roles.agent.slots.names import SLOTS, State
 from roles.engine.facts import Found, all_of, by_name, fact, facts, flag, number, read_facts, text
-from roles.site import Profile
+from roles.profile import Profile
 from roles.system.facts import SystemFacts
 
 
@@ -25,7 +26,11 @@ class Revision:
 
 def _revision(value: str) -> Revision:
     name, release, fingerprint, profile, *actuator = value.split()
-    return Revision(name, release, fingerprint, cast(Profile, profile), "".join(actuator))
+    return Revision(name, release, fingerprint, Profile(profile), "".join(actuator))
+
+
+def _profile(values: Sequence[str]) -> Profile:
+    return Profile(values[0]) if values else Profile.NONE
 
 
 @dataclass(frozen=True)
@@ -36,7 +41,7 @@ class SlotFacts:
     state: State = text("empty")
     revision: str = text("")
     release: str = text("")
-    store: str = text("")
+    profile: Profile = fact(_profile)
     id: str = text("")
     families: str = text("")
     port: int = number(0)
@@ -160,7 +165,7 @@ class AppFacts(SystemFacts):
     # The HTTP status of the readiness check; 0 for no answer.
     answered: int | None = number()
     actuator: str | None = text()
-    sessions: str | None = text()
+    profile: Profile = fact(_profile)
     sessions_in_memory: int | None = number()
     session_redis: tuple[str, ...] = fact(lambda values: tuple(values[0].split()) if values else ())
     session_tls: bool = flag()

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import yaml
 
+from roles.agent.slots.readiness import Readiness
 from roles.app.artifact import Artifact
 from roles.app.environment import Peers, app_environment
 from roles.app.folders import IN_A_HOME
@@ -12,7 +13,7 @@ from roles.app.own_files import files_sum, read_app_files
 from roles.app.paths import AppPaths
 from roles.app.settings import AppSettings
 from roles.app.spring import shutdown_seconds, stop_seconds
-from roles.engine.agent import PYTHON, program
+from roles.engine.agent import PYTHON, program, variables_of
 from roles.engine.installed_files import checksum
 from roles.engine.member import Member
 from roles.engine.templates import render
@@ -130,13 +131,9 @@ def revision_name(release: str, environment: str, properties: str, unit: str) ->
     return f"{release}.{settings[:SETTINGS_LENGTH]}"
 
 
-def slot_variables(settings: AppSettings, url_address: str) -> dict[str, str]:
-    return {
-        "url_address": url_address,
-        "readiness": settings.actuator.urls["readiness"],
-        "start_timeout": str(settings.start_timeout),
-        "readiness_timeout": str(settings.readiness_timeout),
-    }
+def readiness_checks(settings: AppSettings, url_address: str) -> Readiness:
+    readiness = settings.actuator.urls["readiness"]
+    return Readiness(url_address, readiness, settings.start_timeout, settings.readiness_timeout)
 
 
 def shared_files(settings: AppSettings, url_address: str) -> dict[str, bytes]:
@@ -144,7 +141,7 @@ def shared_files(settings: AppSettings, url_address: str) -> dict[str, bytes]:
     paths = settings.paths
     variables = {
         **paths.variables,
-        **slot_variables(settings, url_address),
+        **variables_of(readiness_checks(settings, url_address)),
         "session_seconds": str(settings.session_timeout_seconds),
         "restart_hung_jvm": "yes" if settings.restart_hung_jvm else "",
     }

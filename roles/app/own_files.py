@@ -26,7 +26,9 @@ SUM_LENGTH = 12
 def missing_file_error(app_files: Mapping[str, str], env_file: str) -> str | None:
     """Report the first file that this machine can't read; None if it can read all."""
     named = [("app_files", path) for path in app_files.values()]
-    for setting, path in named + [("app_env_file", env_file)] * bool(env_file):
+    if env_file:
+        named.append(("app_env_file", env_file))
+    for setting, path in named:
         if not isfile(path):
             return f"{setting} names {path!r}, but this machine has no such file."
         if not access(path, R_OK):

@@ -1,5 +1,6 @@
 """Paths on an app server."""
 
+from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS
 from roles.engine.paths import AppPath
 from roles.site import SitePaths
@@ -80,3 +81,8 @@ class AppPaths(SitePaths):
 
     def release(self, release: str) -> str:
         return f"{self.releases}/{release}"
+
+    @property
+    def layout(self) -> Layout:
+        """The paths that the agent needs for the slots."""
+        return Layout(*(getattr(self, name) for name in Layout._fields))

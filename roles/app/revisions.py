@@ -4,7 +4,7 @@ from collections.abc import Collection, Mapping, Sequence
 
 from roles.app.facts import AppFacts, Revision
 from roles.engine.errors import RefusedError
-from roles.site import Profile
+from roles.profile import Profile
 
 # As `release`: the site from before its adoption.
 ORIGINAL = "original"

@@ -22,6 +22,7 @@ from roles.engine.setting_types import (
     Line,
     TextLine,
     UnprivilegedPort,
+    setting,
 )
 from roles.engine.spelling import comma_separated
 from roles.engine.value_limits import TOO_DEEP, beyond_limits
@@ -47,29 +48,66 @@ WORKING_DIRECTORY = r"^(/|/[^\x00-\x1f\x7f-\x9f%\\]*[^\x00-\x20\x7f-\x9f%\\])?$"
 class AppSettings(SiteSettings):
     """The app, its Java and its configuration."""
 
-    app_jar: LocalFile
-    app_port: UnprivilegedPort
-    app_java_opts: Line
-    java_package: Annotated[str, StringConstraints(pattern=r"^[a-z0-9][a-z0-9+.-]+$")]
-    java_command: Annotated[str, StringConstraints(pattern=r"^(/[A-Za-z0-9._+-]+)*$")]
-    spring_profiles: Profiles | None
-    spring_properties: dict[Any, Any]
-    app_environment: dict[EnvironmentName, TextLine]
-    app_secrets: list[EnvironmentName]
-    app_env_file: LocalFile
-    app_files: dict[FileName, LocalFile]
-    app_folders: list[str]
+    app_jar: LocalFile = setting(example="target/shop-*.jar")
+    app_port: UnprivilegedPort = setting(example=8081)
+    app_java_opts: Line = setting(
+        example="-Duser.timezone=Asia/Seoul",
+        accepts="JVM options on one line, without double quotes or control characters",
+    )
+    java_package: Annotated[str, StringConstraints(pattern=r"^[a-z0-9][a-z0-9+.-]+$")] = setting(
+        example="openjdk-21-jre-headless", accepts="the name of a Debian package"
+    )
+    java_command: Annotated[str, StringConstraints(pattern=r"^(/[A-Za-z0-9._+-]+)*$")] = setting(
+        example="/opt/jdk-25/bin/java",
+        accepts='an absolute path without spaces, or "" for the java of java_package',
+    )
+    spring_profiles: Profiles | None = setting(
+        example="prod,eu",
+        accepts="Spring profiles of letters, digits and . _ -, separated by commas",
+    )
+    spring_properties: dict[Any, Any] = setting(example={"logging.level.root": "WARN"})
+    app_environment: dict[EnvironmentName, TextLine] = setting(
+        example={"SHOP_CURRENCY": "KRW"}, accepts="variables (A-Z, 0-9, _) with single-line values"
+    )
+    app_secrets: list[EnvironmentName] = setting(
+        example=["SPRING_DATASOURCE_PASSWORD"],
+        accepts='names of environment variables, such as ["DB_PASSWORD"]',
+    )
+    app_env_file: LocalFile = setting(example="private/app.env")
+    app_files: dict[FileName, LocalFile] = setting(
+        example={"keystore.p12": "private/keystore.p12"},
+        accepts='names with files on this machine, such as {"key.p12": "private/key.p12"}',
+    )
+    app_folders: list[str] = setting(
+        example=["/srv/uploads"], accepts='folders such as ["/srv/uploads"]'
+    )
     adopt_folders: dict[
         str, Annotated[str, StringConstraints(pattern=r"^(\.|[A-Za-z0-9_][A-Za-z0-9._+-]*)?$")]
-    ]
-    app_user: Annotated[str, StringConstraints(pattern=f"^({ACCOUNT}(:{ACCOUNT})?)?$")]
-    app_working_directory: Annotated[str, StringConstraints(pattern=WORKING_DIRECTORY)]
-    app_umask: Annotated[str, StringConstraints(pattern=r"^(0?[0-7]{3})?$")]
-    readiness_path: ReadinessPath
-    readiness_port: UnprivilegedPort | None
-    release_label: Label
-    start_timeout: Seconds
-    restart_hung_jvm: bool
+    ] = setting(
+        example={"/home/ubuntu/shop/uploads": "uploads"},
+        accepts='folders with a name or "", such as {"/opt/shop/uploads": "uploads"}',
+    )
+    app_user: Annotated[str, StringConstraints(pattern=f"^({ACCOUNT}(:{ACCOUNT})?)?$")] = setting(
+        example="ubuntu",
+        accepts='the name of a user, or USER:GROUP, or "" for a user of the app\'s own',
+    )
+    app_working_directory: Annotated[str, StringConstraints(pattern=WORKING_DIRECTORY)] = setting(
+        example="/home/ubuntu/shop", accepts='an absolute path without % or a backslash, or ""'
+    )
+    app_umask: Annotated[str, StringConstraints(pattern=r"^(0?[0-7]{3})?$")] = setting(
+        example="0027", accepts='three or four octal digits in quotes, such as "0027", or ""'
+    )
+    readiness_path: ReadinessPath = setting(
+        example="/login",
+        accepts='a path that starts with /, without spaces, or "" for Actuator\'s own',
+    )
+    readiness_port: UnprivilegedPort | None = setting(example=9090)
+    release_label: Label = setting(
+        example="v2-3",
+        accepts="at most 40 letters, digits and . _ -, quoted if it looks like a number",
+    )
+    start_timeout: Seconds = setting(example=60)
+    restart_hung_jvm: bool = setting(example=False)
 
     @field_validator("app_folders")
     @classmethod

@@ -9,6 +9,7 @@ from pyinfra.operations import files, server
 from roles.agent.slots.candidate import file_lines
 from roles.agent.slots.fingerprint import shared_sum
 from roles.agent.slots.names import SLOTS
+from roles.agent.steps import install_slots as installing
 from roles.app.artifact import Artifact
 from roles.app.delta import delta
 from roles.app.facts import AppFacts
@@ -17,6 +18,7 @@ from roles.app.java import java_path
 from roles.app.ownership import SHELL
 from roles.app.settings import AppSettings
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical
+from roles.engine.agent import call_of
 from roles.engine.installed_files import (
     InstalledFile,
     environment,
@@ -51,7 +53,9 @@ def install_slots(run: AppRun, member: Member) -> Commands:
     """Install the files that the slots share; a JVM of an earlier kit moves into one."""
     shared = shared_files(run.settings, member.url_address)
     if run.facts(member).shared_by_slots != shared_sum(shared):
-        yield script_step(run, "install_slots", {"texts": file_lines(shared)})
+        paths = run.settings.paths
+        files = installing.Shared(file_lines(shared), paths.earlier_shared_paths)
+        yield script_step(run, *call_of(installing.main, paths.layout, files))
 
 
 def incoming_file(run: AppRun, kind: str) -> str:

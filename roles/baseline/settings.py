@@ -1,9 +1,9 @@
 """Settings of the hardening."""
 
-from roles.engine.setting_types import RoleSettings
+from roles.engine.setting_types import RoleSettings, setting
 
 
 class BaselineSettings(RoleSettings):
     """Turns the hardening of sshd and the kernel on."""
 
-    baseline: bool
+    baseline: bool = setting(example=True)

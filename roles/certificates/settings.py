@@ -7,7 +7,7 @@ from pydantic import AfterValidator, BeforeValidator, StringConstraints
 
 from roles.certificates.paths import CertificatePaths
 from roles.engine.local_paths import LocalFile
-from roles.engine.setting_types import RoleSettings
+from roles.engine.setting_types import RoleSettings, setting
 from roles.engine.text_files import is_one_line
 
 _LABEL = r"[a-z0-9]([a-z0-9-]*[a-z0-9])?"
@@ -50,12 +50,18 @@ Email = Annotated[str, StringConstraints(pattern=r"^([A-Za-z0-9._+-]+@[A-Za-z0-9
 class CertificateSettings(RoleSettings):
     """The names, and where their certificate comes from."""
 
-    server_names: list[ServerName]
-    tls: Tls
-    tls_certificate: PemFile
-    tls_key: PemFile
-    acme_directory: AcmeDirectory
-    acme_email: Email
+    server_names: list[ServerName] = setting(
+        example=["shop.example", "www.shop.example"],
+        accepts='host names in lower case, such as ["shop.example", "*.shop.example"]',
+    )
+    tls: Tls = setting(example="acme")
+    tls_certificate: PemFile = setting(example="host:/etc/ssl/shop/fullchain.pem")
+    tls_key: PemFile = setting(example="host:/etc/ssl/shop/privkey.pem")
+    acme_directory: AcmeDirectory = setting(
+        example="https://acme-staging-v02.api.letsencrypt.org/directory",
+        accepts='the https:// URL of an ACME directory, or ""',
+    )
+    acme_email: Email = setting(example="admin@shop.example", accepts='an e-mail address, or ""')
 
     @property
     def paths(self) -> CertificatePaths:

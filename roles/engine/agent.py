@@ -1,28 +1,55 @@
-"""Puts entry points of roles/agent/ into one program, with their modules and variables.
+"""Calls entry points of roles/agent/, as one program with their modules and variables.
 
 A run sends the program with each script that needs it, so it always runs its own version. Only
 services are installed on the hosts.
 """
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from functools import cache
 from itertools import starmap
 from pathlib import Path
+from typing import Any, Concatenate, NamedTuple, ParamSpec
 
+from roles.agent.machine.machine import Machine
 from roles.engine.templates import render
 
-AGENT = Path(__file__).parents[1] / "agent"
 # The distribution's own, isolated from the environment and from installed packages.
 PYTHON = "/usr/bin/python3 -I -S"
 PYTHON_PACKAGE = "python3"
-IMPORT = re.compile(r"^from roles\.agent\.([\w.]+) import (\w*)", re.MULTILINE)
-FIELD = re.compile(r"^    (\w+): (?:str|int|bool)$", re.MULTILINE)
+IMPORT = re.compile(r"^from (roles\.[\w.]+) import (\w*)", re.MULTILINE)
+FIELD = re.compile(r'^    (\w+): (?:str|int|bool|Profile)(?: = "")?$', re.MULTILINE)
+Inputs = ParamSpec("Inputs")
+
+
+class AgentCall(NamedTuple):
+    """An entry point as a script, for the functions that run scripts."""
+
+    script: str
+    variables: Mapping[str, str]
+
+
+def call_of(
+    main: Callable[Concatenate[Machine, Inputs], None], *inputs: Inputs.args, **named: Inputs.kwargs
+) -> AgentCall:
+    """Return the call of an entry point. The host adds the `Machine` (roles/agent/entry.py)."""
+    return AgentCall(main.__module__.rpartition(".")[2], variables_of(*inputs, *named.values()))
+
+
+def variables_of(*inputs: Any) -> dict[str, str]:
+    """Return the fields of named tuples as text."""
+    return {name: _as_text(value) for each in inputs for name, value in each._asdict().items()}
+
+
+def _as_text(value: object) -> str:
+    if isinstance(value, bool):
+        return "yes" if value else ""
+    return str(value)
 
 
 def module_file(name: str) -> Path:
-    """Return the file of a module such as "steps.slot"."""
-    return AGENT / f"{name.replace('.', '/')}.py"
+    """Return the file of a module such as "roles.agent.steps.slot"."""
+    return Path(__file__).parents[2] / f"{name.replace('.', '/')}.py"
 
 
 @cache
@@ -36,15 +63,15 @@ def _imported(origin: str, first_name: str) -> str:
 
 
 def sources(entries: Iterable[str]) -> dict[str, str]:
-    """Return the modules that entry points need, by their full names."""
+    """Return the modules that entry points such as "steps.slot" need, by their full names."""
     found: dict[str, str] = {}
-    wanted = ["entry", *entries]
+    wanted = [f"roles.agent.{name}" for name in ("entry", *entries)]
     while wanted:
         name = wanted.pop()
         if name not in found:
             found[name] = _source(name)
             wanted += starmap(_imported, IMPORT.findall(found[name]))
-    return {f"roles.agent.{name}": found[name] for name in sorted(found)}
+    return dict(sorted(found.items()))
 
 
 def program(entries: Iterable[str], variables: Mapping[str, str]) -> str:

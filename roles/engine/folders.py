@@ -1,6 +1,5 @@
 """The folders of this machine that the kit reads."""
 
-import sys
 from pathlib import Path
 
 # A checkout, or the folder of installed packages.
@@ -9,6 +8,5 @@ _ROOT = Path(__file__).parents[2]
 KIT = _ROOT / "session_cluster_kit" if (_ROOT / "session_cluster_kit").is_dir() else _ROOT
 # The packages that have scripts/ folders.
 PACKAGES = (_ROOT / "roles", _ROOT / "session_cluster")
-# Relative paths in settings start here: commands work in the user's folder, `pytest tests/verify`
-# at the root of its checkout.
-BASE = KIT if "pytest" in sys.modules else Path.cwd()
+# Relative paths in settings start in the folder where the command has started.
+BASE = Path.cwd()

@@ -83,7 +83,7 @@ def _words(body: str) -> frozenset[str]:
 
 def _body(script: str) -> str:
     for folder, around in AROUND_ENTRY.items():
-        if module_file(f"{folder}.{script}").exists():
+        if module_file(f"roles.agent.{folder}.{script}").exists():
             return _with_parts(around.format(script))
     return _read(script_file(f"{script}.sh"))
 

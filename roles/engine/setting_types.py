@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from ipaddress import ip_interface, ip_network
-from typing import Annotated
+from typing import Annotated, Any
 
 from pydantic import (
     AfterValidator,
@@ -92,9 +92,21 @@ AppName = Annotated[
 ]
 
 
+def setting(*, example: object, accepts: str | None = None, default: object = ...) -> Any:
+    """Declare a setting's field. Its default and explanation are in group_data/.
+
+    docs/settings.md shows the `example`. `accepts` says in words what a type such as a pattern
+    allows, for that page and for errors. A `default` is only for groups that may have no host.
+    """
+    return Field(default, examples=[example], description=accepts)
+
+
 class RoleSettings(BaseModel):
     """The settings of one role; group_data/ explains them."""
 
     model_config = ConfigDict(frozen=True, extra="forbid", strict=True, defer_build=True)
 
-    app_name: AppName
+    app_name: AppName = setting(
+        example="shop",
+        accepts="lower-case letters, digits and -, at most 31 characters, starting with a letter",
+    )

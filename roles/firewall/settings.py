@@ -5,7 +5,7 @@ from typing import Annotated, Literal
 
 from pydantic import AfterValidator, BeforeValidator
 
-from roles.engine.setting_types import Network, RoleSettings, keys_as_text
+from roles.engine.setting_types import Network, RoleSettings, keys_as_text, setting
 from roles.firewall.paths import FirewallPaths
 
 FirewallMode = Literal["auto", "on", "off"]
@@ -54,9 +54,9 @@ OpenPorts = Annotated[
 class FirewallSettings(RoleSettings):
     """Connections that the firewall allows in addition to the cluster's own."""
 
-    firewall: FirewallMode
-    firewall_open: OpenPorts
-    ssh_allow: list[Network]
+    firewall: FirewallMode = setting(example="on")
+    firewall_open: OpenPorts = setting(example={"9100": ["10.0.0.5"]}, accepts=ACCEPTED_PORTS)
+    ssh_allow: list[Network] = setting(example=["203.0.113.0/24"])
 
     @property
     def paths(self) -> FirewallPaths:

@@ -6,9 +6,12 @@ from datetime import datetime
 from time import time
 
 from roles.agent.access_log.pages import Requests
+from roles.agent.queries import open_requests, read_log
+from roles.engine.agent import call_of
 from roles.engine.facts import all_of, facts_in, number, read_facts
 from roles.engine.member import Member
 from roles.engine.steps.run import Hosts
+from roles.lb.paths import LbPaths
 
 READ_SECONDS = 15
 # About 5,000 requests, which show how pages have answered before a run.
@@ -55,21 +58,21 @@ class AccessLog:
 
         Only requests after `since` and before `until` count, Unix times by the host's clock.
         """
-        variables = {
-            "position": self.position,
-            "back": str(back),
-            "since": str(since),
-            "until": str(until),
-        }
-        result = self.hosts.ask(self.lb, "read_log", variables, READ_SECONDS)
+        part = read_log.Part(self.paths.access_log, self.position, back, since, until)
+        result = self.hosts.ask(self.lb, *call_of(read_log.main, part), READ_SECONDS)
         if not result.succeeded or not result.lines:
             return None
         requests, position = parse_log(result.lines, time())
         self.position = self.position if back else position
         return requests
 
+    @property
+    def paths(self) -> LbPaths:
+        return LbPaths(self.hosts.paths.app_name)
+
     def open_requests(self, ports: Iterable[int], patience: int = 0) -> OpenRequests:
         """Return the requests that are open now, and still are after so many seconds."""
-        variables = {"ports": " ".join(map(str, ports)), "patience": str(patience)}
-        result = self.hosts.ask(self.lb, "open_requests", variables, READ_SECONDS + 2 * patience)
+        asked = open_requests.AppPorts(" ".join(map(str, ports)), patience, self.paths.hold_socket)
+        call = call_of(open_requests.main, asked)
+        result = self.hosts.ask(self.lb, *call, READ_SECONDS + 2 * patience)
         return read_facts(OpenRequests, facts_in(result.lines))

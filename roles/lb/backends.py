@@ -4,6 +4,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Literal
 
+from roles.profile import Profile
+
 Balancing = Literal["ip_hash", "cookie", "round_robin"]
 # A slot's ID reveals no address. JVMs that an earlier kit has started have a shorter one.
 ID_LENGTH = 10
@@ -15,12 +17,11 @@ ADOPTED = "adopted"
 class Backend:
     """A line of nginx's upstream file, which the hold service reads too."""
 
-    # Visitors have it in their cookies. It changes when the slot gets a new session store.
+    # Visitors have it in their cookies. It changes when the slot gets another profile.
     id: str
     # With the port.
     address: str
-    # A session profile.
-    store: str
+    profile: Profile
     # Only "active" gets new visitors. "out" doesn't respond, "draining" is being replaced,
     # "standby" has handed its sessions over, and "removed" has left the inventory.
     state: str = "active"
@@ -33,14 +34,22 @@ class Backend:
 
     @classmethod
     def parse(cls, line: str) -> "Backend":
-        ids, address, store, state, until, *held_by = line.split()
+        ids, address, profile, state, until, *held_by = line.split()
         identity, *families = ids.split("+")
-        return cls(identity, address, store, state, int(until), "".join(held_by), tuple(families))
+        holder = "".join(held_by)
+        return cls(identity, address, Profile(profile), state, int(until), holder, tuple(families))
 
     def __str__(self) -> str:
         # In one word, so that earlier kits can still read the line.
         ids = "+".join([self.id, *self.families])
-        fields = (ids, self.address, self.store, self.state, str(self.until), self.held_by)
+        fields = (
+            ids,
+            self.address,
+            self.profile or "none",
+            self.state,
+            str(self.until),
+            self.held_by,
+        )
         return " ".join(fields).rstrip()
 
     @property
@@ -54,6 +63,6 @@ class Backend:
 
 def balancing_of(backends: Iterable[Backend], sticky_by: str) -> Balancing:
     """Return the method for new visitors."""
-    if not any(each.state == "active" and each.store == "sticky" for each in backends):
+    if not any(each.state == "active" and each.profile.pins_visitors for each in backends):
         return "round_robin"
     return "cookie" if sticky_by == "cookie" else "ip_hash"

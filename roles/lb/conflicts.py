@@ -61,7 +61,9 @@ def added_tls_error(settings: LbSettings, facts: LbFacts) -> str | None:
 
 def displaced_defaults(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
     """Yield warnings about sites that are the default of a port only because they come first."""
-    for port in [] if settings.nginx_site else settings.listen_ports:
+    if settings.nginx_site:
+        return
+    for port in settings.listen_ports:
         others = _others(settings, facts, port)
         if others and not any(port in site.default_at for site in facts.nginx_sites):
             yield (

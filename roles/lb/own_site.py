@@ -89,7 +89,7 @@ class OwnSite:
 
     @cached_property
     def header_buffers(self) -> tuple[int, int]:
-        """How many buffers a request's header may fill, and the size of the largest, in KB."""
+        """The number of buffers for a request's headers, and the largest one's size in KB."""
         # nginx may take those of the port's default server.
         limits = [each.values for each in self.tree.below("large_client_header_buffers")]
         counts = [int(each[0]) for each in limits if each and each[0].isdecimal()]

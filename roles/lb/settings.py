@@ -8,7 +8,7 @@ from pydantic import AfterValidator, BeforeValidator, Field, StringConstraints
 from roles.certificates.settings import CertificateSettings
 from roles.engine.durations import Seconds, duration_in
 from roles.engine.local_paths import LocalFile
-from roles.engine.setting_types import Network, Port, keys_as_text
+from roles.engine.setting_types import Network, Port, keys_as_text, setting
 from roles.lb.own_routes import visitors_path
 from roles.lb.own_site import OwnSite, read_own_site
 from roles.lb.paths import LbPaths
@@ -44,24 +44,34 @@ ErrorPages = Annotated[dict[PageStatus, LocalFile], BeforeValidator(keys_as_text
 class LbSettings(CertificateSettings, VirtualIpSettings):
     """Ports, proxies and limits of the site."""
 
-    nginx_site: LocalFile
-    static_folder: LocalFile
-    adopt_nginx: list[HostPath]
-    http_port: Port
-    https_port: Port
+    nginx_site: LocalFile = setting(example="nginx/shop.conf")
+    static_folder: LocalFile = setting(example="frontend/dist")
+    adopt_nginx: list[HostPath] = setting(
+        example=["/etc/nginx/sites-enabled/shop"],
+        accepts='files below /etc/nginx, such as ["/etc/nginx/sites-enabled/shop"]',
+    )
+    http_port: Port = setting(example=8000)
+    https_port: Port = setting(example=8443)
     # Two years; browsers' preload lists require at least one.
-    hsts_seconds: Annotated[int, duration_in("s", "0s", "730d")]
-    trusted_proxies: list[Network]
-    proxy_protocol: bool
-    sticky_by: StickyBy
-    read_timeout: Seconds
-    asset_paths: AssetPaths
-    public_endpoints: list[Endpoint]
-    error_pages: ErrorPages
-    connections_per_address: Annotated[int, Field(ge=0, le=65_535)]
-    uploads_per_address: Annotated[int, Field(ge=0, le=65_535)]
-    maintenance: bool
-    maintenance_bypass: list[Network]
+    hsts_seconds: Annotated[int, duration_in("s", "0s", "730d")] = setting(example="365d")
+    trusted_proxies: list[Network] = setting(example=["203.0.113.0/24"])
+    proxy_protocol: bool = setting(example=True)
+    sticky_by: StickyBy = setting(example="cookie")
+    read_timeout: Seconds = setting(example="2min")
+    asset_paths: AssetPaths = setting(
+        example=["/assets/"], accepts='paths that start and end with /, such as ["/assets/"]'
+    )
+    public_endpoints: list[Endpoint] = setting(
+        example=["info"], accepts='names of Actuator\'s endpoints, such as ["info"]'
+    )
+    error_pages: ErrorPages = setting(
+        example={"503": "pages/503.html"},
+        accepts='files for 413, 429, 502 or 503, such as {"503": "pages/503.html"}',
+    )
+    connections_per_address: Annotated[int, Field(ge=0, le=65_535)] = setting(example=100)
+    uploads_per_address: Annotated[int, Field(ge=0, le=65_535)] = setting(example=20)
+    maintenance: bool = setting(example=True)
+    maintenance_bypass: list[Network] = setting(example=["203.0.113.0/24"])
 
     @property
     def paths(self) -> LbPaths:

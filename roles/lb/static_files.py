@@ -2,7 +2,7 @@
 
 import os
 import tarfile
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cache
 from hashlib import file_digest, sha256
@@ -13,6 +13,8 @@ from tempfile import TemporaryDirectory
 from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State, StateStage
 
+from roles.agent.steps import static
+from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, script_step, step
@@ -98,13 +100,17 @@ def install(
     if version in ("", facts.static) and version in ("", *facts.static_versions):
         return
     needs_bridge = len(lbs) > 1 and facts.static not in ("", version)
-    variables = {
-        "version": version,
-        "served": facts.static,
-        "bridge": bridge_between(facts.static, version) if needs_bridge else "",
-        "kept": " ".join(kept),
-    }
-    yield from _send(run, member, lbs, folder, variables)
+    versions = static.Versions(
+        run.paths.state,
+        run.settings.paths.static_releases,
+        incoming="",
+        sha256="",
+        version=version,
+        served=facts.static,
+        bridge=bridge_between(facts.static, version) if needs_bridge else "",
+        kept=" ".join(kept),
+    )
+    yield from _send(run, member, lbs, folder, versions)
     if needs_bridge:
         # The rollout uses only a bridge that the facts show.
         yield FunctionCommand(_read_facts_again, (run, member), {})
@@ -119,18 +125,20 @@ def _send(
     member: Member,
     lbs: Sequence[Member],
     folder: StaticFolder | None,
-    variables: Mapping[str, str],
+    versions: static.Versions,
 ) -> Commands:
-    version = variables["version"]
+    version = versions.version
     if version in run.facts(member).static_versions or run.stage != StateStage.Execute:
-        yield script_step(run, "static", {**variables, "incoming": "", "sha256": ""})
+        yield script_step(run, *call_of(static.main, versions))
         return
     with TemporaryDirectory() as scratch:
         file, incoming = Path(scratch, "static.tar.gz"), f"{run.paths.state}/static-{run.lease.id}"
         sources = (lb for lb in lbs if version in run.facts(lb).static_versions)
         if folder:
             pack(folder, file)
-        elif not any(download(run, lb, "give_static", variables, file) for lb in sources):
+        elif not any(
+            download(run, lb, "give_static", {"version": version}, file) for lb in sources
+        ):
             reason = (
                 f"No load balancer could provide the static files {version} of that revision: "
                 "deploy its JAR and its static_folder instead."
@@ -138,6 +146,5 @@ def _send(
             yield FunctionCommand(refuse, (reason,), {})
             return
         yield from upload(run, file, incoming, f"{run.paths.state}/.upload")
-        yield script_step(
-            run, "static", {**variables, "incoming": incoming, "sha256": file_sum(file)}
-        )
+        sent = versions._replace(incoming=incoming, sha256=file_sum(file))
+        yield script_step(run, *call_of(static.main, sent))

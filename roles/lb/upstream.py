@@ -50,7 +50,7 @@ def variable_name(settings: LbSettings) -> str:
 
 def _oldest(backends: Sequence[Backend], server: Backend) -> Backend:
     """Return the slot of a server that most likely has a session whose ID names no slot."""
-    slots = [each for each in backends if each.host == server.host and each.store == "sticky"]
+    slots = [each for each in backends if each.host == server.host and each.profile.pins_visitors]
     own = [each for each in slots if each == server or each.state == "draining"]
     return min(own, key=lambda each: (len(each.id) == ID_LENGTH, each == server), default=server)
 
@@ -66,7 +66,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         "nginx/conf.d/upstream.conf.j2",
         app_name=settings.app_name,
         # In nginx_site, the app's name must not lead past the kit's server block.
-        pool=settings.app_name + "-servers" * bool(settings.nginx_site),
+        pool=f"{settings.app_name}-servers" if settings.nginx_site else settings.app_name,
         variable=variable_name(settings),
         once=ONCE,
         map_sizes=map_sizes(settings.own_site),
@@ -75,9 +75,11 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         backends=backends,
         servers=servers,
         default=first.id if first.held_by else "any",
-        in_memory=[each for each in backends if each.store == "sticky" and each.state != STANDBY],
+        in_memory=[
+            each for each in backends if each.profile.pins_visitors and each.state != STANDBY
+        ],
         with_assets=with_assets if settings.asset_paths and with_assets[1:] else [],
-        in_redis=[each for each in backends if each.store == "clustered" and each.state != "out"],
+        in_redis=[each for each in backends if each.profile.in_redis and each.state != "out"],
         has_adopted=bool(adopted),
         oldest=adopted or [_oldest(backends, server) for server in servers],
         memory_cookie=cookie or SESSION_COOKIE,

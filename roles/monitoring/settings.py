@@ -4,10 +4,13 @@ from typing import Annotated
 
 from pydantic import StringConstraints
 
-from roles.engine.setting_types import RoleSettings
+from roles.engine.setting_types import RoleSettings, setting
 
 
 class MonitoringSettings(RoleSettings):
     """The folder of node_exporter's textfile collector."""
 
-    metrics_folder: Annotated[str, StringConstraints(pattern=r"^(/[A-Za-z0-9._-]+)*/?$")]
+    metrics_folder: Annotated[str, StringConstraints(pattern=r"^(/[A-Za-z0-9._-]+)*/?$")] = setting(
+        example="/var/lib/prometheus/node-exporter",
+        accepts='an absolute path without spaces, or ""',
+    )

@@ -53,15 +53,11 @@ class FoundRedisTls:
 
 @dataclass(frozen=True)
 class FoundReplication:
-    """The replication of a Redis.
+    """The replication of a Redis. Only a replica has a primary's address, and a link to it."""
 
-    `leads` is true for the primary. A replica has the primary's address in `follows`; `hears` is
-    true while the link is up.
-    """
-
-    leads: bool
-    follows: str | None
-    hears: bool
+    is_primary: bool
+    primary_address: str | None
+    link_is_up: bool
 
 
 def _user(value: str) -> RedisUser:

@@ -31,16 +31,16 @@ class RenewalStep(StrEnum):
 def _is_under_way(redis: RedisRun) -> bool:
     """Return whether a password change has started, in this run or an interrupted one."""
     hosts = filter(redis.group.deploys, redis.group.members)
-    return redis.run.work == "rotation" or any(
+    return redis.run.command.renews_passwords or any(
         redis.facts(each).rotates_passwords for each in hosts
     )
 
 
 def announced_renewal(redis: RedisRun) -> list[str]:
     """Return what a run will do with Redis's passwords; nothing if it keeps them."""
-    if redis.run.work == "rollback" or not _is_under_way(redis):
+    if redis.run.command.goes_back or not _is_under_way(redis):
         return []
-    if redis.run.work == "rotation":
+    if redis.run.command.renews_passwords:
         return ["Redis refuses the old passwords once every app server has the new one."]
     interrupted = "An interrupted run has started to change Redis's passwords"
     if redis.group.without:
@@ -58,7 +58,7 @@ def _on_each_host(redis: RedisRun, step: RenewalStep, members: Iterable[Member])
             return refuse(host.state, host, str(error))
         variables = {
             "action": step,
-            "begins": "yes" if redis.run.work == "rotation" else "",
+            "begins": "yes" if redis.run.command.renews_passwords else "",
             "port": str(redis.group.settings.redis_port),
             "app_password": secrets.get("app_password", ""),
             "sentinel_password": secrets.get("sentinel_password", ""),
@@ -87,7 +87,7 @@ def _forget(state: State, host: Host, redis: RedisRun) -> bool:
 @step("Add new Redis passwords")
 def renew_passwords(redis: RedisRun, member: Member) -> Commands:
     """Add new passwords on every Redis host, then use them."""
-    if redis.run.work == "rotation" and not redis.facts(member).redis_secrets:
+    if redis.run.command.renews_passwords and not redis.facts(member).redis_secrets:
         raise RefusedError(f"{member.name} has no Redis passwords yet: deploy first.")
     if member == redis.group.members[0] and _is_under_way(redis):
         yield FunctionCommand(_renew, (redis,), {})

@@ -34,9 +34,9 @@ def _text(version: Version) -> str:
     return ".".join(map(str, version))
 
 
-def replication_error(facts: RedisFacts, primary: str, leading: RedisFacts) -> str | None:
+def replication_error(facts: RedisFacts, primary: str, primaries: RedisFacts) -> str | None:
     """Report that a host's Redis is older than the primary's; None if it can replicate from it."""
-    own, its = redis_version(facts), redis_version(leading)
+    own, its = redis_version(facts), redis_version(primaries)
     if own is None or its is None or own >= its:
         return None
     return (
@@ -50,7 +50,9 @@ def replication_error(facts: RedisFacts, primary: str, leading: RedisFacts) -> s
 def departed_primary(all_facts: Collection[RedisFacts], addresses: Collection[str]) -> str | None:
     """Report that new hosts would join a cluster whose primary has left the inventory."""
     replicas = filter(None, (facts.redis_replication for facts in all_facts))
-    gone = {each.follows for each in replicas if each.hears and each.follows} - {*addresses}
+    gone = {
+        each.primary_address for each in replicas if each.link_is_up and each.primary_address
+    } - {*addresses}
     if not gone or all(facts.redis for facts in all_facts):
         return None
     return (
@@ -84,7 +86,7 @@ def announced_mixture(all_facts: Mapping[str, RedisFacts]) -> list[str]:
 class RedisState:
     """A Redis host as its facts show it.
 
-    `leads` is whether it is a primary, None if the kit's Redis does not respond there;
+    `is_primary` is None if the kit's Redis does not respond there;
     `sentinel_primary` is the primary's address according to the host's Sentinel; `keys` is the
     number of sessions; `has_password` is whether it has the app's password, which replicas get from
     the primary.
@@ -92,7 +94,7 @@ class RedisState:
 
     name: str
     address: str
-    leads: bool | None
+    is_primary: bool | None
     sentinel_primary: str | None = None
     keys: int = 0
     has_password: bool = True
@@ -104,7 +106,7 @@ def redis_state(member: Member, facts: RedisFacts) -> RedisState:
     return RedisState(
         member.name,
         member.address,
-        found.leads if found else None,
+        found.is_primary if found else None,
         facts.sentinel_primary,
         facts.sessions_in_redis or 0,
         facts.redis_secrets is not None,
@@ -123,7 +125,7 @@ def find_primary(states: Sequence[RedisState], apps_at: Collection[str], majorit
     votes = [state.sentinel_primary for state in states if state.sentinel_primary in names]
     elected = {names[vote] for vote in votes if vote and votes.count(vote) >= majority}
     used = {names[address] for address in apps_at if address in names}
-    leading = [state for state in states if state.leads]
+    primaries = [state for state in states if state.is_primary]
     if used and len(states) > 1 and elected and not elected & used:
         others = (state for state in states if state.sentinel_primary and state.name not in used)
         stray = " and ".join(state.name for state in others)
@@ -135,22 +137,22 @@ def find_primary(states: Sequence[RedisState], apps_at: Collection[str], majorit
     for found in (used, elected):
         if len(found) == 1:
             primary = found.pop()
-            _refuse_other_sessions(leading, primary)
+            _refuse_other_sessions(primaries, primary)
             return primary
-    if len(leading) > 1:
-        full = [state for state in leading if state.keys]
+    if len(primaries) > 1:
+        full = [state for state in primaries if state.keys]
         if len(full) > 1:
             raise RefusedError(
                 f"{' and '.join(state.name for state in full)} each have their own sessions, and "
                 "no majority of Sentinels agrees on a primary: wait until they agree, or run "
                 "`session-cluster retire` on all but one of these hosts first."
             )
-        leading = full or leading
-    return min(leading or states, key=lambda state: state.version).name
+        primaries = full or primaries
+    return min(primaries or states, key=lambda state: state.version).name
 
 
-def _refuse_other_sessions(leading: Sequence[RedisState], primary: str) -> None:
-    for state in leading:
+def _refuse_other_sessions(primaries: Sequence[RedisState], primary: str) -> None:
+    for state in primaries:
         if state.name != primary and state.keys and state.sentinel_primary is None:
             raise RefusedError(
                 f"{state.name} has its own Redis with {state.keys} sessions, which would be lost "
@@ -166,7 +168,9 @@ def redis_order(states: Sequence[RedisState], primary: str) -> list[str]:
     it comes again, so that its writes require a majority. If it lacks the app's password, it
     comes first and creates a new one for all.
     """
-    replicas = [state.name for state in states if state.leads is False and state.name != primary]
+    replicas = [
+        state.name for state in states if state.is_primary is False and state.name != primary
+    ]
     new = [state.name for state in states if state.name not in (*replicas, primary)]
     again = [primary] if new else []
     if not all(state.has_password for state in states if state.name == primary):

@@ -11,7 +11,7 @@ from pydantic import AfterValidator, StringConstraints
 from roles.engine.durations import duration_in
 from roles.engine.errors import RefusedError
 from roles.engine.local_paths import LocalFile
-from roles.engine.setting_types import KeyPrefix, UnprivilegedPort
+from roles.engine.setting_types import KeyPrefix, UnprivilegedPort, setting
 from roles.engine.shares import Percent
 from roles.redis.paths import RedisPaths
 from roles.site import SiteSettings
@@ -75,21 +75,28 @@ Milliseconds = Annotated[int, duration_in("ms", "100ms", "60s")]
 class RedisSettings(SiteSettings):
     """Redis and the app's keys."""
 
-    redis_key_prefixes: list[KeyPrefix]
-    redis_port: UnprivilegedPort
-    redis_address: Address
-    redis_user: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9._@-]*$")]
-    redis_password_from: Annotated[str, StringConstraints(pattern=r"^([A-Za-z_][A-Za-z0-9_]*)?$")]
-    redis_tls: bool
-    redis_tls_port: UnprivilegedPort
-    redis_tls_certificate: LocalFile
-    redis_tls_key: LocalFile
-    redis_memory_percent: Percent | None = None
-    adopt_redis: bool = False
-    redis_timeout_ms: Milliseconds | None
-    redis_connect_timeout_ms: Milliseconds | None
-    sentinel_port: UnprivilegedPort
-    redis_down_after_ms: Annotated[int, duration_in("ms", "1000ms", "60s")]
+    redis_key_prefixes: list[KeyPrefix] = setting(
+        example=["products::"],
+        accepts='prefixes such as ["cache:", "locks:"] of letters, digits and : . _ - /',
+    )
+    redis_port: UnprivilegedPort = setting(example=6390)
+    redis_address: Address = setting(example="10.0.0.20", accepts=ACCEPTED_ADDRESS)
+    redis_user: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9._@-]*$")] = setting(
+        example="shop", accepts="the name of a Redis user"
+    )
+    redis_password_from: Annotated[
+        str, StringConstraints(pattern=r"^([A-Za-z_][A-Za-z0-9_]*)?$")
+    ] = setting(example="REDIS_PASSWORD", accepts="the name of an environment variable")
+    redis_tls: bool = setting(example=True)
+    redis_tls_port: UnprivilegedPort = setting(example=6391)
+    redis_tls_certificate: LocalFile = setting(example="private/redis.pem")
+    redis_tls_key: LocalFile = setting(example="private/redis.key")
+    redis_memory_percent: Percent | None = setting(example=30, default=None)
+    adopt_redis: bool = setting(example=True, default=False)
+    redis_timeout_ms: Milliseconds | None = setting(example="4s")
+    redis_connect_timeout_ms: Milliseconds | None = setting(example=2000)
+    sentinel_port: UnprivilegedPort = setting(example=26390)
+    redis_down_after_ms: Annotated[int, duration_in("ms", "1000ms", "60s")] = setting(example="5s")
 
     @property
     def paths(self) -> RedisPaths:
@@ -103,7 +110,7 @@ class RedisSettings(SiteSettings):
     @property
     def uses_redis(self) -> bool:
         """Return whether the app stores anything in Redis: sessions, caches or locks."""
-        return self.session_profile == "clustered" or bool(self.redis_key_prefixes)
+        return self.session_profile.in_redis or bool(self.redis_key_prefixes)
 
     @property
     def cache_prefixes(self) -> list[str]:
@@ -147,7 +154,7 @@ def redis_hosts_error(settings: RedisSettings, hosts: Sequence[str]) -> str | No
     if not hosts:
         reason = f"redis_key_prefixes is {settings.redis_key_prefixes!r}"
         instead = "remove the prefixes"
-        if settings.session_profile == "clustered":
+        if settings.session_profile.in_redis:
             reason = 'session_profile is "clustered"'
             instead = "deploy with --data session_profile=sticky"
         return (

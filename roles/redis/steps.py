@@ -85,7 +85,7 @@ def announced_versions(redis: RedisRun) -> list[str]:
 
 def _has_replica(redis: RedisRun) -> bool:
     found = [redis.facts(member).redis_replication for member in redis.group.members]
-    return any(each and not each.leads for each in found)
+    return any(each and not each.is_primary for each in found)
 
 
 def _configure(state: State, host: Host, redis: RedisRun, member: Member) -> bool:

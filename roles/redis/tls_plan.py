@@ -74,7 +74,8 @@ def redis_tls_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str
     if not group.deploys(member):
         return None
     several = group.replicates or facts.sentinel_primary is not None
-    if several and facts.redis is not None and settings.own_redis_tls != bool(found):
+    has_tls = bool(found)
+    if several and facts.redis is not None and settings.own_redis_tls != has_tls:
         current = "TLS" if found else "no TLS"
         return (
             f"redis_tls is {settings.own_redis_tls}, but its Redis uses {current}, "
@@ -102,9 +103,10 @@ def tls_mismatch(group: RedisGroup, member: Member, facts: RedisFacts) -> str | 
         return None
     protocols = facts.redis_tls.protocols if facts.redis_tls else ""
     wants_tls = group.settings.redis_tls
-    if protocols == BOTH or wants_tls == (protocols == ALL):
+    accepts_only_tls = protocols == ALL
+    if protocols == BOTH or wants_tls == accepts_only_tls:
         return None
-    only = "accepts only TLS" if protocols == ALL else "does not accept TLS yet"
+    only = "accepts only TLS" if accepts_only_tls else "does not accept TLS yet"
     return (
         f"redis_tls is {wants_tls}, but its Redis {only}, and a rollback does not change Redis. "
         f"Use --data redis_tls={str(not wants_tls).lower()}, as in the last deploy."
@@ -120,8 +122,10 @@ def _changes_ca(group: RedisGroup, found: FoundRedisTls) -> bool:
     supplied, _ = supplied_redis_certificate(group.settings)
     if not found.chain:
         return False
-    if not supplied or found.renews:
-        return bool(supplied) == found.renews
+    if not supplied:
+        return not found.renews
+    if found.renews:
+        return True
     return ca_of(supplied) != ca_of(found.chain)
 
 

@@ -66,15 +66,16 @@ def _set_protocols(
 
 @operation()
 def set_protocols(
-    redis: RedisRun, member: Member, is_last: bool = False, leads: bool | None = None
+    redis: RedisRun, member: Member, is_last: bool = False, on_primary: bool | None = None
 ) -> Commands:
     """Enable the protocols that the app servers need, before or after the rollout.
 
-    `leads` restricts this to the primary or to the replicas.
+    `on_primary` restricts this to the primary or to the replicas.
     """
     group, found = redis.group, redis.facts(member).redis_tls
     primary = redis.primary()
-    if leads is not None and leads != (member == primary):
+    is_primary = member == primary
+    if on_primary is not None and on_primary != is_primary:
         return
     wants_tls = group.settings.own_redis_tls
     protocols = protocols_during_rollout(wants_tls, found)
@@ -103,9 +104,11 @@ def apply(redis: RedisRun, member: Member) -> None:
     if not redis.group.replicates:
         set_protocols(name=name, redis=redis, member=member)
     elif redis.group.settings.own_redis_tls:
-        for leads in host.loop((True, False)):
-            which = "primary" if leads else "replicas"
-            set_protocols(name=f"{name}: {which}", redis=redis, member=member, leads=leads)
+        for on_primary in host.loop((True, False)):
+            which = "primary" if on_primary else "replicas"
+            set_protocols(
+                name=f"{name}: {which}", redis=redis, member=member, on_primary=on_primary
+            )
 
 
 def leave(redis: RedisRun, member: Member) -> None:

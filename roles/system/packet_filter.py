@@ -24,7 +24,7 @@ def opening_command(
         allowed = f"from {source} to any port {port} proto tcp" if source else f"{port}/tcp"
         # An earlier rule may deny the port.
         is_denied = any(_verdict(rules, chain[3:], port, source) for chain in UFW_CHAINS)
-        return f"sudo ufw {'prepend ' * is_denied}allow {allowed}"
+        return f"sudo ufw {'prepend allow' if is_denied else 'allow'} {allowed}"
     origin = f" -s {source}" if source else ""
     return f"sudo {iptables} -I INPUT{origin} -p tcp --dport {port} -j ACCEPT"
 

@@ -1,14 +1,14 @@
 """Settings of every host's system."""
 
 from roles.engine.durations import Seconds
-from roles.engine.setting_types import RoleSettings
+from roles.engine.setting_types import RoleSettings, setting
 from roles.system.paths import SystemPaths
 
 
 class SystemSettings(RoleSettings):
     """The time limit of apt."""
 
-    apt_lock_timeout: Seconds
+    apt_lock_timeout: Seconds = setting(example="10min")
 
     @property
     def paths(self) -> SystemPaths:

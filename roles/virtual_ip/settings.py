@@ -7,6 +7,7 @@ from typing import Annotated
 from pydantic import AfterValidator
 
 from roles.engine.member import address_of
+from roles.engine.setting_types import setting
 from roles.site import SiteSettings
 
 
@@ -22,7 +23,7 @@ def _virtual_ip(value: str) -> str:
 class VirtualIpSettings(SiteSettings):
     """The address that moves between the load balancers."""
 
-    virtual_ip: Annotated[str, AfterValidator(_virtual_ip)]
+    virtual_ip: Annotated[str, AfterValidator(_virtual_ip)] = setting(example="192.0.2.10")
 
 
 def virtual_ip_error(

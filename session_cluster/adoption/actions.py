@@ -4,8 +4,11 @@ from collections.abc import Iterable
 
 from gevent.pool import Group
 
+from roles.agent.adoption.way_back import Adoption
+from roles.agent.entry import filled
 from roles.agent.limits import BUSY_TIMEOUT, OLD_STOP_SECONDS
-from roles.engine.agent import PYTHON, program
+from roles.agent.steps import adoption
+from roles.engine.agent import PYTHON, AgentCall, call_of, program
 from roles.engine.errors import RefusedError
 from roles.engine.facts import facts_in
 from roles.engine.member import Member
@@ -16,7 +19,7 @@ from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
 
-def adoption_variables(run: Run, member: Member, action: str) -> dict[str, str]:
+def call_for(run: Run, member: Member, action: str) -> AgentCall:
     settings = run.settings
     limits = {
         "drain_timeout": settings.drain_timeout,
@@ -24,16 +27,17 @@ def adoption_variables(run: Run, member: Member, action: str) -> dict[str, str]:
         "session_seconds": settings.session_timeout_seconds,
         "lb_count": len(run.cluster.lb),
     }
+    # The guard, which outlives the run, needs these too.
     shared = {**run.paths.variables, **{name: str(value) for name, value in limits.items()}}
-    return {
-        **shared,
-        "action": action,
-        "old_ports": " ".join(map(str, old_ports(run.cluster, member))),
-        "guard_program": program(["services.guard"], shared),
-        "guard_unit_text": render(
-            "adoption/systemd/system/guard.service.j2", **shared, python=PYTHON
-        ),
-    }
+    order = adoption.AdoptionOrder(
+        action,
+        run.lease.id,
+        old_ports=" ".join(map(str, old_ports(run.cluster, member))),
+        guard_program=program(["services.guard"], shared),
+        guard_unit_file=run.paths.guard_unit_file,
+        guard_unit_text=render("adoption/systemd/system/guard.service.j2", **shared, python=PYTHON),
+    )
+    return call_of(adoption.main, run.paths.layout, filled(Adoption, shared), order)
 
 
 def act(run: Run, action: str, members: Iterable[Member]) -> None:
@@ -44,10 +48,10 @@ def act(run: Run, action: str, members: Iterable[Member]) -> None:
     )
 
     def on(member: Member) -> str | None:
-        variables = adoption_variables(run, member, action)
-        result = change(run, run.host(member), "adoption", variables, timeout)
-        for count in facts_in(result.lines)["sessions"] if record_of(run).has_visitors else ():
-            record_of(run).lost_sessions.append(int(count) if count.isdecimal() else None)
+        result = change(run, run.host(member), *call_for(run, member, action), timeout)
+        if record_of(run).has_visitors:
+            for count in facts_in(result.lines)["sessions"]:
+                record_of(run).lost_sessions.append(int(count) if count.isdecimal() else None)
         return None if result.succeeded else f"{member.name}: {' / '.join(result.lines[-3:])}"
 
     if errors := list(filter(None, Group().map(on, dict.fromkeys(members)))):

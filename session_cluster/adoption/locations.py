@@ -1,4 +1,4 @@
-"""What a request to a location of nginx would reach, and which request is harmless there."""
+"""Finds where a location of nginx leads, and chooses a harmless request for it."""
 
 import re
 from collections.abc import Collection, Iterator, Mapping
@@ -71,7 +71,7 @@ class RateLimit:
 
 
 @dataclass(frozen=True)
-class Configuration:
+class NginxConfiguration:
     """The content of nginx's http block."""
 
     http: Directive

@@ -11,7 +11,7 @@ from roles.lb.includes import http_block, in_configuration
 from roles.lb.old_files import remaining_files
 from roles.lb.own_routes import location_for
 from roles.lb.syntax import Directive
-from session_cluster.adoption.locations import Configuration, RateLimit, harmless_requests
+from session_cluster.adoption.locations import NginxConfiguration, RateLimit, harmless_requests
 from session_cluster.rollout.proof.entrances import LOOPBACK, MADE_UP, Entrances
 from session_cluster.shared.cluster.settings import Settings
 
@@ -40,7 +40,7 @@ class Block:
     """A server block of the old site or of nginx_site."""
 
     server: Directive
-    configuration: Configuration
+    configuration: NginxConfiguration
     entrances: Sequence[Entrance]
     is_new: bool
 
@@ -61,7 +61,7 @@ def _blocks(settings: Settings, facts: LbFacts) -> list[Block]:
     adopted = [each for each in old_servers if each.file in settings.adopt_nginx]
     others = [each for each in old_servers if each.file not in settings.adopt_nginx]
     before, after = Entrances(old_servers), Entrances([*others, *new_servers])
-    old_site, new_site = Configuration(old), Configuration(new)
+    old_site, new_site = NginxConfiguration(old), NginxConfiguration(new)
     return [
         *(Block(each, old_site, before.of(each), is_new=False) for each in adopted),
         *(Block(each, new_site, after.of(each), is_new=True) for each in new_servers),

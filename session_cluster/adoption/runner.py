@@ -15,13 +15,12 @@ from roles.app.revisions import ORIGINAL
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.run import PHASE
-from roles.lb.backends import ADOPTED, Backend
+from roles.lb.backends import Backend
 from roles.lb.steps import Routing
-from session_cluster.adoption.switch import UNSEEN, Switch, lost_by_adoption
-from session_cluster.rollout.model import Plan, Step
-from session_cluster.rollout.problems import Problem, StepError
+from session_cluster.adoption.switch import UNSEEN, OldApps, Switch, lost_by_adoption
+from session_cluster.rollout.model import Plan, Problem, Slot, Step, StepError
 from session_cluster.rollout.runner import Runner
-from session_cluster.rollout.visiting import problems_with
+from session_cluster.rollout.start_page_check import problems_with
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.startup.invocation import command_for
 
@@ -32,11 +31,12 @@ if TYPE_CHECKING:
 Result = TypeVar("Result")
 
 
-@dataclass(eq=False)
+@dataclass(eq=False, kw_only=True)
 class AdoptingRunner(Runner):
     """A rollout during which the old site serves, until all servers have passed their checks."""
 
     switch: Switch
+    read_old_site: Callable[[], OldApps]
     make_comparisons: Callable[[], list["Comparison"]]
     _has_cut_over: bool = False
     _probe: "Visitor | None" = None
@@ -47,15 +47,16 @@ class AdoptingRunner(Runner):
 
     @property
     def _in_memory(self) -> bool:
-        return self._cluster.settings.session_profile != "clustered"
+        return not self._cluster.settings.session_profile.in_redis
 
     @property
     def _hosts(self) -> list[Member]:
         with_old_apps = (each.member for each in self.old_site.apps)
         return list(dict.fromkeys([*self._cluster.lb, *self._cluster.app, *with_old_apps]))
 
-    def _plan(self) -> Plan:
-        plan = super()._plan()
+    def _make_plan(self) -> Plan:
+        self.old_site = self.read_old_site()
+        plan = super()._make_plan()
         plan.losses |= dict.fromkeys(lost_by_adoption(self._cluster.settings, self.old_site))
         # An interrupted run may have left slots that need no change, and have had no watch.
         if self.goal.watches and not plan.slots("watch"):
@@ -70,8 +71,8 @@ class AdoptingRunner(Runner):
         # The old app stops after this, and may not finish its requests then.
         routing = replace(super().routing(step), drains=not old.stopping)
         if all(each.member in old.stopping for each in old.apps):
-            return replace(routing, backends=[b for b in routing.backends if b.state != ADOPTED])
-        return routing
+            return routing
+        return replace(routing, backends=[*routing.backends, *old.backends])
 
     def roll_out(self) -> None:
         """Carry out the rollout on trial, and confirm it; raises StepError."""
@@ -81,7 +82,7 @@ class AdoptingRunner(Runner):
             self.switch.act("begin", self._hosts)
             self._on_each(lambda comparison: comparison.ask_old_site(), "Ask the old site")
             self._write_probe()
-            self.carry_out()
+            super().roll_out()
             self.switch.confirm(self._hosts)
         except RefusedError as error:
             host, _, reason = str(error).partition(": ")
@@ -92,17 +93,17 @@ class AdoptingRunner(Runner):
         way_back = command_for("rollback", "--data", f"release={ORIGINAL}")
         logger.info(f"The old site's files are kept. To bring it back: {way_back}")
 
-    def _carry_out(self, step: Step) -> list[Problem]:
+    def _take(self, step: Step) -> list[Problem]:
         if step.action == "route" and not (step.is_final or self._has_cut_over):
             return []
         if step.action == "watch":
             still_running = [] if self.old_site.stopping else list(self.old_site.apps)
-            return self.servers.checks.watch(step.slots, (), still_running[:1])
+            return self.checks.watch(step.slots, (), still_running[:1])
         if step.action == "start" and (problems := self._make_room(step)):
             return problems
         if step.action == "route":
             self._has_cut_over = self.progress.record.has_visitors = True
-        problems = super()._carry_out(step)
+        problems = super()._take(step)
         if step.is_final and self._comparisons and not problems:
             self._compare()
         return problems or (self._unread_session(step) if step.action == "check" else [])
@@ -145,26 +146,27 @@ class AdoptingRunner(Runner):
         starting = {slot.server for slot in start.slots}
         members = [each for each in self.old_site.stopping if each.name in starting]
         if members and not self._has_cut_over:
-            held = tuple(
-                Backend(s.id, f"{host}:{s.port}", s.store, held_by=self.goal.run)
-                for s in start.slots
-                for host in [self._cluster.member(s.server).url_address]
-            )
+            held = tuple(map(self._held, start.slots))
             self._has_cut_over = True
-            if problems := super()._carry_out(Step("route", backends=held)):
+            if problems := super()._take(Step("route", backends=held)):
                 return problems
         self.switch.act("stop_old", members)
-        self.progress.record.lost_sessions += [None] * len(members) * self._in_memory
+        if self._in_memory:
+            self.progress.record.lost_sessions += [None for _ in members]
         return []
+
+    def _held(self, slot: Slot) -> Backend:
+        address = f"{self._cluster.member(slot.server).url_address}:{slot.port}"
+        return Backend(slot.id, address, slot.profile, held_by=self.goal.lock_id)
 
     def _write_probe(self) -> None:
         if self.old_site.apps and not self._in_memory:
             first = next(iter(self.old_site.apps))
-            self._probe = self.servers.checks.visitors.session_of_old_app(first)
+            self._probe = self.checks.visitors.session_of_old_app(first)
 
     def _unread_session(self, check: Step) -> list[Problem]:
         probe, self._probe, slot = self._probe, None, check.slots[0]
-        if not (error := probe and self.servers.checks.visitors.unreadable(slot, probe)):
+        if not (error := probe and self.checks.visitors.unreadable(slot, probe)):
             return []
         reason = (
             f"sessions: a session of the old app can't be read ({error}). If that app keeps them "
@@ -184,5 +186,5 @@ class AdoptingRunner(Runner):
             yield f"The old site is not back yet ({again}). The hosts go on trying by themselves."
             return
         yield "The old site serves as before."
-        if error.problems[0].obstacle:
+        if error.problems[0].retry_with == "in place":
             yield 'To stop the old app before the new one starts, set restarts = "in_place".'

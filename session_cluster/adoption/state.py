@@ -5,6 +5,8 @@ from hashlib import sha256
 
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED, Backend
+from roles.profile import Profile
+from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.cluster.old_apps import OldApp, old_apps
 from session_cluster.shared.run.run import Run
 
@@ -35,7 +37,7 @@ def name_of(run: Run, app: OldApp) -> str:
 
 
 def ends_draining(run: Run) -> bool:
-    return run.work == "drain" and run.settings.allow_session_loss
+    return run.command is DRAIN and run.settings.allow_session_loss
 
 
 def keeps_visitors(run: Run) -> bool:
@@ -43,16 +45,20 @@ def keeps_visitors(run: Run) -> bool:
     if not run.settings.adopt_apps or ends_draining(run) or not running_apps(run):
         return False
     if is_pending(run):
-        return run.settings.session_profile != "clustered"
+        return not run.settings.session_profile.in_redis
     return any(run.facts(lb).has_adopted_backends for lb in run.cluster.lb)
 
 
 def old_backends(run: Run, state: str = ADOPTED) -> list[Backend]:
     """Return all old apps in their order, so that ip_hash finds each visitor's."""
     return [
-        Backend(sha256(address.encode()).hexdigest()[:ID_LENGTH], address, "sticky", state)
+        Backend(sha256(address.encode()).hexdigest()[:ID_LENGTH], address, Profile.STICKY, state)
         for address in run.settings.adopt_apps
     ]
+
+
+def backends_with_visitors(run: Run) -> list[Backend]:
+    return old_backends(run) if keeps_visitors(run) else []
 
 
 def adoption_errors(run: Run, member: Member) -> Iterator[str]:
@@ -63,5 +69,5 @@ def adoption_errors(run: Run, member: Member) -> Iterator[str]:
             "an interrupted deploy was adopting the old site, and the host is bringing that back: "
             f"try again in two minutes, or see `journalctl -u {run.paths.guard_unit}` there."
         )
-    elif member == run.cluster.lb[0] and run.work != "deploy" and is_pending(run):
+    elif member == run.cluster.lb[0] and not run.command.installs_jar and is_pending(run):
         yield "it still serves the site that was set up by hand: deploy first."

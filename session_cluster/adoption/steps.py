@@ -7,7 +7,7 @@ from pyinfra.api.state import StateStage
 from roles.agent.limits import BUSY_TIMEOUT, OLD_STOP_SECONDS
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, script_step, step
-from session_cluster.adoption.actions import adoption_variables
+from session_cluster.adoption.actions import call_for
 from session_cluster.adoption.state import (
     ends_draining,
     is_done,
@@ -30,8 +30,8 @@ def end_old_app(run: Run, member: Member) -> Commands:
         return
     if not drains and facts.old_draining and run.stage == StateStage.Execute:
         record_of(run).lost_sessions.append(None)
-    variables = adoption_variables(run, member, "drain_old" if drains else "stop_old")
-    yield script_step(run, "adoption", variables, BUSY_TIMEOUT + 2 * OLD_STOP_SECONDS)
+    call = call_for(run, member, "drain_old" if drains else "stop_old")
+    yield script_step(run, *call, BUSY_TIMEOUT + 2 * OLD_STOP_SECONDS)
 
 
 def announced_old_apps(run: Run) -> Iterator[str]:
@@ -44,5 +44,7 @@ def announced_old_apps(run: Run) -> Iterator[str]:
             f"Visitors from before the adoption stay with {names}, whatever this run deploys. "
             "`drain --data allow_session_loss=true` ends their sessions."
         )
+    elif names and ends_draining(run):
+        yield f"Stops {names}, with the sessions there."
     elif names:
-        yield f"Stops {names}{', with the sessions there' * ends_draining(run)}."
+        yield f"Stops {names}."

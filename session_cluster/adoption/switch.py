@@ -7,9 +7,9 @@ from gevent.pool import Group
 
 from roles.engine.member import Member
 from roles.lb.backends import Backend
-from session_cluster.rollout.second_jvm import reason_to_stop_first
+from session_cluster.rollout.observing import START_MB, needed_mb
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.facts import FactsOf
+from session_cluster.shared.cluster.facts import FactsOf, HostFacts
 from session_cluster.shared.cluster.old_apps import OldApp
 from session_cluster.shared.cluster.settings import Settings
 
@@ -17,14 +17,27 @@ UNSEEN = "in the old app, which adopt_apps doesn't name"
 
 
 @dataclass(frozen=True)
-class OldSite:
+class OldApps:
     """The old apps that run, with their names; `backends` if they keep their visitors."""
 
     apps: Mapping[OldApp, str]
     backends: Sequence[Backend]
     # The servers where they can't run next to the new app, with the reason.
     stopping: Mapping[Member, str]
-    is_adopted: bool
+
+
+def reason_to_stop_first(settings: Settings, facts: HostFacts) -> str:
+    """Return why a server's old app can't run next to the new one; "" if it can."""
+    if settings.migrations == "breaking":
+        return 'migrations is "breaking"'
+    if settings.restarts == "side_by_side":
+        return ""
+    if settings.restarts == "in_place":
+        return 'restarts is "in_place"'
+    needed = needed_mb(min(max(each.mb for each in facts.old_apps.values()), START_MB))
+    if facts.available_mb >= needed or facts.active:
+        return ""
+    return f"{needed} MB of memory are needed, and {facts.available_mb} MB are available"
 
 
 def stopping_first(cluster: Cluster, facts: FactsOf, apps: Iterable[OldApp]) -> dict[Member, str]:
@@ -32,14 +45,14 @@ def stopping_first(cluster: Cluster, facts: FactsOf, apps: Iterable[OldApp]) -> 
     return {m: why for m in servers if (why := reason_to_stop_first(cluster.settings, facts(m)))}
 
 
-def lost_by_adoption(settings: Settings, old: OldSite) -> list[str]:
+def lost_by_adoption(settings: Settings, old: OldApps) -> list[str]:
     """Return where an unknown number of sessions ends."""
-    in_memory = old.apps.items() if settings.session_profile != "clustered" else ()
+    in_memory = old.apps.items() if not settings.session_profile.in_redis else ()
     stopped = [f"in {name}" for app, name in in_memory if app.member in old.stopping]
     return stopped if settings.adopt_apps else [UNSEEN]
 
 
-def announced_adoption(settings: Settings, old: OldSite) -> Iterator[str]:
+def announced_adoption(settings: Settings, old: OldApps) -> Iterator[str]:
     yield f"Replaces {' and '.join(settings.adopt_nginx)} by {settings.nginx_site}."
     for app, name in old.apps.items():
         if reason := old.stopping.get(app.member):
@@ -48,7 +61,7 @@ def announced_adoption(settings: Settings, old: OldSite) -> Iterator[str]:
                 "that start, and for the old app's if it fails. If this run is killed, the "
                 "site may be down for a minute plus one start."
             )
-        elif settings.session_profile != "clustered":
+        elif not settings.session_profile.in_redis:
             yield (
                 f"Visitors with a session stay with {name}, which stops when it has had no "
                 f"request for {settings.session_timeout}."

@@ -12,8 +12,8 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.run import PLAN
-from session_cluster.commands.deploy.wiring import switch_of
-from session_cluster.rollout.second_jvm import RESERVE_MB
+from session_cluster.adoption.wiring import switch_of
+from session_cluster.rollout.observing import RESERVE_MB
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
 from session_cluster.shared.comparison.guards import destruction_error
@@ -36,7 +36,7 @@ def _adopted_hosts(cluster: Cluster, facts: FactsOf) -> list[Member]:
 def _in_memory(cluster: Cluster, facts: FactsOf) -> list[int | None]:
     """Return the sessions of each slot that keeps them in memory; None is unknown."""
     slots = (slot for member in cluster.app for slot in facts(member).slots)
-    return [slot.sessions for slot in slots if slot.store == "sticky"]
+    return [slot.sessions for slot in slots if slot.profile.saves_sessions]
 
 
 def _sentences(cluster: Cluster, facts: FactsOf) -> Iterator[str]:
@@ -49,7 +49,7 @@ def _sentences(cluster: Cluster, facts: FactsOf) -> Iterator[str]:
     if any(count != 0 for count in counts):
         total = "all" if None in counts else sum(filter(None, counts))
         yield f"Sessions that end in the memory of {settings.app_name}: {total}."
-    if settings.session_profile == "clustered":
+    if settings.session_profile.in_redis:
         yield "Sessions in Redis stay valid if the old app uses the same Redis, and can read them."
     yield "The database stays as it is, with all migrations since the adoption."
 
@@ -94,5 +94,6 @@ def apply(run: Run, member: Member) -> None:
     if destruction := destruction_error(run):
         raise RefusedError(destruction)
     go_back(run, member)
-    for sentence in _sentences(run.cluster, run.facts) if member == run.members[0] else ():
-        logger.info(f"    {sentence}", extra={PLAN: True})
+    if member == run.members[0]:
+        for sentence in _sentences(run.cluster, run.facts):
+            logger.info(f"    {sentence}", extra={PLAN: True})

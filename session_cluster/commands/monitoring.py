@@ -9,6 +9,7 @@ import click
 
 from roles.engine.folders import KIT
 from session_cluster.commands.pyinfra_runs import run_script
+from session_cluster.shared.catalog import STATUS
 
 # By exit code, as Nagios, Icinga and their relatives define them.
 STATES = ("ok", "warning", "critical", "unknown")
@@ -25,7 +26,7 @@ def summary(rows: Sequence[Mapping[str, Any]]) -> tuple[str, str]:
 def show_status(arguments: Sequence[str]) -> None:
     """Print the status; with --check as one line, and with its state as the exit code."""
     if "--check" not in arguments:
-        return run_script("status", arguments)
+        return run_script(STATUS, arguments)
     others = [each for each in arguments if each != "--check"]
     from roles.engine.inventory_file import last_error, run_kit
 

@@ -8,28 +8,29 @@ from typing import Any
 
 import click
 
+from roles.engine.command import Command
 from roles.engine.folders import KIT
 from session_cluster.commands.loading import load_pyinfra
+from session_cluster.shared.startup.own_roles import admit_own_functions
 from session_cluster.shared.startup.refusals import showing_refusals
-
-# Takes a host that has left its inventory.
-RETIRES = "retire"
 
 
 def run_pyinfra(arguments: Sequence[str], program: str = "pyinfra") -> None:
     load_pyinfra()
     from pyinfra_cli.main import main
 
+    admit_own_functions()
     sys.argv = [program, "--config", str(KIT / "config.py"), *arguments]
     main()
 
 
-def run_script(name: str, arguments: Sequence[str]) -> None:
+def run_script(command: Command, arguments: Sequence[str]) -> None:
     """Run one of the kit's scripts; the arguments are an inventory and pyinfra's options."""
-    run_pyinfra([*_checked(name, arguments), str(KIT / f"{name}.py")])
+    checked = _checked(command.name, arguments, needs_inventory=command.hosts != "retired")
+    run_pyinfra([*checked, str(command.script)])
 
 
-def _checked(command: str, arguments: Sequence[str]) -> list[str]:
+def _checked(command: str, arguments: Sequence[str], needs_inventory: bool = True) -> list[str]:
     """Return a command's arguments, with the path of its inventory."""
     found = _parsed(arguments)
     typed, folder = found.get("inventory"), found.get("chdir", "")
@@ -45,7 +46,7 @@ def _checked(command: str, arguments: Sequence[str]) -> list[str]:
     config = found.get("config_filename")
     if config is not None and not isfile(join(folder, config)):
         raise click.ClickException(f"--config {config} is not a file: leave the option out.")
-    if command == RETIRES:
+    if not needs_inventory:
         return [*arguments]
     with showing_refusals():
         from roles.engine.inventory_file import find_inventory

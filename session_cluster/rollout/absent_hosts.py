@@ -15,7 +15,7 @@ def announced_left_behind(cluster: Cluster) -> list[str]:
             f"Skips {_names(servers)}: no requests go there until a deploy without `without`. "
             f"App servers left: {len(cluster.app)} of {len(cluster.every_app)}."
         )
-    if servers and cluster.settings.session_profile != "clustered":
+    if servers and not cluster.settings.session_profile.in_redis:
         said.append(f"Sessions in the memory of {_names(servers)} are lost.")
     if lbs:
         said.append(

@@ -1,24 +1,26 @@
 """Puts the planner's output into words."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
+from roles.app.artifact import Artifact
+from roles.app.configuration import Configuration
+from roles.app.jobs import unlocked_jobs
+from roles.engine.command import Command
 from session_cluster.rollout.absent_hosts import announced_departures, announced_left_behind
 from session_cluster.rollout.goals import reason_to_stay, rehearses
-from session_cluster.rollout.linger import longest_linger
+from session_cluster.rollout.load_balancers import longest_linger
 from session_cluster.rollout.migrations.comparison import Changes
-from session_cluster.rollout.migrations.wording import planned
-from session_cluster.rollout.model import Plan, Site, Slot
-from session_cluster.rollout.overlap import announced_jobs
-from session_cluster.rollout.servers import rehearsed_slots
-from session_cluster.rollout.titles import listed
+from session_cluster.rollout.migrations.wording import names, planned
+from session_cluster.rollout.model import Method, Plan, Site, Slot, keys_of, listed
+from session_cluster.rollout.runner import rehearsed_slots
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.facts import FactsOf
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.decision import Decision
-from session_cluster.shared.run.run import Work
 
+MOST_NAMES = 3
 METHODS = {
     "blue-green": "blue-green, next to what runs there",
     "running": "without a restart, because it still runs",
@@ -53,7 +55,7 @@ def _restarts(plan: Plan) -> Iterator[str]:
         yield f"Requests for {listed(plan.held)} wait once, for up to {starts} starts in a row."
     elif plan.held:
         yield f"Requests for {listed(plan.held)} wait for one restart, or two if it fails."
-    for slot in {str(slot): slot for slot in plan.held}.values():
+    for slot in {slot.key: slot for slot in plan.held}.values():
         if slot.reason_to_stay:
             yield f"Sessions on {slot} may not survive that, because {slot.reason_to_stay}."
         if slot.unchecked:
@@ -73,12 +75,12 @@ def _unrehearsed(site: Site, plan: Plan) -> Iterator[str]:
     """Name the restarts in which only the attempt shows whether a release can load the sessions."""
     has_choice = {server.name for server in site.servers if server.drawback}
     starts = (step for step in plan.steps if step.action == "start" and not step.is_optional)
-    revisions = {str(slot): slot.revision for step in starts for slot in step.slots}
+    revisions = {slot.key: slot.revision for step in starts for slot in step.slots}
     slots = {
-        str(slot): slot
+        slot.key: slot
         for slot in plan.held
-        if slot.store == "sticky" and slot.sessions and slot.server not in has_choice
-        if revisions.get(str(slot), slot.revision) != slot.revision
+        if slot.profile.saves_sessions and slot.sessions and slot.server not in has_choice
+        if revisions.get(slot.key, slot.revision) != slot.revision
     }
     if slots:
         yield f"If the release can't load the sessions on {listed(slots.values())}, they end."
@@ -99,8 +101,8 @@ def _handovers(plan: Plan) -> Iterator[str]:
 
 
 def _draining(settings: Settings, plan: Plan) -> Iterator[str]:
-    restarted = set(map(str, plan.slots("start")))
-    slots = {str(slot): slot for slot in (*plan.lingering, *plan.unmoved)}
+    restarted = keys_of(plan.slots("start"))
+    slots = {slot.key: slot for slot in (*plan.lingering, *plan.unmoved)}
     draining = [slot for name, slot in slots.items() if name not in restarted]
     for slot in draining:
         if slot.reason_to_stay:
@@ -108,7 +110,7 @@ def _draining(settings: Settings, plan: Plan) -> Iterator[str]:
     unsaved = [
         slot
         for slot in draining
-        if slot.unsaveable != 0 or slot.reason_to_stay or str(slot) in map(str, plan.unmoved)
+        if slot.unsaveable != 0 or slot.reason_to_stay or slot.key in keys_of(plan.unmoved)
     ]
     if saved := [slot for slot in draining if slot not in unsaved]:
         linger = longest_linger(settings, plan)
@@ -131,6 +133,33 @@ def _visitors(settings: Settings, site: Site, plan: Plan) -> Iterator[str]:
         yield "0 sessions lost."
 
 
+def _overlap(settings: Settings, plan: Plan) -> str:
+    """Return when the previous release ends; "" if it does before the new one starts."""
+    previous = {slot.key for slot in plan.replaced if slot.runs}
+    restarted = keys_of(plan.slots("start"))
+    if (previous - restarted) & keys_of(plan.lingering):
+        linger = longest_linger(settings, plan)
+        return (
+            f"at most {linger} after the cutover. Then they run twice in the new release, until "
+            "the last session of the draining slot ends"
+        )
+    if previous - restarted and plan.slots("watch"):
+        return f"{settings.watch_seconds} s after the cutover"
+    return "the last cutover" if previous - restarted or len(previous) > 1 else ""
+
+
+def announced_jobs(
+    settings: Settings, artifact: Artifact, secrets: Mapping[str, str], plan: Plan
+) -> list[str]:
+    if not (end := _overlap(settings, plan)):
+        return []
+    jobs = unlocked_jobs(artifact, Configuration(artifact, settings, secrets))
+    if not jobs:
+        return []
+    which = f"Jobs without a lock ({names(jobs, MOST_NAMES)})"
+    return [f"{which} run in both releases, from the first start until {end}."]
+
+
 @dataclass(frozen=True)
 class Announcer:
     """Describes plans for a cluster as it is now."""
@@ -138,7 +167,7 @@ class Announcer:
     cluster: Cluster
     facts: FactsOf
     decision: Decision
-    work: Work
+    command: Command
     changes: Changes
 
     def sentences(self, site: Site, plan: Plan) -> list[str]:
@@ -150,14 +179,14 @@ class Announcer:
             *announced_left_behind(self.cluster),
         ]
 
-    def _change(self, method: str, slots: list[Slot]) -> str:
+    def _change(self, method: Method, slots: list[Slot]) -> str:
         names, release = ", ".join(slot.server for slot in slots), self.decision.release
         if method == "first":
             return f"Starts {names} with release {release}."
         how, facts = METHODS[method], [self.facts(self.cluster.member(s.server)) for s in slots]
-        if self.work == "rotation":
+        if self.command.renews_passwords:
             return f"Restarts {names} with a new Redis password, {how}."
-        if self.work == "rollback":
+        if self.command.goes_back:
             left = _names(sorted({str(each.revision) for each in facts}))
             revision = f"{self.decision.revision} (release and settings)"
             return f"Rolls {names} back from {left} to {revision}, {how}."
@@ -184,12 +213,13 @@ class Announcer:
         for port in sorted({slot.port for slot in moved}):
             names = _names([slot.server for slot in moved if slot.port == port])
             yield f"New port of the app on {names}: {port}."
-        if left := {each.sessions or profile for each in facts.values()} - {profile}:
+        if left := {each.profile or profile for each in facts.values()} - {profile}:
             yield f"The session profile changes from {_names(sorted(left))} to {profile}."
-        if settings.maintenance != any(self.facts(lb).maintenance for lb in self.cluster.lb):
+        is_in_maintenance = any(self.facts(lb).maintenance for lb in self.cluster.lb)
+        if settings.maintenance != is_in_maintenance:
             change, order = ("starts", "before") if settings.maintenance else ("ends", "after")
             yield f"Maintenance mode {change}{f' {order} that' if plan.slots('accept') else ''}."
-        if rehearses(settings, self.work) and rehearsed_slots(site, plan):
+        if rehearses(settings, self.command) and rehearsed_slots(site, plan):
             most = settings.rehearsal_sessions
             yield f"Rehearses with copies of up to {most} live sessions first."
         if any(slot.unwatched_since for slot in plan.slots("watch")):

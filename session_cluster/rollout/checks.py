@@ -1,25 +1,29 @@
 """The health checks from this machine: test visitors, the rehearsal, and the watch."""
 
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from math import ceil
 from time import monotonic
 
-from session_cluster.rollout.model import Slot
-from session_cluster.rollout.problems import Problem, problems_of
+from gevent.pool import Group
+
+from roles.engine.member import Member
+from roles.lb.backends import ADOPTED
+from roles.profile import Profile
+from session_cluster.rollout.model import Problem, Slot, keys_of
+from session_cluster.rollout.parallel import problems_of
 from session_cluster.rollout.progress import Progress
-from session_cluster.rollout.rehearsal.pages import Instance
+from session_cluster.rollout.rehearsal.pages import AppAddress
 from session_cluster.rollout.rehearsal.plan import Verdict
-from session_cluster.rollout.visitors import Visitors, watched_old_app, watched_slot
 from session_cluster.rollout.watch.watching import Watch
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import FactsOf
 from session_cluster.shared.cluster.old_apps import OldApp
-from session_cluster.shared.visits.health_checks import SESSIONS
-
-
-def _seconds_since(began: float) -> int:
-    return ceil(monotonic() - began) + 1
+from session_cluster.shared.visits import moving
+from session_cluster.shared.visits.health_checks import SESSIONS, Visits
+from session_cluster.shared.visits.journeys import Journeys
+from session_cluster.shared.visits.visitor import Visitor
 
 
 @dataclass
@@ -27,8 +31,8 @@ class Checks:
     """The checks of one rollout, which rehearses once. `log` reads a slot's last seconds."""
 
     cluster: Cluster
-    visitors: Visitors
-    rehearse: Callable[[Instance, Instance | None], Verdict]
+    visitors: "Visitors"
+    rehearse: Callable[[AppAddress, AppAddress | None], Verdict]
     begin_watch: Callable[[Sequence[Watched], Sequence[Watched], int], Watch]
     log: Callable[[Slot, int], tuple[str, ...]]
     progress: Progress
@@ -50,8 +54,8 @@ class Checks:
 
         return problems_of(with_log, failures)
 
-    def _instance(self, slot: Slot) -> Instance:
-        return Instance(self.cluster.member(slot.server), slot.port)
+    def _instance(self, slot: Slot) -> AppAddress:
+        return AppAddress(self.cluster.member(slot.server), slot.port)
 
     def _after_rehearsal(
         self, new: Slot, old: Slot | None, failures: dict[Slot, str]
@@ -77,7 +81,7 @@ class Checks:
         previous = [
             watched_slot(self.cluster, slot)
             for slot in replaced
-            if slot.runs and str(slot) not in map(str, slots)
+            if slot.runs and slot.key not in keys_of(slots)
         ]
         cutover = min((slot.unwatched_since for slot in slots if slot.unwatched_since), default=0)
         watch = self.begin_watch(list(new), [*previous, *map(watched_old_app, old)], cutover)
@@ -90,3 +94,136 @@ class Checks:
         # Only the cause, because other lines may be about visitors.
         lines = (*verdict.pages, *self.log(suspect, _seconds_since(began))[-1:])
         return [Problem(suspect.server, f"watch: {verdict.fault}", lines, stays=verdict.stays)]
+
+
+@dataclass
+class Visitors:
+    """Sends test visitors to slots; `profile` is the desired session profile."""
+
+    cluster: Cluster
+    facts: FactsOf
+    profile: Profile
+    visits_of: Callable[[Watched], Visits]
+    clear_caches: Callable[[], object]
+    progress: Progress
+    journeys: Journeys
+    _prepared: dict[Slot, Visits] = field(default_factory=dict)
+    _is_broken: bool = False
+    # The revisions that have failed today's journey before a migration.
+    _unfit: set[str] = field(default_factory=set)
+
+    def _visits(self, slot: Slot) -> Visits:
+        return self.visits_of(watched_slot(self.cluster, slot))
+
+    def prepare(self, slot: Slot) -> None:
+        """Get a session from the running release, if the next one must read it."""
+        if slot in self._prepared:
+            return
+        visits = self._prepared[slot] = self._visits(slot)
+        # Later, requests may be held.
+        self.journeys.read(visits.member, slot.revision)
+        if self.facts(visits.member).profile.in_redis and slot.profile.in_redis:
+            visits.write_probe()
+
+    def forget(self) -> None:
+        while self._prepared:
+            self._prepared.popitem()[1].forget()
+
+    def _visit(self, slot: Slot, is_urgent: bool) -> str | None:
+        is_new = slot in self._prepared
+        visits = self._prepared.pop(slot, None) or self._visits(slot)
+        in_redis = slot.profile.in_redis and self.profile.in_redis
+        failure = visits.failed_check(in_redis, warms_up=is_new and not is_urgent)
+        self._is_broken |= visits.has_timed_out
+        self.progress.say(slot.server, visits.said)
+        return failure
+
+    def visit(self, slots: Sequence[Slot], held: Collection[str]) -> dict[Slot, str]:
+        """Return the check that each slot fails."""
+        is_urgent = any(slot.key in held for slot in slots)
+        results = Group().map(lambda slot: self._visit(slot, is_urgent), slots)
+        failures = {slot: failure for slot, failure in zip(slots, results, strict=True) if failure}
+        if len(slots) == 1 or self._is_broken:
+            return failures
+        # If an app allows one session per user, the visitors have logged each other out.
+        for slot in list(failures):
+            old = self.facts(self.cluster.member(slot.server))
+            if old.port == slot.port and failures[slot].startswith(SESSIONS):
+                break
+            self.prepare(slot)
+            if self._visit(slot, is_urgent):
+                break
+            del failures[slot]
+        return failures
+
+    def failed_journey(self, slot: Slot) -> str | None:
+        """Return why a slot with visitors fails twice; more attempts would prolong their errors."""
+        if not self._visits(slot).failed_attempt():
+            return None
+        # It may have met what the new release has cached.
+        self.clear_caches()
+        return self._visits(slot).failed_attempt()
+
+    def try_before_migration(self, slot: Slot, is_breaking: bool) -> None:
+        """Find out whether today's journey can judge a revision that has no good one of its own."""
+        member, revision, journeys = self.cluster.member(slot.server), slot.revision, self.journeys
+        if journeys.is_settled(revision) or not journeys.is_in_doubt(member, revision):
+            return
+        journeys.keep_todays(revision)
+        # Twice, because a single failure would leave the migration unchecked.
+        error = self._visits(slot).failed_attempt() and self._visits(slot).failed_attempt()
+        if not error:
+            return
+        self._unfit.add(revision)
+        # After a breaking migration, a start page is too little to go back on.
+        if not is_breaking:
+            journeys.give_up_todays(member, revision)
+        line = (
+            f"{revision} fails today's journey before the migration ({error}), so that journey "
+            "can't tell whether the migration harms it"
+        )
+        self.progress.warn(slot.server, [line])
+
+    def harm_by_migration(self, slot: Slot) -> str | None:
+        """Return why a previous release fails its journey, unless it has done so before."""
+        return None if slot.revision in self._unfit else self.failed_journey(slot)
+
+    def begin_move(self, old: Slot) -> Visitor | None:
+        """Return a visitor whose session the next handover moves, if the journey makes one."""
+        visits = self._visits(old)
+        visitor = moving.begin_move(visits)
+        self.progress.say(old.server, visits.said)
+        return visitor
+
+    def failed_move(self, visitor: Visitor, new: Slot) -> str | None:
+        """Return why a visitor of `begin_move` can't go on after the handover."""
+        visits = self._visits(new)
+        reason = moving.failed_move(visitor, visits)
+        self.progress.say(new.server, visits.said)
+        return reason
+
+    def session_of_old_app(self, app: OldApp) -> Visitor | None:
+        """Return a visitor with a session of an app that was started by hand, if it gives one."""
+        visitor, tried = self.visits_of(watched_old_app(app)).new_session(app.port)
+        if tried.failed:
+            said = f"no test session from the old app: {tried.failed}"
+            self.progress.say(app.member.name, [said])
+        return visitor
+
+    def unreadable(self, slot: Slot, visitor: Visitor) -> str | None:
+        visits = self._visits(slot)
+        error = visits.unreadable(visitor)
+        visits.forget()
+        return error
+
+
+def _seconds_since(began: float) -> int:
+    return ceil(monotonic() - began) + 1
+
+
+def watched_slot(cluster: Cluster, slot: Slot) -> Watched:
+    return Watched(cluster.member(slot.server), slot.name, slot.port, slot.revision)
+
+
+def watched_old_app(app: OldApp) -> Watched:
+    return Watched(Member(app.member.name, app.address), ADOPTED, app.port)

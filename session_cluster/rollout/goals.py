@@ -3,19 +3,18 @@
 from collections.abc import Mapping
 from dataclasses import replace
 from math import ceil, floor
-from typing import Literal
 
+from roles.engine.command import Command
 from roles.engine.shares import part_of
+from roles.profile import Profile
 from session_cluster.rollout.migrations.comparison import Changes
 from session_cluster.rollout.model import Goal
+from session_cluster.shared.catalog import DRAIN, PATCH
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.journey import proves_sessions
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.decision import Decision
-from session_cluster.shared.run.run import Work
 
-# A recovery undoes a rollout that has failed.
-Purpose = Work | Literal["recovery"]
 WEAK_JOURNEY = "the journey proves too little to tell whether the previous one fits the database"
 
 
@@ -25,31 +24,35 @@ def batch_and_kept(settings: Settings, servers: int) -> tuple[int, int]:
     return max(1, floor(batch)), ceil(keep)
 
 
-def goal_for(work: Work, cluster: Cluster, decision: Decision, lock_id: str) -> Goal:
+def goal_for(command: Command, cluster: Cluster, decision: Decision, lock_id: str) -> Goal:
     """Return a command's goal, as far as it doesn't depend on migrations."""
     settings = cluster.settings
-    ports = (settings.app_port, settings.second_port)[: 1 if settings.restarts == "in_place" else 2]
+    ports = (
+        (settings.app_port,)
+        if settings.restarts == "in_place"
+        else (settings.app_port, settings.second_port)
+    )
     batch, keep = batch_and_kept(settings, len(cluster.app))
     goal = Goal(lock_id, ports, batch=batch, keep=keep, lingers=settings.linger is not None)
     goal = replace(goal, hands_over=settings.handover)
-    if work == "patch":
+    if command is PATCH:
         return goal
-    if work == "drain":
+    if command is DRAIN:
         return replace(goal, draining="stop" if settings.allow_session_loss else "move")
     revisions = {each.name: (decision.revision_of(each), decision.profile) for each in cluster.app}
-    if work == "deploy":
+    if command.installs_jar:
         return replace(goal, revisions=revisions, watches=bool(settings.watch_seconds))
     return replace(goal, revisions=revisions, draining="move")
 
 
-def recovery_goal(failed: Goal, revisions: Mapping[str, tuple[str, str]]) -> Goal:
+def recovery_goal(failed: Goal, revisions: Mapping[str, tuple[str, Profile]]) -> Goal:
     """Return the goal after a failure: some servers return to `revisions`, the others stay."""
     goal = replace(failed, keep=1, watches=False, migrates="", revisions=revisions)
     return replace(goal, draining="move" if revisions else "keep")
 
 
-def rehearses(settings: Settings, purpose: Purpose) -> bool:
-    return bool(settings.rehearsal_sessions) and purpose in ("deploy", "rollback")
+def rehearses(settings: Settings, command: Command) -> bool:
+    return bool(settings.rehearsal_sessions) and command.changes_revision
 
 
 def reason_to_stay(settings: Settings, changes: Changes) -> str | None:

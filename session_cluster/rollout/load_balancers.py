@@ -1,20 +1,128 @@
-"""Loads a routing on the load balancers that don't have it yet."""
+"""Turns a step's backends into all that nginx must know, and loads that where it is missing."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from time import time
+from typing import TypeVar
 
 from gevent.pool import Group
 
+from roles.agent.limits import LEAST_LINGER
+from roles.agent.slots.revisions import newest_revisions
+from roles.app.actuator import path_on_site_port
+from roles.app.environment import configured_cookie_value
+from roles.app.facts import AppFacts
 from roles.engine.member import Member
 from roles.lb import steps as lb
+from roles.lb.backends import Backend
 from roles.lb.static_files import bridge_between
-from session_cluster.rollout.model import Slot
-from session_cluster.rollout.problems import Problem, problems_of
+from roles.lb.steps import Routing
+from roles.lb.upstream import ProxiedApp
+from roles.profile import Profile
+from session_cluster.rollout.model import AFTER_LINGER, Plan, Problem, Slot, Step
+from session_cluster.rollout.parallel import problems_of
 from session_cluster.rollout.progress import Progress
 from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import FactsOf
+from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.run.decision import Decision
 
 # In seconds.
 REACH_TIMEOUT = 30
+Timed = TypeVar("Timed", Slot, Backend)
+
+
+def linger_after(route: Step, settings: Settings, watches: bool) -> int:
+    """Return the seconds from a change of the routing until the end of `linger`."""
+    least = LEAST_LINGER
+    if route.drains:
+        least += settings.drain_timeout
+    if watches:
+        # A rollback needs the previous release until the end of the watch.
+        least += 2 * settings.watch_seconds
+    return max(settings.linger_seconds, least)
+
+
+def longest_linger(settings: Settings, plan: Plan) -> str:
+    """Return the longest of these times in a plan, for people."""
+    routes = (step for step in plan.steps if step.action == "route")
+    watches = bool(plan.slots("watch"))
+    seconds = max((linger_after(route, settings, watches) for route in routes), default=0)
+    is_longer = seconds > settings.linger_seconds
+    return f"{seconds}s" if is_longer else settings.linger or settings.session_timeout
+
+
+@dataclass
+class Router:
+    """Makes the routings of one rollout. That of a recovery is never final."""
+
+    cluster: Cluster
+    facts: FactsOf
+    decision: Decision
+    is_recovery: bool = False
+    _linger_ends: int = 0
+
+    def begin_linger(self, route: Step, watches: bool) -> None:
+        self._linger_ends = int(time()) + linger_after(route, self.cluster.settings, watches)
+
+    def timed(self, each: Timed) -> Timed:
+        """Fill in the end of `linger`, which the planner leaves open."""
+        return replace(each, until=self._linger_ends) if each.until == AFTER_LINGER else each
+
+    def routing(
+        self, step: Step, old_apps: Sequence[Backend] = (), is_breaking: bool = False
+    ) -> Routing:
+        backends = [*(self.timed(each) for each in step.backends), *old_apps]
+        is_final = step.is_final and not self.is_recovery
+        holds_long = is_breaking and any(each.held_by for each in backends)
+        app, static = self.proxied_app(is_final), self._static_for(step.revisions)
+        return Routing(self.cluster.lb, backends, app, step.drains, is_final, holds_long, static)
+
+    def proxied_app(self, is_final: bool) -> ProxiedApp:
+        """Return the app as nginx must know it; until `is_final`, also with its current paths."""
+        settings, decision = self.cluster.settings, self.decision
+        servers = [self.facts(server) for server in self.cluster.app]
+        urls = {decision.actuator, *(each.actuator or "" for each in servers if not is_final)}
+        profiles = {
+            decision.profile,
+            *(profile for each in servers for profile in self._kept_profiles(each)),
+        }
+        return ProxiedApp(
+            settings.actuator.site,
+            configured_cookie_value(settings, "name"),
+            has_swapped=len(profiles) > 1,
+            has_lasting_cookie=(configured_cookie_value(settings, "max-age") or "-")[0] != "-",
+            actuators={path for url in urls if (path := path_on_site_port(url))},
+        )
+
+    def _kept_profiles(self, server: AppFacts) -> set[Profile]:
+        """Leave out the revisions that this run deletes: the next run would change nginx again."""
+        history, new = list(server.history), self.decision.revision
+        if self.decision.artifact and server.revision != new:
+            history = [*(name for name in history if name != new), new]
+        kept = newest_revisions(history, self.cluster.settings.keep_releases)
+        return {each.profile for each in server.revisions if each.name in kept}
+
+    def static_by_revision(self) -> dict[str, str]:
+        servers = map(self.facts, self.cluster.app)
+        return {name: version for facts in servers for name, version in facts.static_of.items()}
+
+    def _static_for(self, revisions: Sequence[str]) -> str:
+        """Return the static files for these active revisions; "" if nginx keeps those that it has.
+
+        A new front end may need the new API, so it is served only once all servers are updated.
+        """
+        decision, lbs = self.decision, [self.facts(each) for each in self.cluster.lb]
+        if not (decision.static or any(facts.static for facts in lbs)):
+            return ""
+        older = [name for name in revisions if name != decision.revision]
+        if not older:
+            return decision.static
+        version = self.static_by_revision().get(older[0], "")
+        if all(version in facts.static_versions for facts in lbs):
+            return version
+        # nginx_site can't be loaded without any.
+        return "" if all(facts.static for facts in lbs) else decision.static
 
 
 @dataclass
@@ -33,11 +141,11 @@ class LoadBalancers:
         self._loaded = {m: lb.loaded_fingerprint(self.role.facts(m)) for m in self.cluster.lb}
         self._static = {self.role.facts(member).static for member in self.cluster.lb}
 
-    def outdated(self, routing: lb.Routing) -> list[Member]:
+    def outdated(self, routing: Routing) -> list[Member]:
         loaded = self._loaded.items()
         return [each for each, has in loaded if has != lb.fingerprint(self.role, each, routing)]
 
-    def load(self, routing: lb.Routing) -> list[Problem]:
+    def load(self, routing: Routing) -> list[Problem]:
         bridge = self._bridge_to(routing.static)
         if bridge and (problems := self._load_all(replace(routing, static=bridge, drains=False))):
             return problems
@@ -54,10 +162,10 @@ class LoadBalancers:
         is_prepared = all(bridge in self.role.facts(m).static_versions for m in self.cluster.lb)
         return bridge if is_prepared else None
 
-    def _load_all(self, routing: lb.Routing) -> list[Problem]:
+    def _load_all(self, routing: Routing) -> list[Problem]:
         return problems_of(lambda member: self.load_on(member, routing), self.outdated(routing))
 
-    def load_on(self, member: Member, routing: lb.Routing) -> Problem | None:
+    def load_on(self, member: Member, routing: Routing) -> Problem | None:
         result = lb.load(self.role, member, routing)
         if not result.succeeded:
             return Problem(member.name, "".join(result.lines[:1]), tuple(result.lines[1:]))
@@ -75,11 +183,11 @@ class LoadBalancers:
     def _unreached(self, member: Member, places: Mapping[str, Slot]) -> list[Problem]:
         endpoints = {"endpoints": " ".join(places)}
         result = self.role.ask(member, "connections", endpoints, REACH_TIMEOUT)
-        return [
-            Problem(slot.server, reason, obstacle=reason)
-            for place, slot in places.items()
-            for reason in [
-                f"{member.name} does not reach port {slot.port}; open it between the hosts"
-            ]
-            if f"open {place}" not in result.lines
-        ]
+        problems = []
+        for place, slot in places.items():
+            if f"open {place}" not in result.lines:
+                reason = f"{member.name} does not reach port {slot.port}; open it between the hosts"
+                problems.append(
+                    Problem(slot.server, reason, retry_with="in place", obstacle=reason)
+                )
+        return problems

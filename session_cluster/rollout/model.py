@@ -1,11 +1,12 @@
-"""The planner's input and output."""
+"""A rollout's terms: the slots as they are, the goal, the steps to it, and their failures."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Literal
 
 from roles.agent.slots.names import State
 from roles.lb.backends import Backend
+from roles.profile import Profile
 
 # A time that is set when its step runs, because the steps before it may take minutes.
 AFTER_LINGER = -1
@@ -14,6 +15,10 @@ Action = Literal[
     "route", "probe", "suspend", "start", "check", "accept", "recheck", "revert", "drain", "stop",
     "watch", "share", "visit",
 ]  # fmt: skip
+# How a slot becomes the active one. One that is "running" has the revision already.
+Method = Literal["blue-green", "in place", "running", "first"]
+# Among the places where a plan loses sessions.
+IN_REDIS = "in Redis"
 
 
 @dataclass(frozen=True)
@@ -25,7 +30,7 @@ class Slot:
     state: State = "empty"
     # Empty if its files have changed.
     revision: str = ""
-    store: str = ""
+    profile: Profile = Profile.NONE
     id: str = ""
     port: int = 0
     until: int = 0
@@ -44,17 +49,30 @@ class Slot:
     unmovable: int = 0
     unwatched_since: int = 0
 
-    def __str__(self) -> str:
+    @property
+    def key(self) -> str:
+        """Identifies the slot, whatever its state."""
         return f"{self.server} ({self.name})"
 
-    def loss(self, store: str = "") -> int | None:
-        """Return how many sessions in memory end if it restarts with a store, or else stops."""
-        if not self.runs or self.store == "clustered":
+    def __str__(self) -> str:
+        return self.key
+
+    def loss(self, next_profile: Profile = Profile.NONE) -> int | None:
+        """Return how many sessions in memory end if it restarts with a profile, or else stops."""
+        if not self.runs or self.profile.in_redis:
             return 0
         if self.is_shared:
             return self.unmovable
-        is_saved = store == self.store == "sticky" and self.unsaveable is not None
-        return self.unsaveable if is_saved else self.sessions
+        is_saved = self.profile.saves_sessions and next_profile.saves_sessions
+        return self.unsaveable if is_saved and self.unsaveable is not None else self.sessions
+
+
+def keys_of(slots: Iterable[Slot]) -> set[str]:
+    return {slot.key for slot in slots}
+
+
+def listed(slots: Iterable[Slot]) -> str:
+    return ", ".join(slot.key for slot in slots)
 
 
 @dataclass(frozen=True)
@@ -78,16 +96,20 @@ class Site:
     now: int
     sessions_in_redis: int | None = None
 
+    @property
+    def slots(self) -> list[Slot]:
+        return [slot for server in self.servers for slot in server.slots]
+
 
 @dataclass(frozen=True)
 class Goal:
-    """The desired state; `run` is the ID of the deploy lock."""
+    """The desired state."""
 
-    run: str
+    lock_id: str
     # With only one port, there is no second JVM.
     ports: tuple[int, ...]
-    # Each server's revision and session store. Other servers keep theirs.
-    revisions: Mapping[str, tuple[str, str]] = field(default_factory=dict)
+    # Each server's revision and session profile. Other servers keep theirs.
+    revisions: Mapping[str, tuple[str, Profile]] = field(default_factory=dict)
     # Draining slots keep their revision, move to the active one now if that harms no session, move
     # even if it does, or stop.
     draining: Literal["keep", "move", "force", "stop"] = "keep"
@@ -136,8 +158,8 @@ class Plan:
     losses: dict[str, int | None] = field(default_factory=dict)
     # The slots whose visitors wait for a restart.
     held: list[Slot] = field(default_factory=list)
-    # The slots that become active, by "blue-green", "in place", "running" or "first".
-    methods: dict[str, list[Slot]] = field(default_factory=dict)
+    # The slots that become active.
+    methods: dict[Method, list[Slot]] = field(default_factory=dict)
     # The active slots that another revision replaces.
     replaced: list[Slot] = field(default_factory=list)
     # The draining slots that should move to the active revision, but have sessions that can't.
@@ -150,7 +172,7 @@ class Plan:
     def outline(self) -> tuple[object, ...]:
         """The plan without its numbers of sessions, which change all the time."""
         methods = {(slot.server, name) for name, slots in self.methods.items() for slot in slots}
-        return methods, set(map(str, self.held)), set(self.losses)
+        return methods, keys_of(self.held), set(self.losses)
 
     @property
     def changed_servers(self) -> set[str]:
@@ -163,8 +185,7 @@ class Plan:
     def standby(self) -> list[Slot]:
         """The slots that run without visitors until the watch ends."""
         last = self.steps[-1].slots if self.steps and self.steps[-1].action == "stop" else ()
-        stopped = set(map(str, last))
-        return [slot for slot in self.slots("drain") if str(slot) in stopped]
+        return [slot for slot in self.slots("drain") if slot.key in keys_of(last)]
 
     @property
     def lingering(self) -> list[Slot]:
@@ -174,3 +195,29 @@ class Plan:
 
     def slots(self, action: Action) -> list[Slot]:
         return [slot for step in self.steps if step.action == action for slot in step.slots]
+
+
+@dataclass(frozen=True)
+class Problem:
+    """A step's failure on a host."""
+
+    host: str
+    reason: str
+    lines: tuple[str, ...] = ()
+    # The method that may succeed instead: "in place" because of an `obstacle` to a second JVM, or
+    # "blue-green" because the release can't load the saved sessions.
+    retry_with: Method | None = None
+    obstacle: str = ""
+    # Why a release stays although its watch has failed.
+    stays: str | None = None
+    # The host has declined a handover or a stop, and serves as before.
+    is_refusal: bool = False
+    # The sessions for which a slot that should stop keeps running.
+    staying: int = 0
+
+
+class StepError(Exception):
+    """A step has failed on some hosts."""
+
+    def __init__(self, step: Step, problems: list[Problem]) -> None:
+        self.step, self.problems = step, problems

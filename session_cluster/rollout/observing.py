@@ -8,46 +8,21 @@ from gevent.pool import Group
 
 from roles.agent.slots.names import families_of
 from roles.app.facts import AppFacts, SlotFacts
+from roles.app.heap import heap_mb
+from roles.engine.command import Command
 from roles.engine.member import Member
-from session_cluster.adoption.switch import OldSite
-from session_cluster.rollout.goals import Purpose
+from roles.profile import Profile
 from session_cluster.rollout.model import Server, Site, Slot
-from session_cluster.rollout.second_jvm import objections
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.facts import FactsOf
+from session_cluster.shared.cluster.facts import FactsOf, HostFacts
+from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.decision import Decision
 
-
-def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: float) -> Slot:
-    """Return a slot as the planner sees it."""
-    # The host may have been down at that time.
-    has_missed_linger = found.until < now and not found.is_past
-    # A JVM that keeps crashing has no sessions, and can't say so.
-    is_starting = not found.listens and found.sessions is None
-    return Slot(
-        server,
-        found.name,
-        found.state,
-        revision,
-        found.store,
-        found.id,
-        found.port,
-        until=0 if has_missed_linger else found.until,
-        runs=bool(found.process),
-        answers=facts.answers if found.state == "active" else found.listens,
-        is_suspended=found.is_suspended,
-        sessions=0 if is_starting else found.sessions,
-        unsaveable=0 if found.store == "clustered" else found.unsaveable,
-        unchecked=found.unchecked,
-        families=families_of(found.families.split(",")),
-        is_vacant=found.is_vacant,
-        can_share=found.can_share,
-        reason_to_stay=found.reason_to_stay,
-        is_shared=found.is_shared,
-        staying=found.staying,
-        unmovable=found.unmovable,
-        unwatched_since=facts.unwatched_since if found.state == "active" else 0,
-    )
+# The most that a JVM is assumed to need for its start, until one has been measured.
+START_MB = 400
+# For the rest of the host.
+RESERVE_MB = 128
+INSIST = 'set restarts = "side_by_side"'
 
 
 @dataclass
@@ -59,8 +34,8 @@ class Observer:
     refresh: Callable[[Member], None]
     inspect_sessions: Callable[[Iterable[Member]], None]
     decision: Decision
-    purpose: Purpose
-    old_site: Callable[[], OldSite]
+    command: Command
+    is_recovery: bool = False
     _obstacles: dict[str, str] = field(default_factory=dict)
 
     def read_again(self) -> None:
@@ -82,7 +57,7 @@ class Observer:
         lbs = [self.facts(lb) for lb in cluster.lb]
         loaded = [lb.backends for lb in lbs]
         if any(
-            lb.lb_installed != lb.lb_loaded or cluster.settings.maintenance > lb.maintenance
+            lb.lb_installed != lb.lb_loaded or (cluster.settings.maintenance and not lb.maintenance)
             for lb in lbs
         ):
             # They need a reload before the first restart.
@@ -108,9 +83,9 @@ class Observer:
     def _revision(self, member: Member, found: SlotFacts) -> str:
         """Return a slot's revision; "" if it has the desired one's name, but must restart."""
         desired = self.decision.revision_of(member)
-        if self.purpose in ("recovery", "drain", "patch"):
+        if self.is_recovery or not self.command.revision:
             return found.revision
-        if self.purpose != "rotation" and self.decision.is_desired(member, found):
+        if not self.command.renews_passwords and self.decision.is_desired(member, found):
             return desired
         return "" if found.revision == desired else found.revision
 
@@ -122,14 +97,82 @@ class Observer:
         """Return whether a deploy that has not ended has brought other migrations."""
         return any(self.facts(member).has_migrated for member in self.cluster.app)
 
-    def previous_revisions(self) -> dict[str, tuple[str, str]]:
-        """Return the revision and store that each server had before a deploy updated it."""
+    def previous_revisions(self) -> dict[str, tuple[str, Profile]]:
+        """Return the revision and profile that each server had before a deploy updated it."""
+        if not self.command.installs_jar:
+            return {}
         revisions = {}
-        for member in self.cluster.app if self.purpose == "deploy" else ():
+        for member in self.cluster.app:
             facts = self.facts(member)
-            stores = {each.name: each.profile for each in facts.revisions}
+            profiles = {each.name: each.profile for each in facts.revisions}
             # Also if an interrupted run has updated it.
             is_updated = facts.moved and facts.revision == self.decision.revision
-            if is_updated and facts.previous in stores:
-                revisions[member.name] = (str(facts.previous), str(stores[facts.previous]))
+            if is_updated and facts.previous and facts.previous in profiles:
+                revisions[member.name] = (facts.previous, profiles[facts.previous])
         return revisions
+
+
+def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: float) -> Slot:
+    """Return a slot as the planner sees it."""
+    # The host may have been down at that time.
+    has_missed_linger = found.until < now and not found.is_past
+    # A JVM that keeps crashing has no sessions, and can't say so.
+    is_starting = not found.listens and found.sessions is None
+    return Slot(
+        server,
+        found.name,
+        found.state,
+        revision,
+        found.profile,
+        found.id,
+        found.port,
+        until=0 if has_missed_linger else found.until,
+        runs=bool(found.process),
+        answers=facts.answers if found.state == "active" else found.listens,
+        is_suspended=found.is_suspended,
+        sessions=0 if is_starting else found.sessions,
+        unsaveable=0 if found.profile.in_redis else found.unsaveable,
+        unchecked=found.unchecked,
+        families=families_of(found.families.split(",")),
+        is_vacant=found.is_vacant,
+        can_share=found.can_share,
+        reason_to_stay=found.reason_to_stay,
+        is_shared=found.is_shared,
+        staying=found.staying,
+        unmovable=found.unmovable,
+        unwatched_since=facts.unwatched_since if found.state == "active" else 0,
+    )
+
+
+def needed_mb(start_mb: int) -> int:
+    """Return the memory that must be available for a JVM of this size after its start."""
+    return start_mb * 5 // 4 + RESERVE_MB
+
+
+def objections(settings: Settings, facts: HostFacts, profile: Profile) -> tuple[str, str]:
+    """Return an obstacle and a drawback for a second JVM on a server; "" if there is none."""
+    active, draining = facts.slot("active"), facts.slot("draining")
+    owners = {each.port: each.app for each in facts.neighbours}
+    owners |= {e.port: e.command for e in facts.listeners if e.unit not in settings.paths.app_units}
+    if settings.second_port in owners:
+        return f"{owners[settings.second_port]} uses port {settings.second_port}", ""
+    if settings.restarts != "auto":
+        return "", ""
+    if facts.state_file:
+        shared = f"two instances would share the app's files, such as {facts.state_file}"
+        return f"{shared} (move them to one of app_folders, or {INSIST})", ""
+    available = facts.available_mb + draining.mb
+    shortage = f"{{}} MB of memory are needed, and {available} MB are available"
+    start = active.start_mb or min(active.mb, START_MB)
+    needed = needed_mb(start)
+    if available < needed:
+        return shortage.format(needed), ""
+    if facts.log_file:
+        shared = f"two instances would share the log file {facts.log_file}"
+        return "", f"{shared} (log to the console instead, or {INSIST})"
+    # The new JVM grows as large as the old one. While that drains, either may grow further.
+    may_hand_over = settings.handover and settings.linger is None and profile.saves_sessions
+    hands_over = may_hand_over and active.can_share and not active.reason_to_stay
+    needed += max(0, active.mb - start) + (0 if hands_over else heap_mb(settings, facts.memory_mb))
+    drains = not (active.profile.in_redis and profile.in_redis)
+    return "", shortage.format(needed) if drains and available < needed else ""

@@ -8,12 +8,27 @@ After each step, and so wherever a run may die:
 5. No visitor reaches the previous revision while a run carries out a breaking migration.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from hashlib import sha256
 
-from session_cluster.rollout.model import AFTER_LINGER, Goal, Plan, Site, Slot
-from session_cluster.rollout.plan_steps import PlanSteps
-from session_cluster.rollout.slot_states import running
+from roles.agent.hold.backends import STANDBY
+from roles.agent.slots.names import FAMILY_LENGTH, State, families_of, other_slot
+from roles.lb.backends import ID_LENGTH, Backend
+from roles.profile import Profile
+from session_cluster.rollout.model import (
+    AFTER_LINGER,
+    IN_REDIS,
+    Action,
+    Goal,
+    Method,
+    Plan,
+    Server,
+    Site,
+    Slot,
+    Step,
+    keys_of,
+)
 
 
 def plan_rollout(site: Site, goal: Goal) -> Plan:
@@ -21,72 +36,208 @@ def plan_rollout(site: Site, goal: Goal) -> Plan:
     planner.revert_unfinished()
     planner.free_slots()
     if goal.suspends:
-        slots = planner.in_use(goal.suspends)
-        planner.hold(slots, slots)
-        planner.add("suspend", slots)
+        planner.suspend_for_patch()
     else:
-        planner.add("check", planner.in_use(goal.resumes))
+        planner.check_after_patch()
         planner.update_servers()
         planner.finish_draining()
     return planner.plan
 
 
-class Planner(PlanSteps):
-    """The stages of a rollout."""
+class Planner:
+    """Adds steps to a plan. `slots` always has the slots as they will be after the steps so far."""
+
+    def __init__(self, site: Site, goal: Goal) -> None:
+        self.site, self.goal, self.plan = site, goal, Plan()
+        self.slots = {slot.key: slot for slot in site.slots}
+        # The backends that the load balancers will have; one entry if they all agree.
+        self.loaded = set(site.loaded)
+        # The slots that are stopped for a migration, with their sessions saved and requests held.
+        self.paused = set[str]()
+        for slot in self._having("active"):
+            if slot.server in goal.failing:
+                self._note(replace(slot, answers=False))
+        for slot in self._having("draining"):
+            if slot.is_shared:
+                self._note_sharing(slot)
+
+    # The stages, in their order.
 
     def revert_unfinished(self) -> None:
-        unfinished = [slot for slot in self.slots.values() if slot.is_suspended]
-        self.add("revert", [running(slot) for slot in unfinished])
+        self._add("revert", [_running(slot) for slot in self.slots.values() if slot.is_suspended])
 
     def free_slots(self) -> None:
         """Stop the draining slots that are in the way, if their visitors can do without them."""
-        # A reboot would end the handover, and its sessions.
-        patched = self.having("draining", self.goal.suspends) if self.goal.suspends else []
-        self._stop([slot for slot in patched if slot.is_shared])
+        if self.goal.suspends:
+            # A reboot would end the handover, and its sessions.
+            draining = self._having("draining", self.goal.suspends)
+            self._stop([slot for slot in draining if slot.is_shared])
         # The one that has crashed makes way instead.
-        for slot in filter(self.stands_in, self._in_the_way()):
-            crashed = self.other(slot)
-            self.add("accept", [replace(slot, state="active", until=0)])
+        for slot in filter(self._stands_in, self._in_the_way()):
+            crashed = self._other(slot)
+            self._add("accept", [replace(slot, state="active", until=0)])
             self._stop([crashed])
-        for slot in filter(self.is_vacant, self._in_the_way()):
-            self.slots[str(slot)] = replace(slot, sessions=0, can_share=False)
-        self._share(filter(self.must_hand_over, self._in_the_way()))
-        self._stop(list(filter(self.can_make_way, self._in_the_way())))
+        for slot in filter(self._is_vacant, self._in_the_way()):
+            self._note(replace(slot, sessions=0, can_share=False))
+        self._share(filter(self._must_hand_over, self._in_the_way()))
+        self._stop(list(filter(self._can_make_way, self._in_the_way())))
 
-    def _in_the_way(self) -> list[Slot]:
-        return list(filter(self.is_in_the_way, self.having("draining")))
+    def suspend_for_patch(self) -> None:
+        slots = self._in_use(self.goal.suspends)
+        self._hold(slots, slots)
+        self._add("suspend", slots)
 
-    def _share(self, slots: Iterable[Slot]) -> None:
-        able = [slot for slot in slots if self.can_hand_over(slot)]
-        self.add("share", able)
-        for slot in able:
-            self.join(slot)
+    def check_after_patch(self) -> None:
+        if self.goal.resumes:
+            self._add("check", self._in_use(self.goal.resumes))
 
     def update_servers(self) -> None:
+        """Start the revision on each server that lacks it, check it, and make its slot active."""
         if self.goal.migrates == "breaking":
             self._pause_previous()
-        targets = [slot for server in self.site.servers if (slot := self.target(server))]
+        targets = [slot for server in self.site.servers if (slot := self._target(server))]
         for number, batch in enumerate(self._batches(targets)):
-            starting = [slot for slot in batch if not self.runs_as(slot)]
             for slot in batch:
-                self.plan.methods.setdefault(self.method(slot), []).append(slot)
-                before = self.having("active", slot.server)
-                self.plan.replaced += [
-                    replace(old, runs=old.runs and str(old) not in self.paused)
-                    for old in before
-                    if old.revision not in ("", slot.revision)
-                ]
-            self._start(starting)
-            self.add("check", batch)
-            for old in [
-                each for slot in batch for each in self.slots.values() if each.server == slot.server
-            ]:
-                if old.state != "empty":
-                    self.slots[str(old)] = replace(old, state="draining", until=0)
-            self.add("accept", batch)
+                self._note_method(slot)
+            self._start([slot for slot in batch if not self._runs_as(slot)])
+            self._add("check", batch)
+            for slot in batch:
+                if (other := self._other(slot)).state != "empty":
+                    self._note(replace(other, state="draining", until=0))
+            self._add("accept", batch)
             if self.goal.migrates == "compatible" and number == 0:
                 running = {slot.revision: slot for slot in self._previous() if slot.answers}
-                self.add("recheck", running.values())
+                self._add("recheck", running.values())
+
+    def finish_draining(self) -> None:
+        """Move the sessions of draining slots, cut over, watch, and stop what is left."""
+        if self.goal.draining != "keep":
+            self._share(self._having("draining"))
+        elif not self.goal.lingers:
+            # With a time, a slot has had its chance in an earlier run.
+            self._share(slot for slot in self._having("draining") if not slot.until)
+        is_forced = self.goal.draining == "force" or bool(self.paused)
+        restarting, stopping = self._to_restart_and_to_stop(is_forced)
+        watched = self._watched()
+        # The previous release runs until the watch ends, for a rollback.
+        replaced = keys_of(slot for slot in self.plan.replaced if slot.runs)
+        standby = [slot for slot in stopping if watched and slot.runs and slot.key in replaced]
+        stopping = [slot for slot in stopping if slot not in standby]
+
+        self._start(restarting, is_optional=not is_forced)
+        self._add("check", restarting)
+        self._add("accept", restarting)
+        self._cut_over(stopping)
+        if watched:
+            self._watch(watched, standby)
+        if self._had_redis() and not any(slot.profile.in_redis for slot in self.slots.values()):
+            self._count_loss(IN_REDIS, self.site.sessions_in_redis)
+
+    # Updating a server.
+
+    def _target(self, server: Server) -> Slot | None:
+        """Return the slot that becomes a server's active one; None if nothing needs to change."""
+        if server.name not in self.goal.revisions:
+            return None
+        slots = [self.slots[slot.key] for slot in server.slots]
+        active, other = sorted(slots, key=lambda slot: slot.state != "active")
+        in_place, blue_green = self._updated(active, other), self._updated(other, active)
+        if self._runs_as(in_place):
+            return None
+        if self._runs_as(blue_green) and other.answers:
+            return blue_green
+        if server.obstacle or len(self.goal.ports) == 1 or active.state == "empty":
+            return in_place
+        if active.key in self.paused and active.profile == in_place.profile:
+            return in_place
+        cost_in_place = self._cost(active, in_place)
+        prefers_one_jvm = bool(server.drawback) or not active.runs
+        if prefers_one_jvm and cost_in_place == 0:
+            return in_place
+        return in_place if cost_in_place < self._cost(other, blue_green) else blue_green
+
+    def _updated(self, slot: Slot, other: Slot) -> Slot:
+        """Return a slot as it would be if it were active with the desired revision."""
+        revision, profile = self.goal.revisions[slot.server]
+        free = [port for port in self.goal.ports if port != other.port] or [slot.port]
+        port = slot.port if slot.port in free else free[0]
+        new = _running(
+            replace(slot, state="active", revision=revision, profile=profile, port=port, until=0)
+        )
+        if self._runs_as(new):
+            return new
+        # Whether a new JVM can take sessions shows only when it runs.
+        new = replace(
+            new,
+            can_share=profile.saves_sessions,
+            reason_to_stay="",
+            is_vacant=False,
+            unwatched_since=0,
+        )
+        if profile == slot.profile and len(slot.id) == ID_LENGTH:
+            return new
+        # With a new ID, cookies of the slot's earlier sessions lead nowhere.
+        identity = self._new_id(new, other)
+        return replace(new, id=identity, families=(), sessions=0, unsaveable=0, unchecked=0)
+
+    def _new_id(self, slot: Slot, other: Slot) -> str:
+        are_related = slot.profile.pins_visitors and other.profile.pins_visitors
+        family = other.id[:FAMILY_LENGTH] if are_related else ""
+        seed = f"{self.goal.lock_id} {self.site.now} {slot} {slot.id}"
+        digest = sha256(seed.encode()).hexdigest()
+        ids = ((family + digest[start:])[:ID_LENGTH] for start in range(ID_LENGTH))
+        return next(each for each in ids if each != other.id)
+
+    def _cost(self, old: Slot, new: Slot) -> float:
+        """Return the sessions that a restart ends; more may begin until then."""
+        if old not in self._in_use(old.server):
+            return 0
+        if old.profile == new.profile and self._survives_restart(old):
+            return 0
+        loss = self.site.sessions_in_redis if old.profile.in_redis else self._loss(old, new.profile)
+        return float("inf") if loss is None else loss + 1
+
+    def _batches(self, targets: list[Slot]) -> Iterator[list[Slot]]:
+        """Yield the slots that aren't in rotation, all at once, and then the others."""
+
+        def serves(slot: Slot) -> bool:
+            return self.slots[slot.key] in self._serving()
+
+        if targets and (self.goal.migrates or not self._having("active")):
+            # Servers must not migrate or fill the database at the same time.
+            targets.sort(key=serves)
+            yield [targets.pop(0)]
+        waiting = list(filter(serves, targets))
+        if spare := [slot for slot in targets if slot not in waiting]:
+            yield spare
+        while waiting:
+            size = max(1, min(self.goal.batch, len(self._serving()) - self.goal.keep))
+            yield waiting[:size]
+            del waiting[:size]
+
+    def _note_method(self, new: Slot) -> None:
+        self.plan.methods.setdefault(self._method(new), []).append(new)
+        self.plan.replaced += [
+            replace(old, runs=old.runs and old.key not in self.paused)
+            for old in self._having("active", new.server)
+            if old.revision not in ("", new.revision)
+        ]
+
+    def _method(self, new: Slot) -> Method:
+        if not self._having("active", new.server):
+            return "first"
+        if self._runs_as(new):
+            return "running"
+        return "in place" if self.slots[new.key].state == "active" else "blue-green"
+
+    def _pause_previous(self) -> None:
+        previous = self._previous()
+        in_use = [slot for slot in previous if slot in self._in_use(slot.server)]
+        self.paused = keys_of(in_use)
+        self.plan.held += in_use
+        self._route()
+        self._add("suspend", in_use)
+        self._add("stop", [self._note_stop(slot) for slot in previous if slot not in in_use])
 
     def _previous(self) -> list[Slot]:
         """Return the slots that have another revision than their server should run."""
@@ -97,80 +248,302 @@ class Planner(PlanSteps):
             if slot.revision != self.goal.revisions[slot.server][0]
         ]
 
-    def _pause_previous(self) -> None:
-        previous = self._previous()
-        in_use = [slot for slot in previous if slot in self.in_use(slot.server)]
-        self.paused = set(map(str, in_use))
-        self.plan.held += in_use
-        self._route()
-        self.add("suspend", in_use)
-        self.add("stop", [self.vacate(slot) for slot in previous if slot not in in_use])
+    # Draining slots.
 
-    def finish_draining(self) -> None:
-        if self.goal.draining != "keep":
-            self._share(self.having("draining"))
-        elif not self.goal.lingers:
-            # With a time, a slot has had its chance in an earlier run.
-            self._share(slot for slot in self.having("draining") if not slot.until)
-        moving, stopping = [], []
-        is_forced = self.goal.draining == "force" or bool(self.paused)
-        for slot in self.having("draining"):
-            if self.stands_in(slot):
+    def _to_restart_and_to_stop(self, is_forced: bool) -> tuple[list[Slot], list[Slot]]:
+        """Return the draining slots that restart with the active revision, and those that stop."""
+        restarting, stopping = [], []
+        for slot in self._having("draining"):
+            if self._stands_in(slot):
                 continue
             # A server has no active slot if its first deploy has ended just before that step.
-            revision = (self.having("active", slot.server) or [slot])[0].revision
-            must_move = self.goal.draining in ("move", "force") or str(slot) in self.paused
+            revision = (self._having("active", slot.server) or [slot])[0].revision
+            must_move = self.goal.draining in ("move", "force") or slot.key in self.paused
             moves = must_move and slot.revision != revision
-            is_lost = moves and slot.store == "sticky" and slot.unsaveable is None
-            if is_lost or self.goal.draining == "stop" or slot not in self.in_use(slot.server):
+            is_lost = moves and slot.profile.saves_sessions and slot.unsaveable is None
+            if is_lost or self.goal.draining == "stop" or slot not in self._in_use(slot.server):
                 stopping.append(slot)
-            elif moves and (is_forced or self.survives_restart(slot)):
-                moving.append(running(replace(slot, revision=revision, until=0)))
+            elif moves and (is_forced or self._survives_restart(slot)):
+                restarting.append(_running(replace(slot, revision=revision, until=0)))
             elif moves:
                 self.plan.unmoved.append(slot)
-        watched = self._watched()
-        replaced = {str(slot) for slot in self.plan.replaced if slot.runs}
-        standby = [slot for slot in stopping if watched and slot.runs and str(slot) in replaced]
-        stopping = [slot for slot in stopping if slot not in standby]
-        if moving:
-            self._start(moving, is_optional=not is_forced)
-            self.add("check", moving)
-            self.add("accept", moving)
-        untimed = [s for s in self.having("draining") if not s.until and s not in stopping]
-        self.slots |= {str(slot): replace(slot, until=AFTER_LINGER) for slot in untimed}
+        return restarting, stopping
+
+    def _cut_over(self, stopping: Sequence[Slot]) -> None:
+        """Load the final routing. Draining slots stop, or learn when their `linger` ends."""
+        untimed = [s for s in self._having("draining") if not s.until and s not in stopping]
+        for slot in untimed:
+            self._note(replace(slot, until=AFTER_LINGER))
         self._stop(stopping, is_final=True)
         # Only now may a host end them: no load balancer takes them for active any more.
-        self.add("drain", [self.slots[str(slot)] for slot in untimed])
-        if watched:
-            self.add("watch", [self.slots[str(slot)] for slot in watched])
-            emptied = [self.vacate(slot) for slot in standby]
-            # Load balancers know only those that share sessions in memory.
-            if any(slot.is_shared for slot in standby):
-                self._route(is_final=True)
-            self.add("stop", emptied, is_optional=True)
-        if self.had_redis and all(slot.store != "clustered" for slot in self.slots.values()):
-            self._count("in Redis", self.site.sessions_in_redis)
+        self._add("drain", [self.slots[slot.key] for slot in untimed])
 
     def _watched(self) -> list[Slot]:
         """Return the slots with a new revision, also from a run that ended before its watch had."""
         if not self.goal.watches:
             return []
-        active = self.having("active")
-        others = [self.other(slot) for slot in active if slot.unwatched_since]
+        active = self._having("active")
+        others = [self._other(slot) for slot in active if slot.unwatched_since]
         self.plan.replaced += [slot for slot in others if slot.answers]
-        accepted = set(map(str, self.plan.slots("accept") if self.plan.replaced else ()))
-        return [slot for slot in active if slot.unwatched_since or str(slot) in accepted]
+        accepted = keys_of(self.plan.slots("accept")) if self.plan.replaced else set()
+        return [slot for slot in active if slot.unwatched_since or slot.key in accepted]
 
-    def _batches(self, targets: list[Slot]) -> Iterator[list[Slot]]:
-        """Yield the slots that aren't in rotation, all at once, and then the others."""
-        if targets and (self.goal.migrates or not self.having("active")):
-            # Servers must not migrate or fill the database at the same time.
-            targets.sort(key=lambda slot: self.slots[str(slot)] in self.serving())
-            yield [targets.pop(0)]
-        waiting = [slot for slot in targets if self.slots[str(slot)] in self.serving()]
-        if spare := [slot for slot in targets if slot not in waiting]:
-            yield spare
-        while waiting:
-            size = max(1, min(self.goal.batch, len(self.serving()) - self.goal.keep))
-            yield waiting[:size]
-            del waiting[:size]
+    def _watch(self, watched: Sequence[Slot], standby: Sequence[Slot]) -> None:
+        self._add("watch", [self.slots[slot.key] for slot in watched])
+        emptied = [self._note_stop(slot) for slot in standby]
+        # Load balancers know only those that share sessions in memory.
+        if any(slot.is_shared for slot in standby):
+            self._route(is_final=True)
+        self._add("stop", emptied, is_optional=True)
+
+    def _in_the_way(self) -> list[Slot]:
+        return list(filter(self._is_in_the_way, self._having("draining")))
+
+    def _is_in_the_way(self, slot: Slot) -> bool:
+        """Return whether its server must start another JVM, or should have only one."""
+        if slot.server not in self.goal.revisions:
+            return False
+        active = self._other(slot)
+        is_reused = self._runs_as(self._updated(slot, active)) and slot.answers
+        starts = not (is_reused or self._runs_as(self._updated(active, slot)))
+        return len(self.goal.ports) == 1 or (starts and active.state == "active")
+
+    def _stands_in(self, slot: Slot) -> bool:
+        """Return whether it serves the visitors of the active slot, which is down."""
+        return slot.is_shared and slot.answers and not self._other(slot).answers
+
+    def _is_vacant(self, slot: Slot) -> bool:
+        """Return whether it has no real visitor, and gets no new one."""
+        if not slot.profile.in_redis:
+            return slot.is_vacant and not slot.is_shared
+        is_left = not any(each.profile.in_redis for each in self._having("active"))
+        return is_left and bool(slot.until) and self.site.sessions_in_redis == 0
+
+    def _must_hand_over(self, slot: Slot) -> bool:
+        """With `linger`, a release restarts it instead, if that keeps its sessions."""
+        is_release = self.goal.draining == "keep" and len(self.goal.ports) > 1
+        return not (self.goal.lingers and is_release) or self._has_other_profile(slot)
+
+    def _can_hand_over(self, slot: Slot) -> bool:
+        """Return whether the active slot can take its sessions, as far as is known."""
+        if not self.goal.hands_over or slot.is_shared:
+            return False
+        if slot.reason_to_stay or slot.key in self.goal.staying:
+            return False
+        other = self._other(slot)
+        return other.state == "active" and all(
+            each.can_share and each.answers and each.key not in self.paused
+            for each in (slot, other)
+        )
+
+    def _can_make_way(self, slot: Slot) -> bool:
+        if slot.is_shared or self._is_vacant(slot):
+            return True
+        active = self._other(slot)
+        has_swapped = self._has_other_profile(slot) and not self._has_other_profile(active)
+        return len(self.goal.ports) == 1 and not has_swapped
+
+    def _has_other_profile(self, slot: Slot) -> bool:
+        return slot.profile != self.goal.revisions[slot.server][1]
+
+    # Steps, with the reloads of nginx and the lost sessions that they bring.
+
+    def _add(self, action: Action, slots: Iterable[Slot], is_optional: bool = False) -> None:
+        """Add a step, unless it has no slots."""
+        if not (slots := tuple(slots)):
+            return
+        self.plan.steps.append(Step(action, slots, is_optional=is_optional))
+        # A candidate counts only once it is accepted.
+        if action not in ("start", "check"):
+            self.slots |= {slot.key: slot for slot in slots}
+        if action in ("accept", "stop"):
+            self.paused -= keys_of(slots)
+
+    def _start(self, slots: Sequence[Slot], is_optional: bool = False) -> None:
+        if slots:
+            self._hold([self.slots[slot.key] for slot in slots], slots)
+            self._add("start", slots, is_optional)
+
+    def _share(self, slots: Iterable[Slot]) -> None:
+        able = list(filter(self._can_hand_over, slots))
+        self._add("share", able)
+        for slot in able:
+            self._note_sharing(slot)
+
+    def _stop(self, slots: Sequence[Slot], is_final: bool = False) -> None:
+        # Unless the slot is needed, it keeps running for the sessions that it can't hand over.
+        is_optional = is_final and self.goal.draining in ("keep", "move")
+        for slot in slots:
+            if not (is_optional and slot.is_shared):
+                self._count_loss(f"on {slot}", slot.loss())
+                if slot.staying:
+                    self.plan.cut_off.append(slot)
+            self._note_stop(slot)
+        if slots or is_final:
+            self._route(drains=bool(slots), is_final=is_final)
+        self._add("stop", [self.slots[slot.key] for slot in slots], is_optional)
+
+    def _hold(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
+        """Keep all requests away from slots that are about to restart."""
+        others = [slot for slot in self._serving() if slot not in slots]
+        is_routed = any(slot in self._in_use(slot.server) for slot in slots)
+        if leaving := [slot.server for slot in self._serving() if slot in slots]:
+            self._add("probe", others)
+            if 0 < len(others) < self.goal.keep:
+                self.plan.refusal = (
+                    f"{leaving[0]} needs a restart, which would leave fewer than {self.goal.keep} "
+                    "app servers available. Start another one first, or lower rolling_keep."
+                )
+        if others:
+            self._leave_redis_to_others(slots, next_states)
+        served_elsewhere = {each.profile for each in others if not each.profile.pins_visitors}
+        waiting = [
+            slot
+            for slot in slots
+            if slot in self._in_use(slot.server) and slot.profile not in served_elsewhere
+        ]
+        self.plan.held += [slot for slot in waiting if slot.key not in self.paused]
+        for old, new in zip(slots, next_states, strict=True):
+            self._count_loss(f"on {old}", self._loss(old, new.profile))
+        if self.goal.migrates == "compatible" and self.plan.slots("accept") and not is_routed:
+            # The server that has migrated gets no visitors before the others do, and the watch.
+            return
+        # Nobody who is held should also wait for other visitors' downloads.
+        self._route(slots, drains=not (waiting or self.paused) and any(slot.runs for slot in slots))
+
+    def _leave_redis_to_others(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
+        """Take slots that stop using Redis out of nginx: a hold would end if the run died."""
+        in_use = (slot for server in self.site.servers for slot in self._in_use(server.name))
+        if not any(slot.profile.in_redis and slot.answers for slot in in_use if slot not in slots):
+            return
+        for old, new in zip(slots, next_states, strict=True):
+            if old.profile.in_redis and not new.profile.in_redis:
+                out, gone = replace(old, answers=False), Slot(old.server, old.name)
+                self._note(out if old.state == "active" else gone)
+
+    def _count_loss(self, where: str, sessions: int | None) -> None:
+        if sessions != 0:
+            self.plan.losses[where] = sessions
+
+    # What nginx must know.
+
+    def _route(
+        self, held: Sequence[Slot] = (), drains: bool = False, is_final: bool = False
+    ) -> None:
+        """Add a reload, if the backends have changed. The final one also brings nginx's files."""
+        backends = [each for server in self.site.servers for each in self._backends(server, held)]
+        routed = (*backends, *self._removed_backends(is_final))
+        if self._having("active") and (is_final or self.loaded != {routed}):
+            revisions = tuple(slot.revision for slot in self._having("active"))
+            self.plan.steps.append(Step("route", (), routed, drains, is_final, revisions))
+            self.loaded = {routed}
+
+    def _backends(self, server: Server, held: Sequence[Slot]) -> Iterator[Backend]:
+        for slot in self._in_use(server.name):
+            is_out = slot.state == "active" and not slot.answers and self._serving()
+            is_held = slot in held or slot.key in self.paused
+            yield Backend(
+                slot.id,
+                f"{server.host}:{slot.port}",
+                slot.profile,
+                "out" if is_out else slot.state,
+                slot.until,
+                self.goal.lock_id if is_held else "",
+                slot.families,
+            )
+            if slot.is_shared:
+                other = self._other(slot)
+                yield Backend(other.id, f"{server.host}:{other.port}", other.profile, STANDBY)
+        if not self._in_use(server.name):
+            # Without it, ip_hash would move the other servers' visitors.
+            identity = sha256(server.host.encode()).hexdigest()[:ID_LENGTH]
+            yield Backend(identity, f"{server.host}:{self.goal.ports[0]}", Profile.NONE, "out")
+
+    def _removed_backends(self, is_final: bool) -> Iterator[Backend]:
+        """Yield the slots of servers that have left the inventory, while they keep visitors."""
+        hosts = {server.host for server in self.site.servers}
+        found = {each.id: each for backends in self.site.loaded for each in backends}
+        for each in found.values():
+            if each.host in hosts or not each.profile.pins_visitors or each.state == STANDBY:
+                continue
+            if each.state != "removed":
+                self._count_loss(f"on {each.host} when linger ends", None)
+                each = replace(each, state="removed", until=AFTER_LINGER)
+            if is_final and self.goal.draining == "stop":
+                self._count_loss(f"on {each.host}", None)
+            elif each.until == AFTER_LINGER or each.until >= self.site.now:
+                yield each
+
+    # The slots after the steps so far.
+
+    def _note(self, slot: Slot) -> None:
+        self.slots[slot.key] = slot
+
+    def _note_sharing(self, slot: Slot) -> None:
+        """Note that both slots of a server serve the sessions of both."""
+        pair = (slot, self._other(slot))
+        families = families_of(name for each in pair for name in (each.id, *each.families))
+        counts = [each.sessions or 0 for each in pair]
+        sessions = max(counts) if slot.is_shared else sum(counts)
+        for each in pair:
+            self._note(replace(each, is_shared=True, families=families, sessions=sessions))
+
+    def _note_stop(self, slot: Slot) -> Slot:
+        """Note that a slot stops; return it as it is then."""
+        if slot.is_shared:
+            self._note(replace(self._other(slot), is_shared=False))
+        self._note(Slot(slot.server, slot.name))
+        return self.slots[slot.key]
+
+    def _other(self, slot: Slot) -> Slot:
+        return self.slots[Slot(slot.server, other_slot(slot.name)).key]
+
+    def _having(self, state: State, server: str = "") -> list[Slot]:
+        """Return the slots in a state, on one server or on all."""
+        return [s for s in self.slots.values() if s.state == state and server in ("", s.server)]
+
+    def _in_use(self, server: str) -> list[Slot]:
+        """Return a server's active slot, and a draining one if some sessions need it."""
+        active = self._having("active", server)
+        draining = self._having("draining", server)
+        return active + [slot for slot in draining if active and _is_needed(slot, active[0])]
+
+    def _serving(self) -> list[Slot]:
+        return [s for s in self._having("active") if s.answers and s.key not in self.paused]
+
+    def _runs_as(self, new: Slot) -> bool:
+        old = self.slots[new.key]
+        is_same = (old.revision, old.profile, old.port) == (new.revision, new.profile, new.port)
+        return old.runs and is_same
+
+    def _loss(self, slot: Slot, next_profile: Profile) -> int | None:
+        """Return how many sessions in memory end if a slot restarts with a profile."""
+        # What one release has refused, the next is unlikely to take.
+        return slot.loss() if slot.key in self.goal.staying else slot.loss(next_profile)
+
+    def _survives_restart(self, slot: Slot) -> bool:
+        """Return whether its sessions work as before after a restart, as far as is known."""
+        has_doubt = slot.sessions != 0 and bool(slot.unchecked or slot.reason_to_stay)
+        return slot.unsaveable is not None and not has_doubt and not self._loss(slot, slot.profile)
+
+    def _had_redis(self) -> bool:
+        """Return whether a slot has used Redis before the plan, also on a server that it skips."""
+        present = {server.host for server in self.site.servers if server.slots}
+        absent = [
+            each for loaded in self.site.loaded for each in loaded if each.host not in present
+        ]
+        profiles = [*(each.profile for each in absent), *(slot.profile for slot in self.site.slots)]
+        return any(profile.in_redis for profile in profiles)
+
+
+def _is_needed(draining: Slot, active: Slot) -> bool:
+    if draining.is_shared:
+        return False
+    if draining.profile.in_redis:
+        return not active.profile.in_redis
+    return draining.profile.pins_visitors and draining.runs
+
+
+def _running(slot: Slot) -> Slot:
+    runs = slot.state != "empty"
+    return replace(slot, is_suspended=False, runs=runs, answers=runs)

@@ -11,9 +11,41 @@ from roles.app.facts import SlotFacts
 from roles.engine.facts import Found
 from roles.engine.steps.run import FAILED, PHASE
 from session_cluster.rollout.migrations.log import outcomes
-from session_cluster.rollout.model import Plan, Slot, Step
-from session_cluster.rollout.titles import STEP, phase_title, step_title
+from session_cluster.rollout.model import Plan, Slot, Step, listed
 from session_cluster.shared.reports.record import Check, Record
+
+TITLES = {
+    "probe": "Check that the others respond",
+    "suspend": "Save the sessions and stop",
+    "start": "Start",
+    "check": "Run the health checks",
+    "accept": "Record as healthy",
+    "recheck": "Run the journey on the previous release",
+    "revert": "Return to the last checked state",
+    "share": "Hand the sessions over",
+    "drain": "Drain",
+    "stop": "Stop",
+    "watch": "Watch the release",
+}
+# Begins the line of each step.
+STEP = "- "
+
+
+def step_title(step: Step) -> str:
+    if step.action == "route":
+        return f"{STEP}{'Cut over' if step.is_final else 'Route requests'}"
+    return f"{STEP}{TITLES[step.action]}: {listed(step.slots)}"
+
+
+def phase_title(step: Step, plan: Plan) -> str:
+    """Return the phase that a step belongs to; "" if it continues the current one."""
+    if step.action in ("suspend", "start", "check", "recheck", "revert", "watch"):
+        return f"{TITLES[step.action]}: {listed(step.slots)}"
+    if step.action == "share" and step.slots[0].until:
+        return f"{TITLES[step.action]}: {listed(step.slots)}"
+    if step.action == "accept":
+        return f"Cut over: {listed(step.slots)}"
+    return "Update nginx and the slots" if step.is_final and not plan.slots("accept") else ""
 
 
 def count_lost_sessions(
@@ -25,28 +57,28 @@ def count_lost_sessions(
     has_run = (before.listens and jvm not in record.stopped) or before.is_suspended
     if action == "stop":
         record.stopped.add(jvm)
-    had_sessions = before.store == "sticky" and has_run and before.sessions != 0
+    had_sessions = before.profile.saves_sessions and has_run and before.sessions != 0
     if lost is None and not had_sessions:
         lost = 0
     if action == "start":
         # A revert would load the same sessions again.
-        record.lost_by_candidate[str(slot)] = lost
+        record.lost_by_candidate[slot.key] = lost
     elif action in ("revert", "stop"):
-        record.lost_by_candidate.pop(str(slot), None)
+        record.lost_by_candidate.pop(slot.key, None)
         record.lost_sessions.append(lost)
     elif action == "accept":
-        record.lost_sessions.append(record.lost_by_candidate.pop(str(slot), 0))
+        record.lost_sessions.append(record.lost_by_candidate.pop(slot.key, 0))
 
 
 def count_moved_sessions(record: Record, action: str, slot: Slot, output: Found) -> None:
     """Note the sessions that a successful action has brought to another JVM."""
     kept = next((int(counts.split()[0]) for counts in output["sessions"]), 0)
     # Those that move twice in a run count once.
-    place = str(slot) if slot.state == "draining" else slot.server
+    place = slot.key if slot.state == "draining" else slot.server
     if action == "start":
-        record.moved_by_candidate[str(slot)] = kept
+        record.moved_by_candidate[slot.key] = kept
     elif action == "accept":
-        kept = record.moved_by_candidate.pop(str(slot), 0)
+        kept = record.moved_by_candidate.pop(slot.key, 0)
     if kept and action in ("accept", "stop"):
         record.moved_sessions[place] = kept
 

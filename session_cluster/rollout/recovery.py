@@ -8,9 +8,8 @@ from session_cluster.rollout.goals import WEAK_JOURNEY, reason_to_stay, recovery
 from session_cluster.rollout.migrations.comparison import Changes
 from session_cluster.rollout.migrations.log import FAILED, RAN, UNFINISHED
 from session_cluster.rollout.migrations.wording import names
-from session_cluster.rollout.model import Goal
+from session_cluster.rollout.model import Goal, StepError
 from session_cluster.rollout.observing import Observer
-from session_cluster.rollout.problems import StepError
 from session_cluster.rollout.runner import Runner
 from session_cluster.shared.cluster.journey import proves_sessions
 from session_cluster.shared.cluster.settings import Settings
@@ -39,8 +38,13 @@ class Recovery:
     runner_for: Callable[[Goal], Runner]
     fresh_caches: Callable[[], AbstractContextManager[None]]
 
-    def recover(self, failed: Goal, error: StepError) -> Iterator[str]:
+    def recover(self, failed: Runner, error: StepError) -> Iterator[str]:
         """Return to a state that serves visitors, and describe it."""
+        yield from self._recover_slots(failed.goal, error)
+        if failed.start_pages:
+            yield from failed.start_pages.restore_nginx_site(error, failed.routing, failed.lbs)
+
+    def _recover_slots(self, failed: Goal, error: StepError) -> Iterator[str]:
         action, stays = error.step.action, error.problems[0].stays
         has_had_visitors = action in ("watch", "visit")
         goes_back = has_had_visitors or (
@@ -89,7 +93,7 @@ class Recovery:
         if stays and self.changes.method == "breaking":
             goal = replace(goal, draining="force")
         try:
-            self.runner_for(goal).carry_out()
+            self.runner_for(goal).roll_out()
         except StepError as error:
             if not (revisions and has_migrated and error.step.action in ("start", "check")):
                 raise
@@ -107,18 +111,18 @@ class Recovery:
         """Run the journey on each server; those that fail leave the rotation if others pass."""
         self.observer.read_again()
         runner, releases = self.runner_for(recovery_goal(failed, {})), self.observer.releases()
-        active = [s for server in runner.site.servers for s in server.slots if s.state == "active"]
-        errors = {s.server: runner.servers.checks.visitors.failed_journey(s) for s in active}
+        active = [s for s in runner.site.slots if s.state == "active"]
+        errors = {s.server: runner.checks.visitors.failed_journey(s) for s in active}
         limit = "" if proves_sessions(self.settings.journey) else ", which may not use the database"
         for server, error in errors.items():
             result = f"fails the journey now: {error}" if error else f"passes the journey{limit}"
             yield f"Release {releases[server]} on {server} {result}."
         failing = frozenset(server for server, error in errors.items() if error)
         if failing and failing < errors.keys():
-            self.runner_for(replace(runner.goal, failing=failing)).carry_out()
+            self.runner_for(replace(runner.goal, failing=failing)).roll_out()
             yield f"No new visitors go to {', '.join(sorted(failing))} until the next run."
         has_run = RAN in self.record.migrations.values()
-        unchanged = ", with the migrations that ran unchanged" * has_run
+        unchanged = ", with the migrations that ran unchanged" if has_run else ""
         if failing:
             yield (
                 f"Visitors get errors. Deploy a release that works with this database{unchanged}, "

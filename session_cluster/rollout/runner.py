@@ -1,22 +1,40 @@
-"""Carries out the planner's steps. After a failure it reads the hosts again, and plans anew."""
+"""Carries out the planner's steps. If one fails, it looks for another way to the goal."""
 
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import TYPE_CHECKING
 
 from gevent import spawn
+from gevent.pool import Group
 from pyinfra import logger
 
-from roles.agent.steps.slot import HAVE_OPEN_REQUESTS
+from roles.agent.steps.slot import HAVE_OPEN_REQUESTS, Actions
 from roles.engine.member import Member
+from roles.lb.backends import Backend
 from roles.lb.steps import Routing
-from session_cluster.rollout.load_balancers import LoadBalancers
-from session_cluster.rollout.model import Goal, Plan, Slot, Step
+from session_cluster.rollout.load_balancers import LoadBalancers, Router
+from session_cluster.rollout.model import (
+    IN_REDIS,
+    Goal,
+    Plan,
+    Problem,
+    Site,
+    Slot,
+    Step,
+    StepError,
+    keys_of,
+    listed,
+)
 from session_cluster.rollout.observing import Observer
+from session_cluster.rollout.parallel import problems_of
 from session_cluster.rollout.planner import plan_rollout
-from session_cluster.rollout.problems import Problem, StepError
 from session_cluster.rollout.progress import Progress
-from session_cluster.rollout.routing import Router
-from session_cluster.rollout.servers import Servers, may_decline
-from session_cluster.rollout.titles import listed
+from session_cluster.rollout.slots import SlotAction, Slots
+from session_cluster.rollout.start_page_check import StartPageCheck
+
+if TYPE_CHECKING:
+    from session_cluster.rollout.checks import Checks
 
 OLD_APP_HAS_VISITORS = (
     "The app from before the adoption still has visitors, and may fail after this release's "
@@ -34,180 +52,294 @@ NO_SLOT_IS_FREE = (
 )
 
 
-@dataclass(eq=False)
+@dataclass(eq=False, kw_only=True)
 class Runner:
-    """A rollout, which is planned at once."""
+    """One rollout. It has its plan as soon as it is made."""
 
     goal: Goal
     observer: Observer
+    slots: Slots
     router: Router
     lbs: LoadBalancers
-    servers: Servers
     progress: Progress
+    # Most runs start nothing, and the checks' HTTP client takes long to load.
+    make_checks: Callable[[], "Checks"]
+    rehearses: bool = False
+    # Only a deploy is undone if it breaks the start page.
+    start_pages: StartPageCheck | None = None
+    # The apps from before an adoption that still have visitors.
+    read_old_apps: Callable[[], Sequence[Backend]] = list
+    is_recovery: bool = False
 
     def __post_init__(self) -> None:
         # The slots that restart although the printed plan didn't say so. They must lose nothing.
         self._unannounced = set[str]()
-        self.plan = self._plan()
+        self.plan = self._make_plan()
 
-    def _plan(self) -> Plan:
-        self.site, self.old_site = self.observer.site(), self.observer.old_site()
-        self.lbs.read()
-        self.servers.restarted.clear()
-        plan = plan_rollout(self.site, self.goal)
-        # An inspection runs the app's code, so a server with nothing to do gets none.
-        if plan.changed_servers:
-            self.observer.inspect(plan.changed_servers)
-            self.site = self.observer.site()
-            plan = plan_rollout(self.site, self.goal)
-        if self._is_breaking and self.old_site.is_adopted and self.old_site.backends:
-            plan.refusal = OLD_APP_HAS_VISITORS
-        return plan
-
-    def _plan_again(self) -> None:
-        self.observer.read_again()
-        self._continue_with(self._plan())
-
-    def _plan_without_handover(self, step: Step, problems: list[Problem]) -> None:
-        """Plan from the same facts, so that the steps so far stay, and with them the watch."""
-        if not all(each.is_refusal for each in problems):
-            raise StepError(step, [each for each in problems if not each.is_refusal])
-        self._note_staying(step, problems)
-        plan = plan_rollout(self.site, self.goal)
-        may_end_sessions = self.servers.is_recovery or self.goal.draining == "stop"
-        if plan.losses.keys() - self.plan.losses.keys() and not may_end_sessions:
-            raise self._would_end_sessions(step, problems[0])
-        reasons = {each.host: each.reason for each in problems}
-        for slot in (slot for slot in step.slots if slot.server in reasons):
-            drains = str(slot) in map(str, (*plan.lingering, *plan.unmoved))
-            verb = "drains instead" if drains else "keeps its sessions"
-            logger.warning(f"    {slot} {verb}, because {reasons[slot.server]}.")
-        if held := [slot for slot in plan.held if str(slot) not in map(str, self.plan.held)]:
-            logger.warning(f"    So requests for {listed(held)} wait for a restart.")
-            self._unannounced.update([] if may_end_sessions else map(str, held))
-        self._continue_with(plan)
-
-    def _note_staying(self, step: Step, problems: list[Problem]) -> None:
-        hosts = {each.host for each in problems}
-        staying = {str(slot) for slot in step.slots if slot.server in hosts}
-        self.goal = replace(self.goal, staying=self.goal.staying | staying)
-
-    def _would_end_sessions(self, step: Step, problem: Problem) -> StepError:
-        return StepError(step, [Problem(problem.host, WOULD_END_SESSIONS.format(problem.reason))])
-
-    def _continue_with(self, plan: Plan) -> None:
-        known, self.plan = self.plan.losses, plan
-        for where in self.plan.losses.keys() - known.keys():
-            logger.warning(f"    Sessions that end {where}: {self.plan.losses[where] or 'all'}.")
-
-    @property
-    def _is_breaking(self) -> bool:
-        return self.goal.migrates == "breaking"
-
-    def routing(self, step: Step) -> Routing:
-        return self.router.routing(step, self.old_site.backends, self._is_breaking)
-
-    def final_slots(self, plan: Plan) -> tuple[Slot, ...]:
-        """Return each server's active slot after a plan."""
-        slots = [*(s for each in self.site.servers for s in each.slots), *plan.slots("accept")]
-        return tuple({slot.server: slot for slot in slots if slot.state == "active"}.values())
-
-    def changes(self, member: Member) -> bool:
-        return any(
-            member in self.lbs.outdated(self.routing(step))
-            if step.action == "route"
-            else step.action not in ("probe", "recheck")
-            and member.name in {slot.server for slot in step.slots}
-            for step in self.plan.steps
-        )
-
-    def revert_unfinished(self) -> None:
-        """Restart suspended slots. If one fails, the release that follows may be its repair."""
-        if slots := self.plan.slots("revert"):
-            self.progress.step_begins(self.plan.steps[0], self.plan)
-            for problem in self.servers.act("revert", slots):
-                logger.warning(f"    {problem.host} is not back: {problem.reason}")
-            self._plan_again()
+    @cached_property
+    def checks(self) -> "Checks":
+        return self.make_checks()
 
     def roll_out(self) -> None:
-        """Do all that the plan has announced; raises StepError."""
-        self.carry_out()
-
-    def carry_out(self) -> None:
         """Reach the goal; raises StepError."""
+        if self.start_pages:
+            self.start_pages.look_before()
         self.revert_unfinished()
         done = 0
         while done < len(self.plan.steps):
             step = self.plan.steps[done]
             self.progress.step_begins(step, self.plan)
-            if not (problems := self._carry_out(step)):
+            problems = self._take(step)
+            if not problems:
+                self._check_start_pages(step)
                 done += 1
-                continue
-            if step.action == "share":
+            elif step.action == "share":
                 self._plan_without_handover(step, problems)
                 # The new plan has this step only for the servers where it has worked.
-                done += len(problems) < len(step.slots)
-                continue
-            self.progress.step_failed()
-            self.servers.checks.visitors.forget()
-            cannot_load = all(each.obstacle == "" for each in problems)
-            if step.action == "recheck":
-                self._leave_previous(problems[0])
-            elif step.is_optional and cannot_load:
-                self._leave_draining(step, problems)
-            elif self._unannounced.intersection(map(str, step.slots)) and cannot_load:
-                raise StepError(step, [Problem(problems[0].host, NO_SLOT_IS_FREE)])
-            elif not self._change_method(problems):
-                raise StepError(step, problems)
+                if len(problems) < len(step.slots):
+                    done += 1
+            else:
+                self._plan_another_way(step, problems)
+                self.revert_unfinished()
+                done = 0
+        if IN_REDIS in self.plan.losses:
+            self.progress.record.lost_sessions.append(self.plan.losses[IN_REDIS])
+
+    # The steps. `Actions` runs on the app servers.
+
+    def _take(self, step: Step) -> list[Problem]:
+        match step.action:
+            case "route":
+                self.router.begin_linger(step, watches=bool(self.plan.slots("watch")))
+                return self.lbs.load(self.routing(step))
+            case "probe":
+                return self._act(Actions.probe, step.slots)
+            case "suspend":
+                self._prepare_restart(step)
+                return self._act(Actions.suspend, step.slots)
+            case "start":
+                self._prepare_restart(step)
+                return self._act(
+                    Actions.start, step.slots, self._declining(step) | self._unannounced
+                )
+            case "check":
+                return self._check(step)
+            case "accept":
+                return self._act(Actions.accept, step.slots)
+            case "recheck":
+                return self._recheck(step)
+            case "share":
+                return self._hand_over(step)
+            case "drain":
+                return self._act(Actions.drain, step.slots)
+            case "watch":
+                return self.checks.watch(step.slots, self.plan.replaced)
+            case "stop":
+                return self._stop(step)
+            case "revert":
+                return self._act(Actions.revert, step.slots)
+        raise AssertionError(f"No plan has the step {step.action}.")
+
+    def _act(
+        self, action: SlotAction, slots: Iterable[Slot], declining: Collection[str] = ()
+    ) -> list[Problem]:
+        """Act on several slots at once. The `declining` ones fail rather than end sessions."""
+
+        def act(slot: Slot) -> Problem | None:
+            return self.slots.act(action, self.router.timed(slot), can_drain=slot.key in declining)
+
+        return problems_of(act, slots)
+
+    def _declining(self, step: Step) -> set[str]:
+        return keys_of(
+            s for s in step.slots if may_decline(step, s, self.site, self.plan, self.goal)
+        )
+
+    def revert_unfinished(self) -> None:
+        """Restart suspended slots. If one fails, the release that follows may be its repair."""
+        if self.plan.slots("revert"):
+            first = self.plan.steps[0]
+            self.progress.step_begins(first, self.plan)
+            for problem in self._take(first):
+                logger.warning(f"    {problem.host} is not back: {problem.reason}")
             self._plan_again()
-            if self.plan.refusal:
-                raise StepError(step, [Problem(problems[0].host, self.plan.refusal)])
-            return self.carry_out()
-        if "in Redis" in self.plan.losses:
-            self.progress.record.lost_sessions.append(self.plan.losses["in Redis"])
 
-    def _carry_out(self, step: Step) -> list[Problem]:
-        site, plan, servers = self.site, self.plan, self.servers
-        if step.action == "route":
-            self.router.begin_linger(step, watches=bool(plan.slots("watch")))
-            return self.lbs.load(self.routing(step))
-        if step.action == "watch":
-            return servers.checks.watch(step.slots, plan.replaced)
-        if step.action == "check":
-            on_second_port = [s for s in plan.methods.get("blue-green", []) if s in step.slots]
-            reaching = spawn(self.lbs.unreached, on_second_port)
-            return servers.check(step, site, plan) or reaching.get()
-        if step.action == "recheck":
-            return servers.recheck(step)
-        if step.action == "share":
-            return servers.share(step, site, plan)
-        if step.action in ("suspend", "start"):
-            servers.prepare_restart(step, plan)
-        can_drain = {str(s) for s in step.slots if may_decline(step, s, site, plan, self.goal)}
-        if step.action == "start":
-            can_drain |= self._unannounced
-        problems = servers.act(step.action, [self.router.timed(s) for s in step.slots], can_drain)
-        return self._after_stop(step, problems) if step.action == "stop" else problems
+    def _prepare_restart(self, step: Step) -> None:
+        """Learn from the running release what the checks will compare the new one with."""
+        visitors, is_breaking = self.checks.visitors, self.goal.migrates == "breaking"
+        # Once a release has started, the database may have changed.
+        if self.goal.migrates and not self.progress.record.started:
+            for slot in filter(
+                self._still_answers, self.plan.replaced + self.plan.slots("recheck")
+            ):
+                visitors.try_before_migration(slot, is_breaking)
+        self._restarted |= keys_of(step.slots)
+        # A restored revision needn't read the sessions of the one that failed.
+        if not self.is_recovery:
+            starting = step.slots if step.action == "start" else self.plan.slots("start")
+            Group().map(visitors.prepare, starting)
 
-    def _after_stop(self, step: Step, problems: list[Problem]) -> list[Problem]:
-        """Deal with the slots that still have sessions; return the other problems."""
+    def _still_answers(self, slot: Slot) -> bool:
+        return slot.answers and slot.key not in self._restarted
+
+    def _check(self, step: Step) -> list[Problem]:
+        blue_green = [s for s in self.plan.methods.get("blue-green", []) if s in step.slots]
+        unreached = spawn(self.lbs.unreached, blue_green)
+        older = rehearsed_slots(self.site, self.plan) if self.rehearses else []
+        rehearses = bool(older) and step.slots[0].state == "active"
+        old = next(filter(self._still_answers, older), None)
+        problems = self.checks.check(step.slots, keys_of(self.plan.held), rehearses, old)
+        return problems or unreached.get()
+
+    def _recheck(self, step: Step) -> list[Problem]:
+        errors = ((slot, self.checks.visitors.harm_by_migration(slot)) for slot in step.slots)
+        return [Problem(slot.server, error) for slot, error in errors if error]
+
+    def _hand_over(self, step: Step) -> list[Problem]:
+        """Hand sessions over if a test visitor's works on the other slot; return why not.
+
+        One proof counts for all servers with the same two revisions: visitors with the same login
+        could log each other out.
+        """
+        earlier = Plan(self.plan.steps[: self.plan.steps.index(step)])
+        receivers = {slot.server: slot for slot in self.final_slots(earlier)}
+        visitors = self.checks.visitors
+        # Why a moved session has failed; None if it has worked.
+        verdicts: dict[tuple[str, str], str | None] = {}
+
+        def revisions(giver: Slot) -> tuple[str, str]:
+            return giver.revision, receivers[giver.server].revision
+
+        def conclude(giver: Slot) -> Problem | None:
+            if reason := verdicts[revisions(giver)]:
+                refusal = Problem(giver.server, reason, is_refusal=True)
+                return self.slots.act(Actions.withdraw, giver) or refusal
+            return self.slots.act(Actions.share, giver)
+
+        def with_proof(giver: Slot) -> Problem | None:
+            visitor = visitors.begin_move(giver)
+            if problem := self.slots.act(Actions.offer, giver):
+                return problem
+            new = receivers[giver.server]
+            verdicts[revisions(giver)] = visitors.failed_move(visitor, new) if visitor else None
+            return conclude(giver)
+
+        def without_proof(giver: Slot) -> Problem | None:
+            return self.slots.act(Actions.offer, giver) or conclude(giver)
+
+        problems, proven = [], []
+        for giver in step.slots:
+            if revisions(giver) in verdicts:
+                proven.append(giver)
+            elif problem := with_proof(giver):
+                problems.append(problem)
+        return problems + problems_of(without_proof, proven)
+
+    def _stop(self, step: Step) -> list[Problem]:
+        """Stop slots. One that still has sessions keeps running, unless it is needed."""
+        problems = self._act(Actions.stop, step.slots, self._declining(step))
         declined = {each.host: each for each in problems if each.is_refusal}
         needed = []
-        for slot in (slot for slot in step.slots if slot.server in declined):
-            problem = declined[slot.server]
+        for slot in step.slots:
+            if not (problem := declined.get(slot.server)):
+                continue
             count, reason = problem.staying, problem.reason
             if step.is_optional:
                 logger.warning(
                     f"    {slot} keeps running for {count} of the sessions, because {reason}. "
                     "The host stops it when it has none left."
                 )
-            elif reason == HAVE_OPEN_REQUESTS or self.servers.is_recovery:
+            elif reason == HAVE_OPEN_REQUESTS or self.is_recovery:
                 logger.warning(f"    {slot} is needed, so {count} visitors wait for its stop.")
                 needed.append(slot)
             else:
-                raise self._would_end_sessions(step, problem)
+                raise _would_end_sessions(step, problem)
         others = [each for each in problems if not each.is_refusal]
-        return others or self.servers.act("stop", needed)
+        return others or self._act(Actions.stop, needed)
+
+    def _check_start_pages(self, step: Step) -> None:
+        if self.start_pages and (step.is_final or step.action == "watch"):
+            will_watch = step.is_final and bool(self.plan.slots("watch"))
+            self.start_pages.check(self._outage, will_watch)
+
+    def _outage(self) -> str | None:
+        """Report a failure of the journey, which has just passed, and doesn't need nginx."""
+        errors = Group().map(self.checks.visitors.failed_journey, self.final_slots(self.plan))
+        if not errors or not all(errors):
+            return None
+        return f"the journey fails now too, as in an outage of the database or Redis ({errors[0]})"
+
+    # Planning, at first and after a failed step.
+
+    def _make_plan(self) -> Plan:
+        self.site, self._old_apps = self.observer.site(), self.read_old_apps()
+        self.lbs.read()
+        # The slots that have stopped since the plan was made.
+        self._restarted = set[str]()
+        plan = plan_rollout(self.site, self.goal)
+        # An inspection runs the app's code, so a server with nothing to do gets none.
+        if plan.changed_servers:
+            self.observer.inspect(plan.changed_servers)
+            self.site = self.observer.site()
+            plan = plan_rollout(self.site, self.goal)
+        if self.goal.migrates == "breaking" and self._old_apps:
+            plan.refusal = OLD_APP_HAS_VISITORS
+        return plan
+
+    def _plan_again(self) -> None:
+        self.observer.read_again()
+        self._continue_with(self._make_plan())
+
+    def _continue_with(self, plan: Plan) -> None:
+        known, self.plan = self.plan.losses, plan
+        for where in self.plan.losses.keys() - known.keys():
+            logger.warning(f"    Sessions that end {where}: {self.plan.losses[where] or 'all'}.")
+
+    def _plan_without_handover(self, step: Step, problems: list[Problem]) -> None:
+        """Plan from the same facts, so that the steps so far stay, and with them the watch."""
+        if failures := [each for each in problems if not each.is_refusal]:
+            raise StepError(step, failures)
+        self._note_staying(step, problems)
+        plan = plan_rollout(self.site, self.goal)
+        may_end_sessions = self.is_recovery or self.goal.draining == "stop"
+        if plan.losses.keys() - self.plan.losses.keys() and not may_end_sessions:
+            raise _would_end_sessions(step, problems[0])
+        reasons = {each.host: each.reason for each in problems}
+        draining = keys_of(plan.lingering + plan.unmoved)
+        for slot in step.slots:
+            if slot.server in reasons:
+                verb = "drains instead" if slot.key in draining else "keeps its sessions"
+                logger.warning(f"    {slot} {verb}, because {reasons[slot.server]}.")
+        if held := [slot for slot in plan.held if slot.key not in keys_of(self.plan.held)]:
+            logger.warning(f"    So requests for {listed(held)} wait for a restart.")
+            if not may_end_sessions:
+                self._unannounced |= keys_of(held)
+        self._continue_with(plan)
+
+    def _plan_another_way(self, step: Step, problems: list[Problem]) -> None:
+        """Read the hosts again, and plan around a failed step; raises StepError if that fails."""
+        self.progress.step_failed()
+        self.checks.visitors.forget()
+        first = problems[0]
+        cannot_load = all(each.retry_with == "blue-green" for each in problems)
+        if step.action == "recheck":
+            self._leave_previous(first)
+        elif cannot_load and step.is_optional:
+            self._leave_draining(step, problems)
+        elif cannot_load and self._unannounced & keys_of(step.slots):
+            raise StepError(step, [Problem(first.host, NO_SLOT_IS_FREE)])
+        elif not self._change_method(problems):
+            raise StepError(step, problems)
+        self._plan_again()
+        if self.plan.refusal:
+            raise StepError(step, [Problem(first.host, self.plan.refusal)])
+
+    def _leave_previous(self, problem: Problem) -> None:
+        logger.warning(
+            f"    The previous release on {problem.host} fails after the migration: "
+            f"{problem.reason}. All visitors move to the new one now."
+        )
+        self.goal = replace(self.goal, migrates="breaking")
 
     def _leave_draining(self, step: Step, problems: list[Problem]) -> None:
         self._note_staying(step, problems)
@@ -217,24 +349,73 @@ class Runner:
                 "one can't load its sessions."
             )
 
-    def _leave_previous(self, problem: Problem) -> None:
-        logger.warning(
-            f"    The previous release on {problem.host} fails after the migration: "
-            f"{problem.reason}. All visitors move to the new one now."
-        )
-        self.goal = replace(self.goal, migrates="breaking")
+    def _note_staying(self, step: Step, problems: list[Problem]) -> None:
+        hosts = {each.host for each in problems}
+        staying = keys_of(slot for slot in step.slots if slot.server in hosts)
+        self.goal = replace(self.goal, staying=self.goal.staying | staying)
 
     def _change_method(self, problems: list[Problem]) -> bool:
         """Let failed servers try the other method once; return whether all can."""
         blue_green = {slot.server for slot in self.plan.methods.get("blue-green", [])}
-        found = {
-            each.host: each.obstacle
-            for each in problems
-            if each.obstacle is not None and bool(each.obstacle) == (each.host in blue_green)
-        }
-        if len(found) < len({each.host for each in problems}) or not self.observer.learn(found):
+        obstacles = {}
+        for each in problems:
+            other_method = "in place" if each.host in blue_green else "blue-green"
+            if each.retry_with == other_method:
+                obstacles[each.host] = each.obstacle
+        if obstacles.keys() != {each.host for each in problems}:
             return False
-        for name, obstacle in found.items():
-            drains = "drains its sessions instead: the release can't load them"
-            logger.info(f"{name} {f'restarts in place: {obstacle}' if obstacle else drains}.")
+        if not self.observer.learn(obstacles):
+            return False
+        for name, obstacle in obstacles.items():
+            if obstacle:
+                logger.info(f"{name} restarts in place: {obstacle}.")
+            else:
+                logger.info(f"{name} drains its sessions instead: the release can't load them.")
         return True
+
+    # What the plan means for others.
+
+    def routing(self, step: Step) -> Routing:
+        return self.router.routing(step, self._old_apps, self.goal.migrates == "breaking")
+
+    def final_slots(self, plan: Plan) -> tuple[Slot, ...]:
+        """Return each server's active slot after a plan."""
+        slots = self.site.slots + plan.slots("accept")
+        return tuple({slot.server: slot for slot in slots if slot.state == "active"}.values())
+
+    def changes(self, member: Member) -> bool:
+        """Return whether the plan has something to do on a host."""
+        return any(self._step_changes(step, member) for step in self.plan.steps)
+
+    def _step_changes(self, step: Step, member: Member) -> bool:
+        if step.action == "route":
+            return member in self.lbs.outdated(self.routing(step))
+        is_question = step.action in ("probe", "recheck")
+        return not is_question and any(slot.server == member.name for slot in step.slots)
+
+
+def _would_end_sessions(step: Step, problem: Problem) -> StepError:
+    return StepError(step, [Problem(problem.host, WOULD_END_SESSIONS.format(problem.reason))])
+
+
+def may_decline(step: Step, slot: Slot, site: Site, plan: Plan, goal: Goal) -> bool:
+    """Return whether a slot's start or stop should fail rather than end sessions."""
+    if step.is_optional:
+        return True
+    if step.action == "stop":
+        return f"on {slot}" not in plan.losses and goal.draining != "stop"
+    # It restarts in place, although a second JVM is possible.
+    server = next(each for each in site.servers if each.name == slot.server)
+    has_choice = bool(server.drawback) and any(each.state == "empty" for each in server.slots)
+    return has_choice and slot in plan.methods.get("in place", []) and goal.migrates != "breaking"
+
+
+def rehearsed_slots(site: Site, plan: Plan) -> list[Slot]:
+    """Return the slots whose sessions in Redis a plan hands over to another revision."""
+    started = {slot.server: slot for slot in plan.slots("start") if slot.state == "active"}
+    return [
+        old
+        for old in site.slots
+        if old.state == "active" and (new := started.get(old.server))
+        if old.profile.in_redis and new.profile.in_redis and old.revision not in ("", new.revision)
+    ]

@@ -12,6 +12,8 @@ from pathlib import Path
 import testinfra
 from testinfra.host import Host
 
+from roles.agent.queries import shown_certificate
+from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from roles.engine.member import InventoryHost, Member, url_address
@@ -105,12 +107,11 @@ class Target:
     def _shown_certificate(self, lb: Member) -> str:
         """If nginx_site inherits or includes its certificate, only nginx knows the path."""
         settings = self.cluster.settings
-        variables = {
-            "https_port": str(settings.https_port),
-            "shown_name": settings.site_host or "",
-            "proxy_header": PROXY_PROTOCOL.decode() if settings.proxy_protocol else "",
-        }
-        printed = "\n".join(self.ask(lb, "shown_certificate", variables))
+        proxy_header = PROXY_PROTOCOL.decode() if settings.proxy_protocol else ""
+        handshake = shown_certificate.Handshake(
+            settings.https_port, settings.site_host or "", proxy_header
+        )
+        printed = "\n".join(self.ask(lb, *call_of(shown_certificate.main, handshake)))
         return printed if printed.startswith("-----BEGIN CERT") else ""
 
     @cached_property

@@ -56,13 +56,16 @@ def build_wheel(folder: Path) -> Path:
     return wheel
 
 
-def install(folder: Path) -> InstalledKit:
-    """Install the package with its dependencies only, and return it with an empty folder."""
+def install(folder: Path, is_pinned: bool = True) -> InstalledKit:
+    """Install the package with its dependencies only, and return it with an empty folder.
+
+    Unless it `is_pinned`, it gets the newest versions that it allows, as with the README's command.
+    """
     pinned = re.findall(
         r"^[\w.-]+==[^\\\n]+", REQUIREMENTS.read_text(encoding="utf-8"), re.MULTILINE
     )
     versions = folder / "versions.txt"
-    versions.write_text("\n".join(pinned))
+    versions.write_text("\n".join(pinned) if is_pinned else "")
     environment, site = folder / "Application Support", folder / "100% my site"
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", environment], check=True)
     target = [*PIP, "--python", environment / "bin/python", "install", "--constraint", versions]

@@ -9,7 +9,7 @@ from time import monotonic
 
 from lab.commands import BIN, LAB_INVENTORY, lab_environment
 from lab.topology import PROJECT
-from session_cluster.rollout.titles import STEP
+from session_cluster.rollout.progress import STEP
 from tests.lab.agreement import note_run
 from tests.lab.rig import Rig
 

@@ -65,5 +65,5 @@ def assert_sessions_survive_and_slots_match(settled, store, events, folder):
                 (name, state, label_of(slot["revision"]), slot["store"])
                 for name in model.hosts
                 for state, slot in rig.slots(name).items()
-            } == {(s.server, s.state, s.revision, s.store) for s in model.slots() if s.revision}
+            } == {(s.server, s.state, s.revision, s.profile) for s in model.slots() if s.revision}
     rig.verify_well(f"session_profile={model.history[-1][1]}", only="not test_hosts")

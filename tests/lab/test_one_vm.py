@@ -14,7 +14,7 @@ from lab.topology import Topology
 from tests.apps.old_boot import JOURNEY, notes
 from tests.lab import releases
 from tests.lab.guides import Reader
-from tests.lab.installed import InstalledKit, add_lab_settings, init
+from tests.lab.installed import InstalledKit, add_lab_settings, init, install
 from tests.lab.regulars import regulars
 from tests.lab.rig import ACTIVE_UNIT, APP, CLOUD, WORKER, Rig, wait_until
 
@@ -32,7 +32,8 @@ def rig():
 
 @pytest.fixture(scope="module")
 def kit(rig, tmp_path_factory):
-    kit = InstalledKit(BIN / "session-cluster", tmp_path_factory.mktemp("site"))
+    """Provide the kit as the README installs it, with the newest packages that it allows."""
+    kit = install(tmp_path_factory.mktemp("site"), is_pinned=False)
     init(kit, rig, "app1")
     add_lab_settings(kit, 'firewall = "auto"')
     kit.run("deploy", "-y", SITE)

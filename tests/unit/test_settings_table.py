@@ -7,8 +7,7 @@ import pytest
 
 from session_cluster.shared.cluster.settings import Settings
 from setup import settings_table
-from setup.setting_examples import EXAMPLES
-from setup.setting_values import adapter_of, values_of
+from setup.setting_values import adapter_of, example_of, values_of
 
 SOURCE = """
 # Two that belong together, explained
@@ -33,7 +32,7 @@ def test_comment_applies_to_all_settings_below_it() -> None:
 
 @pytest.mark.parametrize("name", Settings.model_fields)
 def test_example_is_valid(name: str) -> None:
-    adapter_of(name).validate_python(EXAMPLES[name])
+    adapter_of(name).validate_python(example_of(name))
 
 
 @pytest.mark.parametrize(

@@ -55,7 +55,7 @@ def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
     clustered = cluster.settings.model_copy(update={"session_profile": "clustered"})
     earlier = services(replace(cluster, settings=clustered), member)
     before_switch = render_rules(clustered, earlier, ports, asks)
-    if rules == before_switch != expected:
+    if rules == before_switch and rules != expected:
         in_redis = f"grep -x slot_store=clustered {target.paths.slots}/*/checked/record"
         check(
             member.name,

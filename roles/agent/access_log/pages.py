@@ -90,7 +90,7 @@ class History:
 
     def serve(self, requests: Requests, now: int) -> None:
         self.served += requests.count
-        self.slow += requests.count * requests.is_slow
+        self.slow += requests.count if requests.is_slow else 0
         self.served_at, self.has_stopped = now, False
         self.streak.clear()
 

@@ -71,7 +71,7 @@ def stop_slots(machine: Machine, layout: Layout, adoption: Adoption) -> None:
 
 def _stop_after_requests(machine: Machine, slot: Slot, seconds: int) -> None:
     machine.clock.wait_for(lambda: not machine.network.is_connected(slot.record.port), seconds)
-    if slot.record.store == "sticky":
+    if slot.record.profile.saves_sessions:
         live = count_sessions(machine, slot).live
         machine.say(f"sessions {'unknown' if live is None else live}")
     empty(machine, slot)

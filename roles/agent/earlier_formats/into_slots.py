@@ -6,7 +6,7 @@ from contextlib import contextmanager
 from fnmatch import fnmatch
 from os.path import dirname
 
-from roles.agent.earlier_formats.single_unit import PORT_OPTION, Instance, instances
+from roles.agent.earlier_formats.single_unit import PORT_OPTION, OldJvm, instances
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.layout import Layout
@@ -17,7 +17,7 @@ TRANSIENT_UNITS = "/run/systemd/system"
 ACCEPT_SECONDS = 10
 
 
-def leave_old_unit(machine: Machine, layout: Layout) -> list[Instance]:
+def leave_old_unit(machine: Machine, layout: Layout) -> list[OldJvm]:
     """Record each JVM as a slot, and stop the unit without its processes."""
     files = machine.files
     machine.systemd.stop(f"session-cluster-{layout.app_name}-previous")
@@ -42,7 +42,7 @@ def leave_old_unit(machine: Machine, layout: Layout) -> list[Instance]:
     # Only the names of revisions contain a dot.
     revisions = [name for name in read_list(files, layout, "history") if "." in name]
     write_list(files, layout, "history", revisions)
-    return [Instance(read_slot(files, layout, slot.name), process) for slot, process in found]
+    return [OldJvm(read_slot(files, layout, slot.name), process) for slot, process in found]
 
 
 def move_into_slot(machine: Machine, slot: Slot, process: int) -> None:

@@ -5,10 +5,10 @@ from typing import NamedTuple
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.environment import store_in, value_in
+from roles.agent.slots.environment import profile_in, value_in
 from roles.agent.slots.fingerprint import app_fingerprint, sum_of
 from roles.agent.slots.layout import Layout
-from roles.agent.slots.names import SLOTS, State
+from roles.agent.slots.names import State
 from roles.agent.slots.revisions import healthy_revision, visible_names
 from roles.agent.slots.slot import Record, Slot
 
@@ -16,7 +16,7 @@ from roles.agent.slots.slot import Record, Slot
 PORT_OPTION = "-Dsession-cluster.port="
 
 
-class Instance(NamedTuple):
+class OldJvm(NamedTuple):
     """A JVM, and the slot that it would have."""
 
     slot: Slot
@@ -27,7 +27,7 @@ def has_earlier_format(files: Files, layout: Layout) -> bool:
     return not files.exists(layout.active_link) and files.exists(f"{layout.healthy}/environment")
 
 
-def instances(machine: Machine, layout: Layout) -> list[Instance]:
+def instances(machine: Machine, layout: Layout) -> list[OldJvm]:
     """Return the JVMs; the active one comes last."""
     files, main = machine.files, machine.systemd.main_process(layout.unit)
     options = (each for each in machine.processes.arguments(main) if each.startswith(PORT_OPTION))
@@ -38,10 +38,10 @@ def instances(machine: Machine, layout: Layout) -> list[Instance]:
     )
     revision = healthy_revision(files, layout) or "healthy"
     active = _as_slot(files, layout, "active", layout.healthy, Record(revision, port=int(port)))
-    return [*_older_instance(machine, layout, main), Instance(active, main)]
+    return [*_older_instance(machine, layout, main), OldJvm(active, main)]
 
 
-def _older_instance(machine: Machine, layout: Layout, main: int) -> list[Instance]:
+def _older_instance(machine: Machine, layout: Layout, main: int) -> list[OldJvm]:
     files = machine.files
     words = files.text(f"{layout.state}/old-instance").split()
     old = {name: value.strip("'\"") for name, _, value in (word.partition("=") for word in words)}
@@ -55,7 +55,7 @@ def _older_instance(machine: Machine, layout: Layout, main: int) -> list[Instanc
     )
     revision = next(matching, "") or files.line(f"{layout.state}/previous")
     record, folder = Record(revision, port=port, until=until), f"{layout.revisions}/{revision}"
-    return [Instance(_as_slot(files, layout, "draining", folder, record), process)]
+    return [OldJvm(_as_slot(files, layout, "draining", folder, record), process)]
 
 
 def _as_slot(files: Files, layout: Layout, state: State, folder: str, record: Record) -> Slot:
@@ -63,10 +63,13 @@ def _as_slot(files: Files, layout: Layout, state: State, folder: str, record: Re
     first_port = value_in(files.text(f"{layout.healthy}/environment"), "SERVER_PORT")
     is_second = str(record.port) != first_port
     # The IDs are those in the visitors' affinity cookies.
-    identity = value_in(environment, "SERVER_ADDRESS") + f":{record.port}" * is_second
-    record = record._replace(store=store_in(environment), id=sum_of(identity)[:8])
+    address = value_in(environment, "SERVER_ADDRESS")
+    identity = f"{address}:{record.port}" if is_second else address
+    record = record._replace(profile=profile_in(environment), id=sum_of(identity)[:8])
     installed = (f"{folder}/{name}" for name in ("unit", "environment", "properties"))
-    return Slot(layout, SLOTS[is_second], state, record, folder, layout.unit, *installed)
+    return Slot(
+        layout, "green" if is_second else "blue", state, record, folder, layout.unit, *installed
+    )
 
 
 def installed_fingerprint(files: Files, layout: Layout, unit_file: str) -> str:

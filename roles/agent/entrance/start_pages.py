@@ -15,7 +15,7 @@ TOO_MANY_REQUESTS, UNAVAILABLE = 429, 503
 
 
 class Condition(IntEnum):
-    """How well a page works, from the worst to the best."""
+    """The state of a page, ordered from the worst to the best."""
 
     BROKEN = 0
     MISSING = 1

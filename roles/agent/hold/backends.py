@@ -4,6 +4,8 @@ import re
 from collections.abc import Callable
 from typing import NamedTuple
 
+from roles.profile import Profile
+
 LINE = re.compile(r"^# Backend: ([^\s+]+)(\S*) (\S+) (\S+) (\S+) (\d+) ?(\S*)$", re.MULTILINE)
 # The state of a slot that shares the active one's sessions, and gets its requests if that is down.
 STANDBY = "standby"
@@ -16,7 +18,7 @@ class Backend(NamedTuple):
 
     id: str
     address: str
-    store: str
+    profile: Profile
     state: str
     until: int
     held_by: str
@@ -28,10 +30,14 @@ class Backend(NamedTuple):
 
 
 def backends_in(upstream: str) -> list[Backend]:
-    return [
-        Backend(identity, address, store, state, int(until), held_by, tuple(more.split("+")[1:]))
-        for identity, more, address, store, state, until, held_by in LINE.findall(upstream)
-    ]
+    return [_backend(*fields) for fields in LINE.findall(upstream)]
+
+
+def _backend(
+    identity: str, more: str, address: str, profile: str, state: str, until: str, held_by: str
+) -> Backend:
+    families = tuple(more.split("+")[1:])
+    return Backend(identity, address, Profile(profile), state, int(until), held_by, families)
 
 
 def host_and_port(address: str) -> tuple[str, int]:

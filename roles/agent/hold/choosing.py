@@ -43,8 +43,8 @@ def _own(slot: str, backends: Sequence[Backend], now: int) -> Backend | None:
 
 
 def _with_session(own: Backend | None, backends: Sequence[Backend]) -> list[Backend]:
-    if own and own.store == "clustered":
-        return [each for each in backends if each.store == "clustered"]
+    if own and own.profile.in_redis:
+        return [each for each in backends if each.profile.in_redis]
     if own is None:
         return []
     slots = [each for each in backends if each.host == own.host]

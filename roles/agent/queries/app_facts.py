@@ -18,8 +18,8 @@ from roles.agent.slots.counts import Counts, count_sessions, is_vacant
 from roles.agent.slots.environment import (
     CONFIGURE_ACTIONS,
     comment_in,
+    profile_in,
     redis_places,
-    store_in,
     value_in,
 )
 from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
@@ -31,7 +31,7 @@ from roles.agent.slots.readiness import readiness_of
 from roles.agent.slots.slot import Slot, is_suspended, read_slots, user_in
 
 
-class Asked(NamedTuple):
+class AppQuestion(NamedTuple):
     """Today's URLs of Actuator, the files that both slots use, and the release of this run."""
 
     url_address: str
@@ -42,7 +42,7 @@ class Asked(NamedTuple):
     desired_release: str
 
 
-def main(machine: Machine, layout: Layout, asked: Asked) -> None:
+def main(machine: Machine, layout: Layout, asked: AppQuestion) -> None:
     kept = (
         *revision_facts(machine.files, layout),
         *release_facts(machine, layout, asked.desired_release),
@@ -52,7 +52,7 @@ def main(machine: Machine, layout: Layout, asked: Asked) -> None:
             machine.say(f"{name} {'yes' if value is True else value}")
 
 
-def _slots(machine: Machine, layout: Layout, asked: Asked) -> Facts:
+def _slots(machine: Machine, layout: Layout, asked: AppQuestion) -> Facts:
     files = machine.files
     if has_earlier_format(files, layout):
         for slot, process in instances(machine, layout):
@@ -87,7 +87,9 @@ def _is_fresh(files: Files, slot: Slot) -> bool:
     return files.line(slot.runtime(".sum")).startswith(current) and has_its_app_files(files, slot)
 
 
-def _running(machine: Machine, slot: Slot, asked: Asked, process: int, is_fresh: bool) -> Facts:
+def _running(
+    machine: Machine, slot: Slot, asked: AppQuestion, process: int, is_fresh: bool
+) -> Facts:
     files, counts = machine.files, _counts(machine, slot, asked)
     release, unit = files.line(f"{slot.files}/release"), files.text(slot.unit_file)
     # A unit of format 2 needs no restart if its command is the same.
@@ -122,10 +124,10 @@ def _running(machine: Machine, slot: Slot, asked: Asked, process: int, is_fresh:
         yield from _settings(environment)
 
 
-def _counts(machine: Machine, slot: Slot, asked: Asked) -> Counts:
+def _counts(machine: Machine, slot: Slot, asked: AppQuestion) -> Counts:
     """For a JVM without a report, ask Actuator, if the app exposes its metrics."""
     counts = count_sessions(machine, slot)
-    if counts.live is not None or counts.are_hidden or slot.record.store == "clustered":
+    if counts.live is not None or counts.are_hidden or slot.record.profile.in_redis:
         return counts
     url = url_of(machine.files, slot, "Actuator", asked.actuator, asked.url_address)
     metric = machine.network.page_from_loopback(url + asked.sessions_metric)
@@ -133,7 +135,7 @@ def _counts(machine: Machine, slot: Slot, asked: Asked) -> Counts:
     return Counts(live=int(values[-1]) if values else None)
 
 
-def _active(machine: Machine, slot: Slot, asked: Asked, process: int) -> Facts:
+def _active(machine: Machine, slot: Slot, asked: AppQuestion, process: int) -> Facts:
     files, layout = machine.files, slot.layout
     unit_file = layout.unit_file if slot.unit == layout.unit else slot.unit_file
     yield "release", basename(files.link_target(layout.current))
@@ -158,7 +160,7 @@ def _active(machine: Machine, slot: Slot, asked: Asked, process: int) -> Facts:
 
 def _settings(environment: str) -> Facts:
     places = redis_places(environment)
-    yield "sessions", store_in(environment)
+    yield "profile", profile_in(environment)
     yield "actuator", comment_in(environment, "Actuator")
     yield "session_redis", " ".join(places)
     yield "session_tls", value_in(environment, "SPRING_DATA_REDIS_SSL_ENABLED") == "true"

@@ -11,7 +11,7 @@ from roles.agent.slots.layout import Layout
 from roles.agent.slots.slot import read_slot
 
 
-class Look(NamedTuple):
+class LookOrder(NamedTuple):
     """A `thorough` look adds recent crashes, and Actuator's health with the database and Redis."""
 
     name: str
@@ -20,9 +20,9 @@ class Look(NamedTuple):
     actuator: str
 
 
-def main(machine: Machine, layout: Layout, look: Look) -> None:
+def main(machine: Machine, layout: Layout, look: LookOrder) -> None:
     slot = read_slot(machine.files, layout, look.name)
-    has_only_copy = slot.record.store == "sticky" and not is_shared(machine.files, slot)
+    has_only_copy = slot.record.profile.saves_sessions and not is_shared(machine.files, slot)
     live = count_sessions(machine, slot).real if has_only_copy else 0
     machine.say(f"process {machine.systemd.main_process(slot.unit)}")
     machine.say(f"sessions {live}")

@@ -12,14 +12,14 @@ from roles.agent.machine.machine import Machine
 INCLUDE = r"""(?m)(?:^|[;{}])[ \t]*include\s+["']?([^\s;"']+)"""
 
 
-class Asked(NamedTuple):
+class Includes(NamedTuple):
     """The absolute paths that nginx_site includes, one on each line; they may have wildcards."""
 
     own_includes: str
     nginx_conf: str
 
 
-def main(machine: Machine, asked: Asked) -> None:
+def main(machine: Machine, asked: Includes) -> None:
     files, patterns = machine.files, asked.own_includes.splitlines()
     found: dict[str, str] = {}
     while patterns:

@@ -7,14 +7,14 @@ from roles.agent.adoption.own_unit import unit_of
 from roles.agent.machine.machine import Machine
 
 
-class Asked(NamedTuple):
+class OldPorts(NamedTuple):
     """The adoption's folder, and the ports of the old apps."""
 
     adopted: str
     old_ports: str
 
 
-def main(machine: Machine, asked: Asked) -> None:
+def main(machine: Machine, asked: OldPorts) -> None:
     files = machine.files
     for port in map(int, asked.old_ports.split()):
         folder = f"{asked.adopted}/{port}"

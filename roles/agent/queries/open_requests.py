@@ -8,7 +8,7 @@ from roles.agent.machine.waiting import waiting_requests
 PID_FILE = "/run/nginx.pid"
 
 
-class Asked(NamedTuple):
+class AppPorts(NamedTuple):
     """The app's ports, and the seconds that requests which are open now get to end."""
 
     ports: str
@@ -16,7 +16,7 @@ class Asked(NamedTuple):
     hold_socket: str
 
 
-def main(machine: Machine, asked: Asked) -> None:
+def main(machine: Machine, asked: AppPorts) -> None:
     clock, ports = machine.clock, [int(port) for port in asked.ports.split()]
 
     def held() -> list[str]:

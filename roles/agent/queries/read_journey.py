@@ -7,13 +7,13 @@ from roles.agent.slots.layout import Layout
 from roles.agent.slots.slot import read_slots
 
 
-class Asked(NamedTuple):
+class Revision(NamedTuple):
     """A revision that the server runs, or has kept."""
 
     revision: str
 
 
-def main(machine: Machine, layout: Layout, asked: Asked) -> None:
+def main(machine: Machine, layout: Layout, asked: Revision) -> None:
     # A slot may drain for longer than its revision is kept.
     slots = read_slots(machine.files, layout)
     running = [slot.files for slot in slots if slot.record.revision == asked.revision]

@@ -7,13 +7,13 @@ from roles.agent.slots.candidate import file_lines
 from roles.agent.slots.layout import Layout
 
 
-class Asked(NamedTuple):
+class Revision(NamedTuple):
     """A revision that the server has kept; "" is what is installed, with any edits by hand."""
 
     revision: str
 
 
-def main(machine: Machine, layout: Layout, asked: Asked) -> None:
+def main(machine: Machine, layout: Layout, asked: Revision) -> None:
     folder = f"{layout.revisions}/{asked.revision}" if asked.revision else layout.healthy
     paths = {name: f"{folder}/{name}" for name in ("environment", "properties", "unit")}
     if not asked.revision:

@@ -20,7 +20,7 @@ MISSING_ERRORS = 10
 BURST, LAST_REQUESTS = 5, 25
 
 
-class Site(NamedTuple):
+class SiteFiles(NamedTuple):
     """An app's files on a load balancer."""
 
     access_log: str
@@ -29,7 +29,7 @@ class Site(NamedTuple):
     removed_pages: str
 
 
-def main(machine: Machine, site: Site) -> None:
+def main(machine: Machine, site: SiteFiles) -> None:
     files = machine.files
     log, cutover = files.status(site.access_log), files.status(f"{site.state}/lb")
     if log is None:

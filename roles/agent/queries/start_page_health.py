@@ -9,7 +9,7 @@ from roles.agent.machine.machine import Machine
 PATIENCE = Patience(request_seconds=4, round_seconds=4)
 
 
-class Site(NamedTuple):
+class SiteFiles(NamedTuple):
     """An app's files on a load balancer."""
 
     site_file: str
@@ -17,7 +17,7 @@ class Site(NamedTuple):
     removed_pages: str
 
 
-def main(machine: Machine, site: Site) -> None:
+def main(machine: Machine, site: SiteFiles) -> None:
     pages = recorded_pages(machine.files.text(f"{site.state}/{RECORD}"))
     in_maintenance = "\n# Maintenance: on" in f"\n{machine.files.text(site.site_file)}"
     excuses = Excuses(in_maintenance, site.removed_pages.splitlines())

@@ -19,7 +19,7 @@ from roles.agent.slots.layout import Layout
 LOOK_SECONDS = 2
 
 
-class Site(NamedTuple):
+class DrainLimits(NamedTuple):
     """The kit's nginx file on a load balancer, their number, and how long a session lives."""
 
     site_file: str
@@ -27,7 +27,7 @@ class Site(NamedTuple):
     session_seconds: int
 
 
-def main(machine: Machine, layout: Layout, adoption: Adoption, site: Site) -> None:
+def main(machine: Machine, layout: Layout, adoption: Adoption, site: DrainLimits) -> None:
     traffic = Traffic(machine.clock, counts_loopback=True)
     while _run_on_trial(machine, adoption) or _draining(machine, adoption):
         with between_steps(machine, layout.state) as is_free:
@@ -49,7 +49,7 @@ def _draining(machine: Machine, adoption: Adoption) -> list[OldApp]:
     return [app for app in old_apps(machine, adoption) if app.has("draining")]
 
 
-def _go_back(machine: Machine, layout: Layout, adoption: Adoption, site: Site) -> None:
+def _go_back(machine: Machine, layout: Layout, adoption: Adoption, site: DrainLimits) -> None:
     """A failure ends this service, and systemd starts it again."""
     machine.say("the run has ended before it confirmed the adoption: the old site comes back")
     # Without memory for both, the run has stopped the old app.

@@ -19,7 +19,7 @@ from roles.agent.hold.questions import Questions, listen
 from roles.agent.machine.machine import Machine
 
 
-class Site(NamedTuple):
+class HoldSettings(NamedTuple):
     """An app's files on a load balancer, and the time that its slots may take to start."""
 
     hold_socket: str
@@ -29,7 +29,7 @@ class Site(NamedTuple):
     readiness_timeout: int
 
 
-def main(machine: Machine, site: Site) -> None:
+def main(machine: Machine, site: HoldSettings) -> None:
     listener = listen(site.hold_socket)
     own_inode = _inode(machine, site.hold_socket)
     if process := os.fork():
@@ -48,7 +48,7 @@ def main(machine: Machine, site: Site) -> None:
 
 
 def _look(
-    machine: Machine, site: Site, questions: Questions, probes: Probes, holds: Holds
+    machine: Machine, site: HoldSettings, questions: Questions, probes: Probes, holds: Holds
 ) -> Holds:
     """Look at the backends once, and answer what can be answered."""
     backends = backends_in(machine.files.text(site.upstream_file))

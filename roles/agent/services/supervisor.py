@@ -9,7 +9,7 @@ from roles.agent.machine.traffic import Traffic
 from roles.agent.slots.hanging import Watchdog
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS
-from roles.agent.slots.readiness import Checks
+from roles.agent.slots.readiness import Readiness
 from roles.agent.slots.redis_connections import RedisConnections
 from roles.agent.slots.slot import read_slot, read_slots
 from roles.agent.slots.supervising import Supervisor
@@ -31,7 +31,7 @@ class Hangs(NamedTuple):
 
 
 def main(
-    machine: Machine, layout: Layout, checks: Checks, sessions: Sessions, hangs: Hangs
+    machine: Machine, layout: Layout, checks: Readiness, sessions: Sessions, hangs: Hangs
 ) -> None:
     connections = RedisConnections(machine, layout, sessions.follower_unit_file)
     # A restart of a slot keeps the loop below busy.

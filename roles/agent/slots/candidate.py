@@ -14,13 +14,13 @@ class NewRevision(NamedTuple):
     """The files of a deploy; each of the `file_lines` is a name and a content in base64."""
 
     release: str
-    environment: str
-    properties: str
-    unit_text: str
-    migrations: str
-    locations: str
-    file_lines: str
-    journey: str
+    environment: str = ""
+    properties: str = ""
+    unit_text: str = ""
+    migrations: str = ""
+    locations: str = ""
+    file_lines: str = ""
+    journey: str = ""
 
 
 class RedisToday(NamedTuple):

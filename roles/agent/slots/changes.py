@@ -11,10 +11,15 @@ The unit reads two marks (00-slot.conf): while `.unchecked` exists, it starts on
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import handover
-from roles.agent.slots.environment import with_store_of
+from roles.agent.slots.environment import with_profile_of
 from roles.agent.slots.installing import install_slot
-from roles.agent.slots.readiness import Checks, await_readiness
-from roles.agent.slots.saved_sessions import Outcome, discard_saved, offer_saved, stop_and_save
+from roles.agent.slots.readiness import Readiness, await_readiness
+from roles.agent.slots.saved_sessions import (
+    SessionCounts,
+    discard_saved,
+    offer_saved,
+    stop_and_save,
+)
 from roles.agent.slots.slot import Record, Slot, read_other, read_slot, with_record
 
 # If memory runs out, the kernel ends a slot with this score before the active one.
@@ -31,10 +36,10 @@ def suspend(machine: Machine, slot: Slot, owner: str) -> None:
 
 
 def copy_active_revision(files: Files, slot: Slot, folder: str) -> None:
-    """Copy it for a draining slot, which keeps its session store."""
+    """Copy it for a draining slot, which keeps its session profile."""
     files.copy_folder(f"{slot.layout.active_link}/checked", folder)
     path, own = f"{folder}/environment", files.text(f"{slot.files}/environment")
-    files.write(path, with_store_of(files.text(path), own))
+    files.write(path, with_profile_of(files.text(path), own))
 
 
 def begin_candidate(files: Files, slot: Slot, folder: str, record: Record) -> Slot:
@@ -45,7 +50,7 @@ def begin_candidate(files: Files, slot: Slot, folder: str, record: Record) -> Sl
     return read_slot(files, slot.layout, slot.name, "candidate")
 
 
-def start(machine: Machine, slot: Slot, checks: Checks, must_load: int = 0) -> str:
+def start(machine: Machine, slot: Slot, checks: Readiness, must_load: int = 0) -> str:
     """Start a suspended slot once; return how that has failed, or ""."""
     files = machine.files
     install_slot(files, slot, must_load)
@@ -101,7 +106,7 @@ def activate(machine: Machine, slot: Slot) -> Slot:
     return slot
 
 
-def revert(machine: Machine, slot: Slot, checks: Checks) -> str:
+def revert(machine: Machine, slot: Slot, checks: Readiness) -> str:
     """Return to the checked revision, with the saved sessions; return how that failed, or ""."""
     kill_candidate(machine, slot)
     if machine.files.exists(slot.path("former")) and not machine.files.exists(slot.path("checked")):
@@ -117,7 +122,7 @@ def revert(machine: Machine, slot: Slot, checks: Checks) -> str:
     return await_readiness(machine, slot, checks)
 
 
-def empty(machine: Machine, slot: Slot) -> Outcome | None:
+def empty(machine: Machine, slot: Slot) -> SessionCounts | None:
     """Stop a slot for good; return what has become of the sessions that it shared."""
     if handover.is_shared(machine.files, slot):
         # It shares its changes until its last request has ended.

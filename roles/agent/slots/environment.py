@@ -2,6 +2,8 @@
 
 import re
 
+from roles.profile import Profile
+
 # If "none", the app doesn't configure Redis for Spring Session's indexed repository, for which the
 # kit's Redis is already configured. Spring Boot 3.x reads the first name, 4.x the second.
 CONFIGURE_ACTIONS = (
@@ -25,13 +27,13 @@ def comment_in(text: str, name: str) -> str:
     return _first(f"^# {name}: (.*)", text)
 
 
-def store_in(text: str) -> str:
-    return _first("^# .*Session profile: (.*)", text)
+def profile_in(text: str) -> Profile:
+    return Profile(_first("^# .*Session profile: (.*)", text))
 
 
-def with_store_of(text: str, other: str) -> str:
-    """Return an environment with the session store of another."""
-    if store_in(text) == store_in(other):
+def with_profile_of(text: str, other: str) -> str:
+    """Return an environment with the session profile of another."""
+    if profile_in(text) == profile_in(other):
         return text
     return "".join([*_with(f"{STORE}|{ANY_REDIS}", other), *_without(STORE, text)])
 

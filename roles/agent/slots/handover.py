@@ -19,7 +19,7 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots.counts import count_sessions, numbers_in, read_report, reason_in
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import families_of
-from roles.agent.slots.saved_sessions import Outcome
+from roles.agent.slots.saved_sessions import SessionCounts
 from roles.agent.slots.slot import Slot, is_suspended, read_other, read_slots, user_in, with_record
 
 SHARED_PHASES = ("share", "leave")
@@ -137,7 +137,7 @@ def leave(files: Files, slot: Slot) -> None:
     _write(files, slot.layout, order)
 
 
-def conclude(machine: Machine, layout: Layout) -> Outcome | None:
+def conclude(machine: Machine, layout: Layout) -> SessionCounts | None:
     """End a handover that has one slot left, as soon as its checked revision runs."""
     files, order = machine.files, read_order(machine.files, layout)
     slots = tuple(slot for slot in read_slots(files, layout) if slot.record.id in order.ids)
@@ -151,7 +151,7 @@ def conclude(machine: Machine, layout: Layout) -> Outcome | None:
     counts = numbers_in(answer)
     if "kept" in counts or machine.network.listens(port):
         _clear(files, layout)
-    return Outcome(counts["kept"], counts.get("lost", 0)) if "kept" in counts else None
+    return SessionCounts(counts["kept"], counts.get("lost", 0)) if "kept" in counts else None
 
 
 def _write(files: Files, layout: Layout, order: Order) -> None:

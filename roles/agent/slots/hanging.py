@@ -94,7 +94,9 @@ class Watchdog:
         earlier = [each for each in self._silences.get(slot.name, []) if each.process == process]
         last = Silence(process, processes.is_stopped(process), processes.ticks(process), threads)
         self._silences[slot.name] = silences = [*earlier[-PROBES_IF_BUSY:], last]
-        has_sessions = slot.record.store == "sticky" and not handover.is_shared(machine.files, slot)
+        has_sessions = slot.record.profile.saves_sessions and not handover.is_shared(
+            machine.files, slot
+        )
         if cause := process and cause_of(silences, has_sessions):
             self._dump_threads(slot, process, cause)
             self._restart(slot, process, has_sessions, can_save=cause != FROZEN)

@@ -41,7 +41,7 @@ def install_variables(files: Files, slot: Slot, must_load: int = 0) -> None:
     }
     if port := own_port(comment_in(environment, "Actuator"), environment, record.port):
         variables["MANAGEMENT_SERVER_PORT"] = port
-    if record.store == "sticky":
+    if record.profile.saves_sessions:
         variables |= {
             "SLOT_ID": record.id,
             "SLOT_REPORT": slot.runtime("/sessions"),

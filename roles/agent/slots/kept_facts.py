@@ -5,7 +5,7 @@ from os.path import basename
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.environment import comment_in, store_in
+from roles.agent.slots.environment import comment_in, profile_in
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.outdated import missing_java, other_access
 from roles.agent.slots.releases import is_whole, jar_sums
@@ -36,8 +36,8 @@ def revision_facts(files: Files, layout: Layout) -> Facts:
         if not (fingerprint := files.line(f"{folder}/fingerprint")):
             continue
         release, environment = files.line(f"{folder}/release"), files.text(f"{folder}/environment")
-        store, actuator = store_in(environment), comment_in(environment, "Actuator")
-        yield "kept", f"{name} {release} {fingerprint} {store} {actuator}"
+        profile, actuator = profile_in(environment), comment_in(environment, "Actuator")
+        yield "kept", f"{name} {release} {fingerprint} {profile} {actuator}"
         if static := comment_in(environment, "Static files"):
             yield "static_of", f"{name} {static}"
         if files.exists(f"{folder}/migrations"):

@@ -19,7 +19,7 @@ OF_ACTUATOR = "/health/readiness"
 READY, NOT_READY = Answer(200), Answer(503)
 
 
-class Checks(NamedTuple):
+class Readiness(NamedTuple):
     """Today's settings for a start."""
 
     url_address: str
@@ -41,7 +41,7 @@ def readiness_of(files: Files, slot: Slot, url: str, answer: Answer) -> Answer:
     return READY if app.is_ready else NOT_READY
 
 
-def await_readiness(machine: Machine, slot: Slot, checks: Checks) -> str:
+def await_readiness(machine: Machine, slot: Slot, checks: Readiness) -> str:
     url = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
     deadline = machine.clock.now() + checks.readiness_timeout
     final: float | None = None
@@ -66,7 +66,7 @@ def await_readiness(machine: Machine, slot: Slot, checks: Checks) -> str:
     return "start: the app did not stay up"
 
 
-def probe(machine: Machine, slot: Slot, checks: Checks) -> str:
+def probe(machine: Machine, slot: Slot, checks: Readiness) -> str:
     """Check that a running slot answers, perhaps without the path that is configured now."""
     url = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
     answers: list[Answer] = []
@@ -104,8 +104,10 @@ def _cure(status: int) -> str:
         reason = "The app requires a login there. "
     elif status == 404:
         reason = "The path must include the context path, and be at readiness_port if that is set. "
+    elif 300 <= status < 400:
+        reason = "That may lead to a login, or to https. "
     else:
-        reason = "That may lead to a login, or to https. " * (300 <= status < 400)
+        reason = ""
     return (
         f"{reason}Set readiness_path to a path that answers 200 over http without a login, or "
         "remove that setting: a Spring Boot app reports its readiness itself."

@@ -20,7 +20,7 @@ from roles.agent.slots.slot import Slot
 DROPPED = r"Cannot serialize session attribute .* for session \[([^]]*)"
 
 
-class Outcome(NamedTuple):
+class SessionCounts(NamedTuple):
     """What a restart has done to the sessions."""
 
     kept: int
@@ -63,7 +63,7 @@ def saved_count(files: Files, slot: Slot) -> int:
     return int(files.line(slot.path("saved")).partition(" ")[0] or 0)
 
 
-def outcome(machine: Machine, slot: Slot) -> Outcome | None:
+def outcome(machine: Machine, slot: Slot) -> SessionCounts | None:
     """Compare what a start has loaded with what was saved; None if that is unknown."""
     if not (numbers := machine.files.line(slot.path("saved")).split()):
         return None
@@ -72,7 +72,7 @@ def outcome(machine: Machine, slot: Slot) -> Outcome | None:
     if counts.are_hidden:
         return None
     kept = max((counts.loaded or 0) - damaged, 0)
-    return Outcome(kept, max(saved - kept, 0))
+    return SessionCounts(kept, max(saved - kept, 0))
 
 
 def _delete(files: Files, slot: Slot, *names: str) -> None:

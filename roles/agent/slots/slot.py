@@ -17,6 +17,7 @@ from typing import NamedTuple
 from roles.agent.machine.files import Files
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS, State, other_slot
+from roles.profile import Profile
 
 
 class Record(NamedTuple):
@@ -27,7 +28,7 @@ class Record(NamedTuple):
     """
 
     revision: str = ""
-    store: str = ""
+    profile: Profile = Profile.NONE
     id: str = ""
     port: int = 0
     start_mb: int = 0
@@ -41,14 +42,18 @@ class Record(NamedTuple):
         return [self.id, *self.families.split(",")]
 
     def text(self) -> str:
-        values = {**self._asdict(), "is_past": "yes" * self.is_past}
-        return "".join(f"slot_{name}={value}\n" for name, value in values.items())
+        values = {**self._asdict(), "is_past": "yes" if self.is_past else ""}
+        return "".join(f"{_key_of(name)}={value}\n" for name, value in values.items())
+
+
+def _key_of(field: str) -> str:
+    return "slot_store" if field == "profile" else f"slot_{field}"
 
 
 def parse_record(text: str) -> Record:
-    given = dict(line.removeprefix("slot_").partition("=")[::2] for line in text.splitlines())
+    given = dict(line.partition("=")[::2] for line in text.splitlines())
     defaults = Record._field_defaults.items()
-    return Record(*(type(default)(given.get(name) or default) for name, default in defaults))
+    return Record(*(type(default)(given.get(_key_of(key)) or default) for key, default in defaults))
 
 
 class Slot(NamedTuple):
@@ -118,7 +123,7 @@ def is_suspended(files: Files, slot: Slot) -> bool:
 
 def is_standby(files: Files, slot: Slot) -> bool:
     """Return whether the active slot serves this one's sessions in Redis, so no nginx knows it."""
-    if (slot.state, slot.record.store) != ("draining", "clustered"):
+    if slot.state != "draining" or not slot.record.profile.in_redis:
         return False
     other = read_other(files, slot)
-    return (other.state, other.record.store) == ("active", "clustered")
+    return other.state == "active" and other.record.profile.in_redis

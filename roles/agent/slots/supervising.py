@@ -10,7 +10,7 @@ from roles.agent.slots import changes, handover
 from roles.agent.slots.counts import Counts, count_sessions
 from roles.agent.slots.inspection import inspect_sessions
 from roles.agent.slots.installing import install_slot
-from roles.agent.slots.readiness import Checks, await_readiness
+from roles.agent.slots.readiness import Readiness, await_readiness
 from roles.agent.slots.saved_sessions import outcome, saved_count
 from roles.agent.slots.slot import Slot, is_standby, is_suspended, read_other, with_record
 
@@ -19,7 +19,7 @@ class Supervisor(NamedTuple):
     """`idle_seconds` tells how long a port has had no request of a visitor."""
 
     machine: Machine
-    checks: Checks
+    checks: Readiness
     session_seconds: int
     idle_seconds: Callable[[int], float]
 
@@ -90,7 +90,7 @@ class Supervisor(NamedTuple):
         newer = read_other(files, slot).record.revision
         if newer == slot.record.revision:
             return
-        if slot.record.store == "sticky" and (reason := self._reason_against_restart(slot)):
+        if slot.record.profile.saves_sessions and (reason := self._reason_against_restart(slot)):
             machine.say(f"{slot.name} keeps its release, because {reason}")
             return
         folder = slot.path(".next")
@@ -136,7 +136,7 @@ class Supervisor(NamedTuple):
     def _note_outcome(self, slot: Slot) -> None:
         if sessions := outcome(self.machine, slot):
             self.note_lost(slot, sessions.lost)
-        elif slot.record.store == "sticky":
+        elif slot.record.profile.saves_sessions:
             self.note_lost(slot, None)
 
     def note_lost(self, slot: Slot, count: int | None) -> None:

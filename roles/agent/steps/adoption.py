@@ -17,7 +17,7 @@ from roles.agent.slots.layout import Layout
 WAYS_BACK = {"start_old": start_old_apps, "restore_nginx": restore_nginx, "stop_slots": stop_slots}
 
 
-class Order(NamedTuple):
+class AdoptionOrder(NamedTuple):
     """An action, and the files of the guard's service."""
 
     action: str
@@ -28,7 +28,7 @@ class Order(NamedTuple):
     guard_unit_text: str
 
 
-def main(machine: Machine, layout: Layout, adoption: Adoption, order: Order) -> None:
+def main(machine: Machine, layout: Layout, adoption: Adoption, order: AdoptionOrder) -> None:
     files, trial = machine.files, f"trial {order.lock_id}\n"
     if order.action == "begin":
         files.make_folder(adoption.adopted, 0o700)
@@ -55,7 +55,7 @@ def main(machine: Machine, layout: Layout, adoption: Adoption, order: Order) -> 
         WAYS_BACK[order.action](machine, layout, adoption)
 
 
-def _start_guard(machine: Machine, adoption: Adoption, order: Order) -> None:
+def _start_guard(machine: Machine, adoption: Adoption, order: AdoptionOrder) -> None:
     machine.files.write(f"{adoption.adopted}/guard.py", order.guard_program)
     machine.files.write(order.guard_unit_file, order.guard_unit_text, 0o644)
     machine.systemd.reload()

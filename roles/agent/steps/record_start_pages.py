@@ -6,12 +6,12 @@ from roles.agent.entrance.start_pages import RECORD
 from roles.agent.machine.machine import Machine
 
 
-class Record(NamedTuple):
+class StartPageRecord(NamedTuple):
     """The app's state folder, and the record's text."""
 
     state: str
     start_pages: str
 
 
-def main(machine: Machine, record: Record) -> None:
+def main(machine: Machine, record: StartPageRecord) -> None:
     machine.files.write(f"{record.state}/{RECORD}", f"{record.start_pages}\n")

@@ -1,4 +1,4 @@
-"""Carries out one action of a rollout on a slot (session_cluster/rollout/planner.py).
+"""Carries out one action of a rollout on a slot (session_cluster/rollout/runner.py).
 
 Prints `key value` lines.
 """
@@ -20,7 +20,7 @@ from roles.agent.slots.candidate import (
 from roles.agent.slots.counts import count_sessions
 from roles.agent.slots.description import read_description
 from roles.agent.slots.layout import Layout
-from roles.agent.slots.readiness import Checks, await_readiness, probe
+from roles.agent.slots.readiness import Readiness, await_readiness, probe
 from roles.agent.slots.revisions import (
     has_whole,
     keep_as_healthy,
@@ -29,6 +29,7 @@ from roles.agent.slots.revisions import (
 )
 from roles.agent.slots.saved_sessions import outcome, saved_count
 from roles.agent.slots.slot import Record, Slot, is_suspended, read_slot, with_record
+from roles.profile import Profile
 
 # Ports, files and memory that two instances can't both have.
 CONFLICTS = (
@@ -43,7 +44,7 @@ HAVE_OPEN_REQUESTS = "they have open requests there"
 MOST_LOG_LINES = 2000
 
 
-class Order(NamedTuple):
+class SlotOrder(NamedTuple):
     """An action, and the slot as the run wants it; `process` is its JVM when the run planned."""
 
     action: str
@@ -52,7 +53,7 @@ class Order(NamedTuple):
     name: str
     desired_state: str
     revision: str
-    store: str
+    profile: Profile
     id: str
     port: int
     until: int
@@ -70,27 +71,30 @@ class Order(NamedTuple):
 def main(
     machine: Machine,
     layout: Layout,
-    order: Order,
-    checks: Checks,
+    order: SlotOrder,
+    checks: Readiness,
     new: NewRevision,
     redis: RedisToday,
 ) -> None:
     slot = read_slot(machine.files, layout, order.name)
     machine.files.remove(slot.runtime(".full"))
-    actions = Actions(machine, slot, order, checks)
-    if order.action == "start":
-        actions.start(new, redis)
-    elif order.action == "accept":
-        actions.accept(new)
-    else:
-        getattr(actions, order.action)()
+    getattr(Actions(machine, slot, order, checks, new, redis), order.action)()
 
 
 class Actions:
     """Each public method is an action; it raises FailedError with the log if it fails."""
 
-    def __init__(self, machine: Machine, slot: Slot, order: Order, checks: Checks) -> None:
+    def __init__(
+        self,
+        machine: Machine,
+        slot: Slot,
+        order: SlotOrder,
+        checks: Readiness,
+        new: NewRevision,
+        redis: RedisToday,
+    ) -> None:
         self._machine, self._slot, self._order, self._checks = machine, slot, order, checks
+        self._new, self._redis = new, redis
         self._began = machine.clock.now()
 
     def probe(self) -> None:
@@ -103,9 +107,9 @@ class Actions:
             self._supervise()
         changes.suspend(self._machine, self._slot, self._order.lock_id)
 
-    def start(self, new: NewRevision, redis: RedisToday) -> None:
+    def start(self) -> None:
         machine, slot, order = self._machine, self._slot, self._order
-        folder = self._write_revision(new, redis)
+        folder = self._write_revision(self._new, self._redis)
         # Before a breaking migration, the run has stopped it already.
         if machine.files.line(slot.path("suspended")) != order.lock_id:
             self.suspend()
@@ -113,20 +117,20 @@ class Actions:
             machine.systemd.start(slot.layout.unit, slot.unit)
         # With loaded sessions, its size would not tell what a start needs.
         start_mb = slot.record.start_mb if machine.files.exists(slot.path("saved")) else 0
-        record = Record(order.revision, order.store, order.id, order.port, start_mb)
+        record = Record(order.revision, order.profile, order.id, order.port, start_mb)
         if order.id == slot.record.id:
             record = record._replace(families=slot.record.families)
         self._start(changes.begin_candidate(machine.files, slot, folder, record))
 
-    def accept(self, new: NewRevision) -> None:
+    def accept(self) -> None:
         machine, slot, order = self._machine, self._slot, self._order
         has_candidate = machine.files.exists(slot.path("candidate"))
         is_same = has_candidate or machine.systemd.main_process(slot.unit) == order.process
         if not (is_same and machine.systemd.is_active(slot.unit)):
             self._fail("start: the app has ended since it passed its health checks")
-        if has_candidate and (order.how, order.desired_state) == ("deploy", "active"):
+        if has_candidate and order.how == "deploy" and order.desired_state == "active":
             # By now, the run knows where the app has them.
-            write_migrations(machine.files, slot.path("candidate"), new)
+            write_migrations(machine.files, slot.path("candidate"), self._new)
         if has_candidate:
             slot = changes.accept(machine, slot)
         if order.desired_state != "active":

@@ -102,10 +102,11 @@ class Batch:
     def create(self, name: str, is_table: bool, identity: str) -> None:
         """Note something new. A view or a routine that has just been dropped may be as before."""
         dropped = ("breaking", f"drops {name}")
-        for found in () if is_table else self._found.values():
-            found[:] = [
-                ("unknown", f"replaces {name}") if each == dropped else each for each in found
-            ]
+        if not is_table:
+            for found in self._found.values():
+                found[:] = [
+                    ("unknown", f"replaces {name}") if each == dropped else each for each in found
+                ]
         self.new.add(identity)
 
     def verdicts(self, count: int) -> list[tuple[Risk, str]]:

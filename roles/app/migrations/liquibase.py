@@ -50,7 +50,7 @@ class Changelogs:
         if not guessed:
             found = list(self._read(self._first)) or [opaque("liquibase:", "")]
             is_blind = all(each.is_opaque for each in found) and ":" not in self._first
-            yield from (replace(each, doubt=NONE_FOUND * is_blind) for each in found)
+            yield from (replace(each, doubt=NONE_FOUND if is_blind else "") for each in found)
         doubt = (
             f"The kit takes {', '.join(guessed[:3])} for Liquibase's changelog. If the app's code "
             "names another, set spring.liquibase.change-log in spring_properties."

@@ -63,7 +63,9 @@ def known_hosts(files: Sequence[str]) -> KnownHosts:
 
 def _lines(file: str) -> Iterator[str]:
     path = Path(expanduser(file))
-    for line in read_text(path).splitlines() if isfile(path) else []:
+    if not isfile(path):
+        return
+    for line in read_text(path).splitlines():
         if line.strip() and not line.lstrip().startswith("#"):
             yield line
 

@@ -104,11 +104,7 @@ class Holding:
         entry = self._entry(failure) if failure or _changed(state) else ""
         # A run that failed before its rollout keeps the markers of an interrupted one.
         rollout_ended = failure is None or self.run.failure is not None
-        ended = (
-            self.run.paths.moved
-            if rollout_ended and self.run.work in ("deploy", "rollback")
-            else ""
-        )
+        ended = self.run.paths.moved if rollout_ended and self.run.command.changes_revision else ""
         self._release_all(entry, ended)
         if self._taken or not failure:
             for handle in self.run.at_end:
@@ -145,7 +141,7 @@ class Holding:
 
     def _entry(self, failure: str | None) -> str:
         details = {"began": self.lock.since, **self.run.audit()}
-        return audit_entry(self.lock, self.run.work, failure, **details)
+        return audit_entry(self.lock, self.run.command.work, failure, **details)
 
     def _script(
         self,

@@ -8,6 +8,7 @@ from typing import Generic, TypeVar
 from pyinfra.api import Host, Inventory
 from pyinfra.api.state import StateStage
 
+from roles.engine.command import Command
 from roles.engine.member import Member
 from roles.engine.paths import EnginePaths
 from roles.engine.scripts import ScriptResult, run_script
@@ -68,11 +69,10 @@ class Outcome:
 class LockedRun(Hosts, ABC):
     """A run that changes hosts while it holds their deploy locks.
 
-    `work` is its kind, such as "deploy"; `lock_wait` is how long it waits for another run, in
-    seconds.
+    `lock_wait` is how long it waits for another run, in seconds.
     """
 
-    work: str
+    command: Command
     lock_wait: int
     failure: Failure | None = None
 

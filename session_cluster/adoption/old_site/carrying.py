@@ -17,7 +17,8 @@ from roles.app.folders import checked_working_directory
 from roles.app.passwords import SECRET_NAME
 from roles.app.settings import WORKING_DIRECTORY, AppSettings
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, canonical, owned_property
-from session_cluster.adoption.old_site.front import Instance
+from roles.profile import Profile
+from session_cluster.adoption.old_site.front import RunningApp
 from session_cluster.adoption.old_site.sessions import (
     REDIS_PASSWORD,
     keeps_sessions_in_redis,
@@ -92,7 +93,7 @@ def free_ports(taken: Iterable[int], start: int) -> Iterator[int]:
 
 
 def carry_over(
-    instance: Instance,
+    instance: RunningApp,
     artifact: Artifact,
     defaults: AppSettings,
     ports: Iterator[int],
@@ -154,7 +155,7 @@ def _can_work_in(folder: str, defaults: AppSettings) -> bool:
 
 
 def _carry_paths(
-    carried: Carried, instance: Instance, configuration: Configuration, ports: Iterator[int]
+    carried: Carried, instance: RunningApp, configuration: Configuration, ports: Iterator[int]
 ) -> None:
     """State where the site and its Actuator are, wherever the old app has that from."""
     carried.properties |= {name: value for name in PLACES if (value := configuration.value(name))}
@@ -166,10 +167,10 @@ def _carry_paths(
 
 
 def _carry_redis(
-    carried: Carried, instance: Instance, artifact: Artifact, configuration: Configuration
+    carried: Carried, instance: RunningApp, artifact: Artifact, configuration: Configuration
 ) -> None:
     in_redis = keeps_sessions_in_redis(artifact, configuration)
-    carried.settings["session_profile"] = "clustered" if in_redis else "sticky"
+    carried.settings["session_profile"] = Profile.CLUSTERED if in_redis else Profile.STICKY
     login, password = redis_login(configuration)
     if in_redis or str(login.get("redis_port", 6379)) in instance.process.peer_ports:
         carried.settings |= login
@@ -288,7 +289,7 @@ def _carry_options(carried: Carried, started: Started, folder: str) -> None:
         carried.settings["app_java_opts"] = " ".join(plain)
 
 
-def _carry_process(carried: Carried, instance: Instance) -> None:
+def _carry_process(carried: Carried, instance: RunningApp) -> None:
     process = instance.process
     if any(map(DATABASE.fullmatch, process.writes)):
         carried.settings["restarts"] = "in_place"

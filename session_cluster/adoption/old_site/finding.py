@@ -9,7 +9,7 @@ from pathlib import Path
 from roles.engine.errors import RefusedError
 from roles.lb.own_site import public_listens
 from roles.lb.syntax import Directive, files_in, parse
-from session_cluster.adoption.old_site.front import Front, Instance, Route
+from session_cluster.adoption.old_site.front import OldNginx, Route, RunningApp
 from session_cluster.adoption.old_site.survey import OldHost
 from session_cluster.adoption.old_site.targets import URL
 from session_cluster.verify.target import open_target
@@ -33,22 +33,22 @@ class OldSite:
     `other_ports` lead to the same JVMs, but not to their site: usually to Actuator.
     """
 
-    routes: dict[Front, list[Route]]
+    routes: dict[OldNginx, list[Route]]
     other_ports: Sequence[Route] = ()
 
     @property
-    def front(self) -> Front:
+    def front(self) -> OldNginx:
         return next(iter(self.routes))
 
     @property
-    def instances(self) -> list[Instance]:
+    def instances(self) -> list[RunningApp]:
         """The app's JVMs, in the order of nginx's upstream."""
         found = (each for routes in self.routes.values() for r in routes for each in r.instances)
         return list({(each.host.name, each.port): each for each in found}.values())
 
     @property
     def has_both_schemes(self) -> bool:
-        """Whether server blocks for the app listen with TLS and without."""
+        """True if the app is served over both HTTP and HTTPS."""
         servers = (route.directive.around("server") for route in self.routes[self.front])
         listens = (each for server in filter(None, servers) for each in public_listens(server))
         return len({"ssl" in each.options for each in listens}) > 1
@@ -82,7 +82,7 @@ def find_site(hosts: Sequence[OldHost], domains: Sequence[str], old_app: str = "
 
     `domains` choose among several, and so does `old_app`, a port with or without its address.
     """
-    fronts = [Front(host, hosts) for host in hosts]
+    fronts = [OldNginx(host, hosts) for host in hosts]
     apps = _by_app([route for front in fronts for route in front.routes])
     apps = [app for app in apps if any(_is_for(route, domains) for route in app)]
     if not apps:

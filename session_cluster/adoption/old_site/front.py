@@ -17,7 +17,7 @@ from roles.lb.paths import LbPaths
 from roles.lb.syntax import Directive, files_in, parse, word
 from session_cluster.adoption.old_site.as_before import as_before
 from session_cluster.adoption.old_site.survey import OldHost, Process
-from session_cluster.adoption.old_site.targets import URL, Target, possible_urls, target_of
+from session_cluster.adoption.old_site.targets import URL, Destination, possible_urls, target_of
 
 MOST_INCLUDES = 5
 # Options of an upstream's server that change which one ip_hash chooses.
@@ -25,7 +25,7 @@ WEIGHTS = re.compile(r"weight=(?!1$)|down$")
 
 
 @dataclass(frozen=True)
-class Instance:
+class RunningApp:
     """A JVM that nginx passes requests to, at `endpoint`."""
 
     host: OldHost
@@ -51,9 +51,9 @@ class Route:
 
     file: str
     directive: Directive
-    target: Target | None
+    target: Destination | None
     upstream: tuple[str, Directive] | None
-    instances: list[Instance]
+    instances: list[RunningApp]
     strangers: list[str]
 
     def __str__(self) -> str:
@@ -74,7 +74,7 @@ class Route:
         return bool(location and location.values == ["/"])
 
 
-class Front:
+class OldNginx:
     """The nginx of one host; `hosts` are all that its apps may run on."""
 
     def __init__(self, host: OldHost, hosts: Sequence[OldHost]) -> None:
@@ -111,7 +111,8 @@ class Front:
     def _with_includes(self, text: str, depth: int = 0) -> str:
         """Put in those included files that the kit must see, to complete the locations."""
         edits = []
-        for include in parse(text).below("include") if depth < MOST_INCLUDES else ():
+        includes = parse(text).below("include") if depth < MOST_INCLUDES else ()
+        for include in includes:
             pattern = pattern_of(include)
             names = sorted(name for name in self._files if matches(pattern, name))
             content = self._with_includes("".join(map(self._files.__getitem__, names)), depth + 1)
@@ -136,7 +137,9 @@ class Front:
                 for url in filter(None, map(URL.fullmatch, possible_urls(directive))):
                     yield self._route(file, directive, None, url[2])
 
-    def _route(self, file: str, directive: Directive, target: Target | None, host: str) -> Route:
+    def _route(
+        self, file: str, directive: Directive, target: Destination | None, host: str
+    ) -> Route:
         upstream = self._upstreams.get(host)
         servers = upstream[1].named("server") if upstream else []
         places = [each.value for each in servers if "down" not in each.values] or [host]
@@ -144,7 +147,7 @@ class Front:
         strangers = [place for place in places if not found[place]]
         return Route(file, directive, target, upstream, [*filter(None, found.values())], strangers)
 
-    def _instance(self, place: str) -> Instance | None:
+    def _instance(self, place: str) -> RunningApp | None:
         parts = PLACE.fullmatch(place)
         name, port = (parts["address"] or "", int(parts["at"] or PORT)) if parts else ("", 0)
         if not any(port in p.ports for host in self._hosts for p in host.survey.processes):
@@ -154,12 +157,12 @@ class Front:
         if ip_address(address).is_unspecified:
             address = "127.0.0.1"
         is_local = ip_address(address).is_loopback
-        for host in [self.host] if is_local else self._hosts:
-            for process in (
-                host.survey.processes if is_local or address in host.survey.addresses else ()
-            ):
+        at_address = [each for each in self._hosts if address in each.survey.addresses]
+        hosts = [self.host] if is_local else at_address
+        for host in hosts:
+            for process in host.survey.processes:
                 if port in process.ports:
-                    return Instance(host, process, address, port)
+                    return RunningApp(host, process, address, port)
         return None
 
     def files_of(self, routes: Sequence[Route]) -> list[str]:

@@ -13,7 +13,7 @@ from roles.app.documents import IMPORT, KINDS, Document
 from roles.app.limits import MOST_CONFIGURATION_FILES
 from roles.app.own_files import configuration_in
 from roles.engine.errors import RefusedError
-from session_cluster.adoption.old_site.front import Instance
+from session_cluster.adoption.old_site.front import RunningApp
 
 LOCATION, MORE_LOCATIONS = "spring.config.location", "spring.config.additional-location"
 # Commas separate groups. In a group, the files of profiles override all others.
@@ -37,7 +37,7 @@ class SpringFiles:
     """
 
     def __init__(
-        self, instance: Instance, packaged: Sequence[Document], configure: Configure
+        self, instance: RunningApp, packaged: Sequence[Document], configure: Configure
     ) -> None:
         self._host, self._process, self._configure = instance.host, instance.process, configure
         self.documents: list[Document] = []

@@ -9,7 +9,7 @@ from roles.app.configuration import Configuration
 from roles.app.documents import Document
 from roles.app.settings import AppSettings
 from roles.app.spring import canonical
-from session_cluster.adoption.old_site.front import Instance
+from session_cluster.adoption.old_site.front import RunningApp
 from session_cluster.adoption.old_site.java_command import OPTION_VARIABLES
 from session_cluster.adoption.old_site.survey import Process
 
@@ -27,7 +27,7 @@ USUAL_FOLDER = re.compile(r"(/usr(/local)?)?/(s?bin|games)|/snap/bin")
 
 @dataclass
 class Started:
-    """What a process was given at its start."""
+    """The configuration with which a process has started."""
 
     variables: dict[str, str]
     options: list[str]
@@ -106,7 +106,7 @@ def configuration_of(
     return with_profiles(",".join(with_profiles("").values("spring.profiles.active")))
 
 
-def differences(instances: Sequence[Instance]) -> Iterator[str]:
+def differences(instances: Sequence[RunningApp]) -> Iterator[str]:
     """Yield the names of what differs between the JVMs of a site, without the values."""
     first, *others = instances
     model = _compared(first)
@@ -120,7 +120,7 @@ def differences(instances: Sequence[Instance]) -> Iterator[str]:
             )
 
 
-def _compared(instance: Instance) -> dict[str, str]:
+def _compared(instance: RunningApp) -> dict[str, str]:
     process = instance.process
     return {
         **read_started(process).given,

@@ -13,7 +13,7 @@ DEEPEST_VARIABLE = 5
 
 
 @dataclass(frozen=True)
-class Target:
+class Destination:
     """`host` is an address with its port, or an upstream; `rest` follows it in the URL."""
 
     scheme: str
@@ -21,12 +21,12 @@ class Target:
     rest: str
 
 
-def target_of(proxy_pass: Directive) -> Target | None:
+def target_of(proxy_pass: Directive) -> Destination | None:
     """Return None if it depends on the request, or can't be written without its variables."""
     url = proxy_pass.value
     for _ in range(DEEPEST_VARIABLE):
         if (found := URL.fullmatch(url)) and not found[2].endswith((":", ".", "-", "_")):
-            target = Target(*found.groups())
+            target = Destination(*found.groups())
             # With a variable, nginx sends a path as it is, instead of replacing the location's.
             has_fixed_path = url != proxy_pass.value and target.rest and "$" not in target.rest
             return None if has_fixed_path else target

@@ -147,7 +147,7 @@ def back_up(stored: Stored) -> str:
 
 def _note(stored: Stored, name: str = "", is_untested: bool = False, error: str = "") -> None:
     """Tell the hosts; one that misses it reports an overdue backup later."""
-    variables = {"name": name, "untested": "yes" * is_untested, "error": error}
+    variables = {"name": name, "untested": "yes" if is_untested else "", "error": error}
     for member in backed_up(stored.cluster):
         if isinstance(stored.facts_or_error(member), HostFacts):
             stored.ask(member, "note_backup", variables, SCRIPT_TIMEOUT)

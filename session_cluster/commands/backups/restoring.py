@@ -113,7 +113,7 @@ def _redis(stored: Stored, backup: Backup) -> Member | None:
         return None
     primary = primary_of(stored.cluster.redis_group, stored.facts, stored.used_redis())
     replication = stored.facts(primary).redis_replication
-    if replication is None or not replication.leads:
+    if replication is None or not replication.is_primary:
         raise RefusedError(
             f"Nothing was changed. {primary.name}: Redis doesn't respond, or isn't the primary. "
             "See `session-cluster status`, and deploy first."

@@ -22,7 +22,7 @@ class Stored(ClusterHosts):
 
     @property
     def keeps_sessions(self) -> bool:
-        return self.cluster.settings.session_profile == "clustered" and bool(self.cluster.redis)
+        return self.cluster.settings.session_profile.in_redis and bool(self.cluster.redis)
 
     def session_source(self) -> Member:
         """Return the Redis host to read from: a replica if possible, to keep load off the primary.
@@ -35,8 +35,10 @@ class Stored(ClusterHosts):
             for member, facts in found.items()
             if isinstance(facts, HostFacts) and facts.redis_replication
         }
-        replicas = [member for member, redis in running.items() if redis.hears and not redis.leads]
-        primaries = [member for member, redis in running.items() if redis.leads]
+        replicas = [
+            member for member, redis in running.items() if redis.link_is_up and not redis.is_primary
+        ]
+        primaries = [member for member, redis in running.items() if redis.is_primary]
         if sources := replicas + primaries:
             return sources[0]
         errors = dict.fromkeys(
@@ -76,7 +78,7 @@ def second_redis(settings: Settings, purpose: str) -> dict[str, str]:
 
 def backed_up(cluster: Cluster) -> list[Member]:
     """Return the hosts with data that belongs in a backup."""
-    redis = cluster.redis if cluster.settings.session_profile == "clustered" else ()
+    redis = cluster.redis if cluster.settings.session_profile.in_redis else ()
     return list(dict.fromkeys([*redis, *(cluster.lb if cluster.settings.uses_tls else ())]))
 
 

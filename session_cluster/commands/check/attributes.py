@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from session_cluster.commands.check.instance import Instance
+from session_cluster.commands.check.instance import LocalApp
 from session_cluster.commands.check.report import Finding
 
 
@@ -34,7 +34,7 @@ class Use(NamedTuple):
         return f'attribute "{self.attribute}" ({self.class_name})'
 
 
-def read_uses(instances: Sequence[Instance]) -> list[Use]:
+def read_uses(instances: Sequence[LocalApp]) -> list[Use]:
     return [Use(*row) for instance in instances for row in instance.ask("uses")]
 
 

@@ -7,6 +7,7 @@ from time import monotonic
 import click
 
 from roles.app.artifact import read_artifact
+from roles.profile import Profile
 from session_cluster.commands.check import preflight
 from session_cluster.commands.check.previous import try_previous
 from session_cluster.commands.check.redis import local_redis
@@ -40,9 +41,9 @@ def check_app(settings: Settings, servers: int, previous: Settings | None) -> Re
         with local_redis(settings, folder, artifact.sets_up_redis) as redis:
             stages = Stages(settings, report, redis, folder)
             if previous is None or try_previous(previous, stages):
-                stages.run("sticky")
+                stages.run(Profile.STICKY)
                 if stages.has_spring_session:
-                    stages.run("clustered")
+                    stages.run(Profile.CLUSTERED)
             report.add(redis.refusals())
     report.seconds = round(monotonic() - began, 1)
     return report

@@ -61,7 +61,7 @@ class AppError(Exception):
         return "Check spring_profiles, app_environment and app_secrets, and see docs/check.md."
 
 
-class Instance:
+class LocalApp:
     """One server: the app's process with its own `disk`, and the probe in it."""
 
     def __init__(self, folder: Path, port: int, stack: ExitStack) -> None:
@@ -103,7 +103,7 @@ class Instance:
             (files / name).write_bytes(content.replace(on_servers, bytes(files)))
         text = self._with_own_files(render_properties(self._settings))
         properties.write_text(text, encoding="utf-8")
-        return f"file:{files}/," * files.exists() + f"file:{properties}"
+        return f"file:{files}/,file:{properties}" if files.exists() else f"file:{properties}"
 
     def _environment(self, cluster: Cluster, redis_password: str) -> dict[str, str]:
         settings = cluster.settings
@@ -164,12 +164,12 @@ class Instance:
 @contextmanager
 def two_instances(
     cluster: Cluster, arguments: Sequence[str], redis_password: str, folder: Path
-) -> Iterator[list[Instance]]:
+) -> Iterator[list[LocalApp]]:
     """Run the app servers of a local cluster; raises AppError."""
     settings = cluster.settings
     with ExitStack() as stack:
         ports = (settings.app_port, settings.second_port)
-        instances = [Instance(folder / str(port), port, stack) for port in ports]
+        instances = [LocalApp(folder / str(port), port, stack) for port in ports]
         # As in a deploy, one instance migrates and seeds a database before the other one starts.
         has_database = has_library(
             read_artifact(settings.jar), *DRIVERS, MONGO_DRIVER, *EMBEDDED_DRIVERS

@@ -6,7 +6,7 @@ from contextlib import suppress
 from os.path import dirname, normpath
 from pathlib import Path
 
-from session_cluster.commands.check.instance import Instance
+from session_cluster.commands.check.instance import LocalApp
 from session_cluster.commands.check.report import Finding
 from session_cluster.shared.cluster.database_urls import EMBEDDED_DATABASE
 
@@ -20,7 +20,7 @@ FOLDERS = {"state": ".", "tmp": "/tmp", "cache": "$CACHE_DIRECTORY", "home": "~"
 class LocalState:
     """The state of a server at one moment, to find out what visitors change afterwards."""
 
-    def __init__(self, instance: Instance) -> None:
+    def __init__(self, instance: LocalApp) -> None:
         self.instance = instance
         instance.ask("record")
         self._files = self._read_files()

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from roles.app.artifact import Artifact
 from roles.app.dependencies import keeps_own_sessions, own_session_store, session_starters
 from roles.engine.errors import RefusedError
+from roles.profile import Profile
 from session_cluster.commands.check.databases import configuration_of
 from session_cluster.commands.check.processes import PROGRAMS, program
 from session_cluster.commands.check.report import Finding
@@ -20,7 +21,7 @@ from session_cluster.shared.cluster.settings import Settings
 
 def refuse_unsafe_start(artifact: Artifact, settings: Settings) -> None:
     """Raise RefusedError if the app can't run here, or would use another Redis."""
-    clustered = settings.model_copy(update={"session_profile": "clustered"})
+    clustered = settings.model_copy(update={"session_profile": Profile.CLUSTERED})
     refuse_packaged_contradictions(artifact, clustered)
     java = {name: program(name) for name in PROGRAMS}["java"]
     printed = subprocess.run([java, "-version"], capture_output=True, text=True, check=False)

@@ -8,9 +8,10 @@ import click
 from roles.app.artifact import read_artifact
 from roles.app.dependencies import session_starters
 from roles.engine.errors import RefusedError
+from roles.profile import Profile
 from session_cluster.commands.check.browser import Browser
 from session_cluster.commands.check.history import applied
-from session_cluster.commands.check.instance import AppError, Instance
+from session_cluster.commands.check.instance import AppError, LocalApp
 from session_cluster.commands.check.nginx import load_balancer
 from session_cluster.commands.check.report import Finding
 from session_cluster.commands.check.settings import local_cluster
@@ -104,15 +105,15 @@ class Trial:
         return self._failure(self._early.look) or self._failure(self._late.visit_for_sure)
 
     def _cluster(self, settings: Settings) -> Cluster:
-        is_clustered = settings.session_profile == "clustered"
+        is_clustered = settings.session_profile.in_redis
         uses_redis = is_clustered and not session_starters(read_artifact(settings.jar))
         port = self.stages.redis.port
-        cluster = local_cluster(settings, "clustered" if uses_redis else "sticky", port)
+        cluster = local_cluster(settings, Profile.CLUSTERED if uses_redis else Profile.STICKY, port)
         return Cluster(cluster.settings, cluster.lb, cluster.app[:1], cluster.redis)
 
-    def _start(self, cluster: Cluster, arguments: Sequence[str]) -> Instance:
+    def _start(self, cluster: Cluster, arguments: Sequence[str]) -> LocalApp:
         port = cluster.settings.app_port
-        instance = Instance(self.folder / str(port), port, self.stack)
+        instance = LocalApp(self.folder / str(port), port, self.stack)
         instance.start(cluster, arguments, self.stages.redis.password)
         instance.wait_until_ready(cluster.settings.readiness_timeout)
         return instance
@@ -123,5 +124,5 @@ class Trial:
             visit()
         except StepFailedError as error:
             logged = self._old.last_error()
-            return f"{error}." + f" The app logged {logged}" * (logged != earlier)
+            return f"{error}." if logged == earlier else f"{error}. The app logged {logged}"
         return ""

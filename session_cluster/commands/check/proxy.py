@@ -8,7 +8,7 @@ from secrets import token_bytes
 import httpx
 
 from session_cluster.commands.check.browser import Browser
-from session_cluster.commands.check.instance import Instance
+from session_cluster.commands.check.instance import LocalApp
 from session_cluster.commands.check.report import Finding
 from session_cluster.commands.check.settings import SITE_NAME
 from session_cluster.shared.visits.visitor import keep_cookies
@@ -53,7 +53,8 @@ def _bypasses(url: str, site: httpx.URL) -> bool:
     if origin is None:
         return is_https
     _, secure, host, port = origin.groups()
-    is_same = bool(secure) == is_https and port in (None, ":443" if is_https else ":80")
+    has_same_scheme = bool(secure) == is_https
+    is_same = has_same_scheme and port in (None, ":443" if is_https else ":80")
     return not is_same if host == site.host else bool(LOCAL.fullmatch(host))
 
 
@@ -78,7 +79,7 @@ def _cookie_findings(header: str, site: httpx.URL) -> Iterator[Finding]:
         yield Finding("cookie", problem, "Make it Secure, and use HTTPS.")
 
 
-def socket_endpoints(browser: Browser, instance: Instance) -> dict[str, int]:
+def socket_endpoints(browser: Browser, instance: LocalApp) -> dict[str, int]:
     """Return the status of a handshake with each of the app's WebSocket endpoints."""
     paths = [name for kind, name, _ in instance.ask("components") if kind == "socket"]
     return {path: _handshake(browser, path) for path in sorted(paths)}
@@ -105,11 +106,11 @@ def _handshake(browser: Browser, pattern: str) -> int:
 
 
 def socket_findings(
-    browser: Browser, instance: Instance, direct: dict[str, int]
+    browser: Browser, instance: LocalApp, direct: dict[str, int]
 ) -> Iterator[Finding]:
     """Compare the handshakes through nginx with those without it."""
     for path, status in socket_endpoints(browser, instance).items():
-        if direct.get(path) == SWITCHING_PROTOCOLS != status:
+        if direct.get(path) == SWITCHING_PROTOCOLS and status != SWITCHING_PROTOCOLS:
             yield Finding(
                 "websocket",
                 f"The WebSocket {path} opens at localhost, but answers {status or 'nothing'} at "

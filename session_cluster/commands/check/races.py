@@ -12,7 +12,7 @@ import httpx
 
 from session_cluster.commands.check.attributes import Use, read_uses
 from session_cluster.commands.check.browser import RESPONSE_SECONDS, TAG, Browser
-from session_cluster.commands.check.instance import Instance
+from session_cluster.commands.check.instance import LocalApp
 from session_cluster.commands.check.processes import wait_until
 from session_cluster.commands.check.report import Finding
 from session_cluster.shared.visits.visitor import REQUEST_ID, keep_cookies
@@ -30,7 +30,7 @@ def suspects(uses: Sequence[Use]) -> list[tuple[Use, Use]]:
     return [(use, changing[name]) for (name, _), use in reading.items() if name in changing]
 
 
-def race_findings(browser: Browser, instances: Sequence[Instance]) -> Iterator[Finding]:
+def race_findings(browser: Browser, instances: Sequence[LocalApp]) -> Iterator[Finding]:
     """Repeat suspicious requests of a visitor's journey, two at a time."""
     sent = {each.request.headers[TAG]: each.request for each in browser.responses}
     uses = read_uses(instances)
@@ -53,7 +53,7 @@ def overwrites(held: Use, overtaking: Use) -> bool:
     return bool(held.saved_by and overtaking.saved_by) and held.before not in ("", overtaking.after)
 
 
-def _wait_until_held(request: Future[None], instances: Sequence[Instance]) -> None:
+def _wait_until_held(request: Future[None], instances: Sequence[LocalApp]) -> None:
     wait_until(
         lambda: request.done() or any(each.ask("holds") for each in instances), RESPONSE_SECONDS
     )

@@ -6,12 +6,13 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Literal
 
 from roles.app.log import masked
+from roles.profile import Profile
 
 Kind = Literal[
     "start", "journey", "redis", "serialization", "unsaved", "race", "size", "state", "cookie",
     "redirect", "websocket", "job", "database", "migration",
 ]  # fmt: skip
-STAGES = ("one server", "sticky", "clustered")
+STAGES = ("one server", Profile.STICKY, Profile.CLUSTERED)
 PASSED, FAILED, NOT_RUN = "passed", "failed", "not run"
 
 
@@ -115,5 +116,7 @@ class Report:
             parts.append(f"{each.severity} [{each.kind}] {each.problem}{place}\n    {each.fix}")
         errors = sum(finding.severity == "error" for finding in self.findings)
         counts = {"error": errors, "warning": len(self.findings) - errors}
-        total = ", ".join(f"{count} {name}{'s' * (count != 1)}" for name, count in counts.items())
+        total = ", ".join(
+            f"{count} {name}{'' if count == 1 else 's'}" for name, count in counts.items()
+        )
         return "\n\n".join([*parts, f"{total}; it took {self.seconds:.0f} s."])

@@ -11,7 +11,7 @@ from roles.app.artifact import Artifact, read_artifact
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from roles.engine.member import Member
-from roles.site import Profile
+from roles.profile import Profile
 from session_cluster.commands.check.processes import LOOPBACK, reserve, unused_port
 from session_cluster.commands.check.scratch import safe_settings
 from session_cluster.commands.init.app import is_fixed, own_places, own_profiles

@@ -9,11 +9,11 @@ import click
 
 from roles.app.artifact import read_artifact
 from roles.app.dependencies import session_starters
-from roles.site import Profile
+from roles.profile import Profile
 from session_cluster.commands.check import proxy, size
 from session_cluster.commands.check.attributes import attribute_findings, read_uses
 from session_cluster.commands.check.browser import Browser
-from session_cluster.commands.check.instance import AppError, Instance, two_instances
+from session_cluster.commands.check.instance import AppError, LocalApp, two_instances
 from session_cluster.commands.check.local_state import LocalState, state_findings
 from session_cluster.commands.check.nginx import load_balancer
 from session_cluster.commands.check.races import race_findings
@@ -31,16 +31,16 @@ VISITORS = 3
 # For the first stage that fails.
 FIXES = {
     ALONE: "Check the journey and the app's settings: docs/journey.md.",
-    "sticky": "Look for something that depends on the site's URL or the client's address.",
-    "clustered": "Look for data that doesn't get from one server to the other.",
+    Profile.STICKY: "Look for something that depends on the site's URL or the client's address.",
+    Profile.CLUSTERED: "Look for data that doesn't get from one server to the other.",
 }
 
 
 def _start_finding(settings: Settings, profile: Profile, error: AppError) -> Finding:
     problem = f"In {profile}, {error}"
-    if profile == "sticky" and "org.springframework.session" in problem:
+    if not profile.in_redis and "org.springframework.session" in problem:
         fix = "For sticky, make the beans that need Spring Session optional: docs/sessions.md."
-        is_unused = settings.session_profile == "clustered"
+        is_unused = settings.session_profile.in_redis
         return Finding("start", problem, fix, severity="warning" if is_unused else "error")
     return Finding("start", problem, error.fix)
 
@@ -71,14 +71,14 @@ class Stages:
                 browsers = [Browser(local, url, local.visitor_port) for _ in range(VISITORS)]
                 for browser in browsers:
                     stack.enter_context(browser.client)
-                if profile == "sticky":
+                if not profile.in_redis:
                     self._alone(instances[0])
                 self._behind_nginx(profile, browsers, instances)
         except AppError as error:
             self.report.add([_start_finding(self.settings, profile, error)])
 
     @contextmanager
-    def _journey(self, stage: str, instances: Sequence[Instance]) -> Iterator[None]:
+    def _journey(self, stage: str, instances: Sequence[LocalApp]) -> Iterator[None]:
         """Record whether the visitors in the block pass."""
         earlier = {"", *(instance.last_error() for instance in instances)}
         try:
@@ -93,7 +93,7 @@ class Stages:
             # An app may need the site's real name, which it only has behind nginx.
             self.report.add([replace(finding, severity="warning") if stage == ALONE else finding])
 
-    def _alone(self, instance: Instance) -> None:
+    def _alone(self, instance: LocalApp) -> None:
         """Visit one server as on a developer's laptop."""
         url = f"http://localhost:{self.settings.app_port}"
         browser = Browser(self.settings, url, instance.port)
@@ -102,10 +102,10 @@ class Stages:
             self.direct_sockets = proxy.socket_endpoints(browser, instance)
 
     def _behind_nginx(
-        self, profile: Profile, browsers: Sequence[Browser], instances: Sequence[Instance]
+        self, profile: Profile, browsers: Sequence[Browser], instances: Sequence[LocalApp]
     ) -> None:
         # Without Spring Session, `sticky` shows what would break with it.
-        looks_inside = profile == "clustered" or not self.has_spring_session
+        looks_inside = profile.in_redis or not self.has_spring_session
         states = [LocalState(instance) for instance in instances] if looks_inside else []
         add, (*first, last) = self.report.add, browsers
         with self._journey(profile, instances):
@@ -115,7 +115,7 @@ class Stages:
                 state.note_fields()
             last.visit()
             add(proxy.socket_findings(last, instances[0], self.direct_sockets))
-            if profile == "sticky":
+            if not profile.in_redis:
                 self.sticky_ms = last.milliseconds()
             else:
                 self._in_redis(last, instances)
@@ -125,7 +125,7 @@ class Stages:
             add(attribute_findings(read_uses(instances)))
             add(state_findings(states))
 
-    def _in_redis(self, browser: Browser, instances: Sequence[Instance]) -> None:
+    def _in_redis(self, browser: Browser, instances: Sequence[LocalApp]) -> None:
         if sizes := size.stored_sizes(browser, self.redis):
             self.report.session = size.measure(browser, self.redis, self.sticky_ms)
             self.report.add(size.size_findings(sizes, self.report.session))

@@ -5,7 +5,7 @@ from roles.app.migrations.reading import read_migrations
 from session_cluster.commands.check.databases import configuration_of
 from session_cluster.commands.check.report import Finding, Previous
 from session_cluster.rollout.migrations.comparison import Changes, compare, for_new_release
-from session_cluster.rollout.migrations.stored import Stored
+from session_cluster.rollout.migrations.stored import StoredMigrations
 from session_cluster.rollout.migrations.wording import planned
 from session_cluster.shared.cluster.settings import Settings
 
@@ -20,7 +20,7 @@ def changes_between(previous: Settings, settings: Settings) -> Changes:
         read_migrations(read_artifact(each.jar), configuration_of(each))
         for each in (previous, settings)
     )
-    changes = compare(new, [Stored(old)])
+    changes = compare(new, [StoredMigrations(old)])
     return for_new_release(changes, configuration_of(settings), settings.migrations)
 
 
@@ -31,7 +31,7 @@ def answer(jar: str, survives: bool | None, changes: Changes) -> Previous:
     ]
     plan = list(planned(changes, introduction="A deploy: "))
     if changes.method == "breaking":
-        plan.append("Visitors wait once." + OVERRIDE * bool(survives))
+        plan.append(f"Visitors wait once.{OVERRIDE}" if survives else "Visitors wait once.")
     return Previous(jar, survives, migrations, changes.method, plan)
 
 

@@ -24,7 +24,9 @@ def announced_warnings(cluster: Cluster, facts: FactsOf) -> Iterator[str]:
 
 def _apps_at_same_name(settings: Settings, lb: HostFacts) -> Iterator[str]:
     names, apps = set(settings.server_names), {Paths(e.app).site_link: e.app for e in lb.neighbours}
-    for site in () if settings.nginx_site else lb.nginx_sites:
+    if settings.nginx_site:
+        return
+    for site in lb.nginx_sites:
         is_same = bool(names.intersection(site.names)) if names else site.is_for_any_name
         if site.file in apps and is_same:
             yield apps[site.file]

@@ -68,20 +68,19 @@ def _installed_files(run: Run, member: Member, routing: lb.Routing) -> list[Inst
     files = [InstalledFile(run.paths.rotation_file, render_rotation(run.paths), plain)]
     if member in run.cluster.lb:
         files += lb.installed_files(run, member, routing)
-    if run.work == "deploy":
-        files += baseline.installed_files(run)
-    if run.work == "deploy" and member in run.cluster.lb:
-        files += plain_files(virtual_ip.desired_files(run, member, run.cluster.every_lb))
     # A rollback restores the files that the host has kept.
-    if run.work == "deploy" and member in run.cluster.app:
+    if not run.command.installs_jar:
+        return files
+    files += baseline.installed_files(run)
+    if member in run.cluster.lb:
+        files += plain_files(virtual_ip.desired_files(run, member, run.cluster.every_lb))
+    if member in run.cluster.app:
         files += app.installed_files(
             run, member, run.decision.app_files(member), plain_variables(run)
         )
-    if run.work == "deploy" and run.cluster.redis_group.deploys(member):
+    if run.cluster.redis_group.deploys(member):
         files += redis_step.installed_files(run.redis, member)
-    if run.work == "deploy":
-        files += firewall.installed_files(run, member, services(run.cluster, member))
-    return files
+    return files + firewall.installed_files(run, member, services(run.cluster, member))
 
 
 def _read(run: Run, member: Member, paths: Collection[str]) -> Mapping[str, str]:

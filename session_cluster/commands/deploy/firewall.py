@@ -42,7 +42,7 @@ def _draining_slot_needs_redis(run: Run) -> bool:
     """Return whether only a previous release, which keeps its visitors, needs Redis."""
 
     def has_such_slot(server: Member) -> bool:
-        return any(slot.store == "clustered" for slot in run.facts(server).slots)
+        return any(slot.profile.in_redis for slot in run.facts(server).slots)
 
     if run.settings.uses_redis:
         return False

@@ -50,7 +50,7 @@ def _obstacles(run: Run, member: Member) -> list[str]:
     cluster, facts = run.cluster, run.facts(member)
     if member == run.members[0] and (error := destruction_error(run)):
         return [error]
-    if run.work in ("drain", "patch", "drill"):
+    if not run.command.revision:
         # They install nothing new, but write the files of the slots and of nginx again.
         return [*ownership_errors(cluster, member, facts), *adoption_errors(run, member)]
     upload = None if run.decision.release in facts.whole else run.decision.artifact
@@ -58,7 +58,7 @@ def _obstacles(run: Run, member: Member) -> list[str]:
     reasons += adoption_errors(run, member)
     if run.needs_update(member):
         reasons.append(_forwarding_error((run, member)))
-    if run.work != "rollback":
+    if not run.command.goes_back:
         reasons.append(surroundings_error((run, member)))
         reasons.append(moved_redis(cluster, member, facts))
         reasons.append(lockout_error(run.settings, services(cluster, member), facts))

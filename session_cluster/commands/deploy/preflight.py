@@ -60,7 +60,7 @@ def preflight_errors(
 def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[str | None]:
     yield from nginx_clashes(cluster.settings, facts)
     own = cluster.settings.own_site
-    for listener in facts.listeners if own else ():
+    for listener in facts.listeners:
         # nginx's own test accepts a port that is in use.
         if (
             own

@@ -15,8 +15,8 @@ def moved_redis(cluster: Cluster, member: Member, facts: HostFacts) -> str | Non
     others would fail if their Redis has already moved.
     """
     settings = cluster.settings
-    is_running = member in cluster.app and facts.answers and facts.sessions == "clustered"
-    if not is_running or settings.session_profile != "clustered":
+    is_running = member in cluster.app and facts.answers and facts.profile.in_redis
+    if not is_running or not settings.session_profile.in_redis:
         return None
     found, namespace = facts.session_redis, facts.session_namespace or ""
     same_redis = _is_same_redis(cluster, found, facts.session_tls)

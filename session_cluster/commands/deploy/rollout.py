@@ -35,9 +35,10 @@ from session_cluster.commands.deploy.wiring import (
     runner_of,
     start_pages_of,
 )
-from session_cluster.rollout.problems import StepError
+from session_cluster.rollout.model import StepError
 from session_cluster.rollout.runner import Runner
-from session_cluster.rollout.visiting import VisitingRunner, record_start_pages
+from session_cluster.rollout.start_page_check import record_start_pages
+from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.comparison.steps import announced_changes
 from session_cluster.shared.hooks.steps import announced_command
 from session_cluster.shared.run.run import Run
@@ -48,16 +49,16 @@ ROLLOUT_STEP = "Update the slots and nginx"
 
 def _other_plans(run: Run) -> list[str]:
     """Return the sentences of the plan that aren't about the rollout."""
-    if run.work == "drain":
+    if run.command is DRAIN:
         return announced_edits(run)
-    is_deploy = run.work == "deploy"
+    is_deploy = run.command.installs_jar
     return [
         *announced_doubts(run),
         *announced_surroundings(run),
         *announced_warnings(run.cluster, run.facts),
         *(
             announced_old_revision(run.cluster, run.facts, run.decision.revision)
-            if run.work == "rollback"
+            if run.command.goes_back
             else []
         ),
         *announced_edits(run),
@@ -93,10 +94,13 @@ def announce(run: Run) -> None:
 
 
 def _print_plan(run: Run, runner: Runner, others: Sequence[str] = ()) -> None:
-    adopts = isinstance(runner, AdoptingRunner)
+    if isinstance(runner, AdoptingRunner):
+        old_site = announced_adoption(run.settings, runner.old_site)
+    else:
+        old_site = announced_old_apps(run)
     for sentence in [
         *announcer_of(run).sentences(runner.site, runner.plan),
-        *(announced_adoption(run.settings, runner.old_site) if adopts else announced_old_apps(run)),
+        *old_site,
         *others,
     ]:
         logger.info(f"    {sentence}", extra={PLAN: True})
@@ -109,7 +113,7 @@ def print_new_plan(run: Run, member: Member) -> Commands:
     logger.info("    The lock is free now, but the hosts may have changed. The new plan:")
     try:
         # Not with `run`: it decides once, and must do so after its packages are installed.
-        announce(Run(run.inventory, run.work))
+        announce(Run(run.inventory, run.command))
     except RefusedError as error:
         yield FunctionCommand(refuse, (str(error),), {})
 
@@ -119,10 +123,7 @@ def _recover(run: Run, runner: Runner, error: StepError) -> Iterable[str]:
         return runner.recover(error)
     if run.lease.lost_on:
         return [lost_lock(run.lease.lost_on)]
-    sentences = list(recovery_of(run).recover(runner.goal, error))
-    if isinstance(runner, VisitingRunner):
-        sentences += runner.restore_nginx_site(error)
-    return sentences
+    return recovery_of(run).recover(runner, error)
 
 
 def _what_has_failed(runner: Runner, error: StepError) -> str:
@@ -148,19 +149,20 @@ def _roll_out(run: Run, runner: Runner) -> None:
         logger.warning("The hosts have changed since the plan was made. The rollout's new plan:")
         _print_plan(run, runner)
     try:
-        with fresh_caches(run) if run.work == "rollback" else nullcontext():
+        with fresh_caches(run) if run.command.goes_back else nullcontext():
             runner.roll_out()
     except StepError as error:
         first, what = error.problems[0], _what_has_failed(runner, error)
         run.failure = Failure(first.host, what, first.reason)
         is_check = error.step.action in ("start", "check", "probe") and not run.lease.lost_on
-        details = [f"{'health check failed: ' * is_check}{first.reason}", *first.lines]
+        reason = f"health check failed: {first.reason}" if is_check else first.reason
+        details = [reason, *first.lines]
         state = "\n".join(_recover(run, runner, error))
         advice = f"{state} Read the log: {_log_of(run, error)} on {first.host}."
         raise RefusedError(
             "\n".join([what, *(f"    {line}" for line in details), advice])
         ) from None
-    if not isinstance(runner, VisitingRunner):
+    if not runner.start_pages:
         record_start_pages(start_pages_of(run), runner.progress)
 
 

@@ -41,7 +41,7 @@ def surroundings_error(server: tuple[Run, Member]) -> str | None:
 def announced_surroundings(run: Run) -> Iterator[str]:
     """Describe them while they are new to a server. An app that runs as root is always named."""
     settings = run.settings
-    if run.work != "deploy":
+    if not run.command.installs_jar:
         return
     others = {run.facts(server).running_user for server in run.cluster.app} - {settings.user}
     if others and settings.app_user:

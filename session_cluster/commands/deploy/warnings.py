@@ -71,7 +71,7 @@ def _error(artifact: Artifact, settings: Settings) -> str | None:
             f"spring_profiles={settings.active_profiles}."
         )
     starters = session_starters(artifact)
-    needs_redis = settings.session_profile == "clustered" and may_have_session(settings.journey)
+    needs_redis = settings.session_profile.in_redis and may_have_session(settings.journey)
     if keeps_own_sessions(artifact) and needs_redis:
         return (
             f"app_jar stores its sessions with {own_session_store(artifact)}, not in Redis: set "
@@ -203,9 +203,8 @@ def announced_edits(run: Run) -> list[str]:
         f"On {lb.name}, {path} was edited by hand. The run replaces it, and keeps a copy in "
         f"{run.paths.edited_files}. Put your own directives into nginx_site: docs/own-nginx.md."
         for lb in run.cluster.lb
-        for facts in [run.facts(lb)]
-        for path in facts.edited_by_hand
-        if facts.lb_installed != facts.lb_loaded
+        if run.facts(lb).lb_installed != run.facts(lb).lb_loaded
+        for path in run.facts(lb).edited_by_hand
     ]
 
 

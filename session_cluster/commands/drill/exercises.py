@@ -36,7 +36,7 @@ def exercises(run: Run) -> list[Exercise]:
         cluster.redis_group.replicates and len(cluster.redis) > cluster.redis_group.majority
     )
     has_spare_lb = settings.virtual_ip and len(cluster.lb) > 1
-    has_sessions = settings.session_profile == "clustered" and cluster.redis
+    has_sessions = settings.session_profile.in_redis and cluster.redis
     return [
         Exercise("Kill an app server", _kill_server),
         Exercise(

@@ -37,7 +37,7 @@ def _practise(state: State, host: Host, run: Run, exercise: Exercise) -> bool:
             result = f"{exercise.act(run, visitors)}."
         if not noticed.recovered:
             raise RefusedError(f"{result} But visitors still get errors.")
-        if noticed.sessions_lost and run.decision.profile == "clustered":
+        if noticed.sessions_lost and run.decision.profile.in_redis:
             raise RefusedError(f"{result} But sessions were lost.")
     except RefusedError as error:
         result, passed = str(error), False

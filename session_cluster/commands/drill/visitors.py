@@ -111,8 +111,10 @@ def _keep_looking(settings: Settings, visitor: Visitor, noticed: Noticed, is_ove
             has_failed, is_lost = False, is_new and isinstance(settings.journey[-1], StartPage)
         except StepFailedError as error:
             has_failed, is_lost = error.is_passing, not error.is_passing
-        noticed.failed += has_failed
-        noticed.sessions_lost += is_lost
+        if has_failed:
+            noticed.failed += 1
+        if is_lost:
+            noticed.sessions_lost += 1
         waited = round(monotonic() - since, 1)
         noticed.longest_wait_seconds = max(noticed.longest_wait_seconds, waited)
         if is_lost or (is_last and not has_failed):

@@ -18,12 +18,12 @@ from session_cluster.adoption.known_differences import known_differences
 from session_cluster.adoption.old_site.carrying import carry_over, free_ports
 from session_cluster.adoption.old_site.files import SiteFiles
 from session_cluster.adoption.old_site.finding import OldSite, find_site
-from session_cluster.adoption.old_site.front import Instance
+from session_cluster.adoption.old_site.front import RunningApp
 from session_cluster.adoption.old_site.started import differences
 from session_cluster.adoption.old_site.survey import SUDO_PASSWORD, OldHost
 from session_cluster.commands.init.answers import Answers, ask_artifact, ask_journey, ask_name
 from session_cluster.commands.init.app import description, suggested_name
-from session_cluster.commands.init.files import Site, write_draft
+from session_cluster.commands.init.files import NewSite, write_draft
 from session_cluster.shared.cluster.cluster import GROUPS
 from session_cluster.verify.host_keys import compare
 from session_cluster.verify.target import Target, open_target
@@ -33,7 +33,7 @@ PUBLIC_ENDPOINTS = ["health", "info"]
 
 
 @contextmanager
-def _logged_in(site: Site, inventory: Path, adds_keys: bool) -> Iterator[Target]:
+def _logged_in(site: NewSite, inventory: Path, adds_keys: bool) -> Iterator[Target]:
     """Connect with a draft of the inventory, since the hosts' roles aren't known yet."""
     known_hosts = {"ssh_known_hosts_file": abspath(inventory.parent / "known_hosts")}
     with TemporaryDirectory(prefix="site-") as folder:
@@ -55,13 +55,13 @@ def _logged_in(site: Site, inventory: Path, adds_keys: bool) -> Iterator[Target]
 class Adopted:
     """A site's settings and files, what its operator should know, and what they must do."""
 
-    site: Site
+    site: NewSite
     files: SiteFiles
     notes: list[str]
     to_do: list[str]
 
 
-def read_site(answers: Answers, draft: Site, inventory: Path, adds_keys: bool) -> Adopted:
+def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool) -> Adopted:
     """Return the site that runs on the hosts of a draft; raises RefusedError."""
     sudo = {"sudo_password_from": SUDO_PASSWORD} if os.environ.get(SUDO_PASSWORD) else {}
     files = SiteFiles(inventory)
@@ -108,7 +108,7 @@ def read_site(answers: Answers, draft: Site, inventory: Path, adds_keys: bool) -
     return Adopted(site, files, notes, [*carried.to_do, *old.nginx_to_do()])
 
 
-def _artifact(answers: Answers, running: Instance, files: SiteFiles) -> tuple[Artifact, str]:
+def _artifact(answers: Answers, running: RunningApp, files: SiteFiles) -> tuple[Artifact, str]:
     """Return the JAR that was named, or else a copy of the running one; and its app_jar."""
     if answers.is_given("jar"):
         artifact = ask_artifact(answers)
@@ -137,7 +137,7 @@ def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost], o
     return ask_name(answers, f"{own[:26]}-site" if is_taken(own) else own, refuse_taken)
 
 
-def _with_roles(site: Site, old: OldSite) -> Site:
+def _with_roles(site: NewSite, old: OldSite) -> NewSite:
     """Assign the hosts to groups by what runs there, with the addresses from the nginx file."""
     lbs, apps = (
         [front.host.name for front in old.routes],

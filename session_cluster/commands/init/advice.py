@@ -15,6 +15,7 @@ from roles.app.dependencies import (
 from roles.app.own_values import TIMEOUTS
 from roles.app.spring import canonical
 from roles.engine.errors import RefusedError
+from roles.profile import Profile
 from session_cluster.commands.init.app import (
     missing_libraries,
     open_properties,
@@ -37,7 +38,7 @@ def explain_sticky(artifact: Artifact, cluster: Cluster) -> None:
             "The app has no Spring Session, so its sessions are in memory (sticky), and a crash "
             f"ends them. To use clustered later:\n{lines}"
         )
-    clustered = cluster.settings.model_copy(update={"session_profile": "clustered"})
+    clustered = cluster.settings.model_copy(update={"session_profile": Profile.CLUSTERED})
     for warning in redis_warnings(artifact, clustered):
         click.echo(f"In clustered: {warning}\n")
 

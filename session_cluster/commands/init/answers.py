@@ -21,7 +21,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.setting_types import AppName, EnvironmentName
 from roles.engine.steps.failures import can_ask
 from session_cluster.shared.cluster.journey import Path as PagePath
-from session_cluster.shared.cluster.setting_errors import ACCEPTED
+from session_cluster.shared.cluster.settings import Settings
 
 # Names for which no public CA issues a certificate.
 NOT_PUBLIC = re.compile(r"^\*|^[^.]*$|\.(\d+|localhost|local|internal|test|example|invalid)$")
@@ -112,10 +112,11 @@ def ask_name(answers: Answers, default: str, check: Callable[[str], None] = lamb
 
 
 def _valid_name(name: str) -> None:
+    accepts = Settings.model_fields["app_name"].description
     _check(
         AppName,
         name,
-        f"The name can't be {name!r}: expected {ACCEPTED['app_name']}, and no name of another "
+        f"The name can't be {name!r}: expected {accepts}, and no name of another "
         "service, user or folder.",
     )
 

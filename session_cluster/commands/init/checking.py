@@ -8,7 +8,7 @@ import click
 from roles.app.artifact import Artifact
 from roles.engine.errors import RefusedError
 from session_cluster.commands.init.addresses import find_addresses
-from session_cluster.commands.init.files import Site, write_files
+from session_cluster.commands.init.files import NewSite, write_files
 from session_cluster.commands.init.other_sites import apart_from_others
 from session_cluster.commands.init.readiness import deploy_error, host_errors
 from session_cluster.shared.cluster.settings import Settings
@@ -28,7 +28,7 @@ def conclude(inventory: Path, to_do: list[str]) -> bool:
 
 
 def check_hosts(
-    site: Site,
+    site: NewSite,
     settings: Settings,
     artifact: Artifact,
     inventory: Path,
@@ -54,7 +54,7 @@ def check_hosts(
     return errors
 
 
-def _with_addresses(site: Site, inventory: Path, adds_keys: bool) -> Site:
+def _with_addresses(site: NewSite, inventory: Path, adds_keys: bool) -> NewSite:
     """Find the hosts' own addresses, and write them; raises RefusedError without a login."""
     if not compare(str(inventory), adds_keys, is_quiet_if_known=True):
         raise RefusedError(

@@ -76,7 +76,7 @@ def _ask_login(answers: Answers, name: str, url: str, variable: str) -> tuple[st
     if not url:
         return "", ""
     user = answers.ask(f"{name}_user", "Its user", "")
-    question = "The environment variable with its password" + " (empty: none)" * (not variable)
+    question = f"The environment variable with its password{'' if variable else ' (empty: none)'}"
     return user, answers.ask(f"{name}_password_from", question, variable, _valid_variable_or_none)
 
 

@@ -13,7 +13,7 @@ from session_cluster.commands.init.hosts import Host
 
 
 @dataclass(frozen=True)
-class Site:
+class NewSite:
     """The content of a new site's files; `groups` has the names in lb, app and redis."""
 
     name: str
@@ -43,7 +43,7 @@ class Site:
     def needs_sudo(self) -> bool:
         return any((host.user or self.ssh_user) != "root" for host in self.hosts.values())
 
-    def with_addresses(self, addresses: Mapping[str, str]) -> "Site":
+    def with_addresses(self, addresses: Mapping[str, str]) -> "NewSite":
         hosts = {name: replace(self.hosts[name], address=each) for name, each in addresses.items()}
         return replace(self, hosts={**self.hosts, **hosts})
 
@@ -61,7 +61,7 @@ class Site:
         return {key: value for key, value in data.items() if value}
 
 
-def render_site(site: Site) -> dict[str, str]:
+def render_site(site: NewSite) -> dict[str, str]:
     """Return the text of the inventory and of its settings, by template."""
     jinja = jinja_for(Path(__file__).parent)
     # For strings, lists and dictionaries of strings, Python code looks like JSON.
@@ -74,7 +74,7 @@ def render_site(site: Site) -> dict[str, str]:
     }
 
 
-def write_files(site: Site, inventory: Path) -> None:
+def write_files(site: NewSite, inventory: Path) -> None:
     """Write the inventory and its settings; raises RefusedError."""
     texts, settings = render_site(site), inventory.parent / "group_data" / inventory.name
     try:
@@ -88,7 +88,7 @@ def write_files(site: Site, inventory: Path) -> None:
         ) from None
 
 
-def write_draft(site: Site, inventory: Path) -> Path:
+def write_draft(site: NewSite, inventory: Path) -> Path:
     """Do the same before the hosts' own addresses are known. Nothing connects to these."""
     placeholders = {name: f"2001:db8::{number}" for number, name in enumerate(site.hosts, 1)}
     write_files(site.with_addresses(placeholders), inventory)

@@ -48,7 +48,7 @@ class Host:
         return self.address or end.address, end.port
 
 
-class Hosts:
+class NamedHosts:
     """The hosts that the answers name, and the names in each group."""
 
     def __init__(self) -> None:

@@ -14,7 +14,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from roles.engine.member import InventoryHost
 from session_cluster.adoption.old_site.carrying import free_ports
-from session_cluster.commands.init.files import Site
+from session_cluster.commands.init.files import NewSite
 from session_cluster.commands.init.readiness import facts_of_hosts
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.settings import Settings
@@ -35,7 +35,9 @@ class Taken:
         self.ports.update(each for port in ports for each in (port, second_port_of(port)))
 
 
-def apart_from_others(site: Site, inventory: Path, settings: Settings, asks_hosts: bool) -> Site:
+def apart_from_others(
+    site: NewSite, inventory: Path, settings: Settings, asks_hosts: bool
+) -> NewSite:
     """Return the site whose files are written, with what it needs of its own."""
     taken = _taken_in_folder(site, inventory)
     all_facts = facts_of_hosts(inventory) if asks_hosts else []
@@ -55,7 +57,7 @@ def apart_from_others(site: Site, inventory: Path, settings: Settings, asks_host
     return site
 
 
-def _taken_in_folder(site: Site, inventory: Path) -> Taken:
+def _taken_in_folder(site: NewSite, inventory: Path) -> Taken:
     """Read the other inventories, whose sites may not be deployed yet."""
     taken, own = Taken(), {host.destination for host in site.hosts.values()}
     for other in inventories_beside(inventory):
@@ -86,7 +88,7 @@ def _add_deployed(taken: Taken, facts: HostFacts, settings: Settings, inventory:
         taken.add(settings.app_name, [settings.actuator.port])
 
 
-def _apart_from(taken: Taken, site: Site, inventory: Path, settings: Settings) -> Site:
+def _apart_from(taken: Taken, site: NewSite, inventory: Path, settings: Settings) -> NewSite:
     is_name_taken = site.name in taken.names
     name = _free_name(site.name, inventory, taken) if is_name_taken else site.name
     used = {*taken.ports, settings.actuator.port} if settings.actuator.has_own_port else taken.ports

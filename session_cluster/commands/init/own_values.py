@@ -7,16 +7,14 @@ from roles.app.configuration import Configuration
 from roles.app.dependencies import keeps_own_sessions
 from roles.app.own_values import can_be_copied, own_settings
 from roles.app.spring import canonical, configured_names
-from session_cluster.commands.init.files import Site
+from session_cluster.commands.init.files import NewSite
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.comparison.overrides import overrides_of
 
 
-def with_own_values(site: Site, artifact: Artifact, draft: Cluster) -> Site:
+def with_own_values(site: NewSite, artifact: Artifact, draft: Cluster) -> NewSite:
     """Return the site with these values; `draft` is its cluster without them."""
-    uses_spring_session = draft.settings.session_profile == "clustered" or keeps_own_sessions(
-        artifact
-    )
+    uses_spring_session = draft.settings.session_profile.in_redis or keeps_own_sessions(artifact)
     own = own_settings(Configuration(artifact, draft.settings, {}), uses_spring_session)
     kept = {
         name: value

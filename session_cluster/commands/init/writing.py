@@ -37,8 +37,8 @@ from session_cluster.commands.init.app import (
 )
 from session_cluster.commands.init.checking import check_hosts, conclude
 from session_cluster.commands.init.database import ask_database
-from session_cluster.commands.init.files import Site, write_draft, write_files
-from session_cluster.commands.init.hosts import Hosts
+from session_cluster.commands.init.files import NewSite, write_draft, write_files
+from session_cluster.commands.init.hosts import NamedHosts
 from session_cluster.commands.init.own_values import with_own_values
 from session_cluster.shared.cluster.cluster import GROUPS, Cluster, build_cluster
 
@@ -90,13 +90,13 @@ def write_site(
     return conclude(inventory, to_do)
 
 
-def _adopt(answers: Answers, login: Site, inventory: Path, adds_keys: bool) -> bool:
+def _adopt(answers: Answers, login: NewSite, inventory: Path, adds_keys: bool) -> bool:
     for name in ("tls", "database", "redis"):
         if answers.is_given(name):
             click.echo(f"--{name} is ignored: an adopted site keeps what it has.")
     names = list(login.hosts)
     groups = {"lb": names, "app": names, "redis": list[str]()}
-    draft = Site(
+    draft = NewSite(
         "site", "site.jar", login.hosts, groups, login.ssh_user, login.ssh_key, login.domains
     )
     found = read_site(answers, draft, inventory, adds_keys)
@@ -114,7 +114,7 @@ def _adopt(answers: Answers, login: Site, inventory: Path, adds_keys: bool) -> b
 
 
 def _check_site(
-    site: Site,
+    site: NewSite,
     cluster: Cluster,
     artifact: Artifact,
     inventory: Path,
@@ -134,14 +134,14 @@ def _check_site(
     return [*to_do, *errors]
 
 
-def _hosts_to_read(answers: Answers) -> Site:
-    hosts = Hosts()
+def _hosts_to_read(answers: Answers) -> NewSite:
+    hosts = NamedHosts()
     hosts.ask(answers, uses_redis=False)
     domains = ask_domains(answers) if answers.is_given("domain") else []
-    return Site("", "", hosts.by_name, hosts.groups, "", domains=domains)
+    return NewSite("", "", hosts.by_name, hosts.groups, "", domains=domains)
 
 
-def _ask_login(answers: Answers, site: Site) -> Site:
+def _ask_login(answers: Answers, site: NewSite) -> NewSite:
     hosts = site.hosts.values()
     if answers.is_given("ssh_user") or not all(host.has_user for host in hosts):
         user = ask_ssh_user(answers)
@@ -151,16 +151,16 @@ def _ask_login(answers: Answers, site: Site) -> Site:
     return replace(site, ssh_user=user, ssh_key=ask_ssh_key(answers))
 
 
-def _ask_site(answers: Answers, artifact: Artifact) -> Site:
+def _ask_site(answers: Answers, artifact: Artifact) -> NewSite:
     name, domains = ask_name(answers, suggested_name(artifact)), ask_domains(answers)
-    tls, hosts = ask_tls(answers, domains), Hosts()
+    tls, hosts = ask_tls(answers, domains), NamedHosts()
     hosts.ask(answers, uses_redis=not session_starters(artifact))
     jar = for_any_version(artifact.path)
     if VERSION.search(jar.name):
         click.echo(
             "app_jar names one version, because its folder has others: edit it for the next."
         )
-    site = Site(name, str(jar), hosts.by_name, hosts.groups, "", domains=domains, tls=tls)
+    site = NewSite(name, str(jar), hosts.by_name, hosts.groups, "", domains=domains, tls=tls)
     site, profiles = _ask_login(answers, site), own_profiles(artifact)
     places = {name: value for name, value in own_places(artifact).items() if is_fixed(value)}
     journey = ask_journey(answers, places)
@@ -175,7 +175,7 @@ def _ask_site(answers: Answers, artifact: Artifact) -> Site:
     )
 
 
-def _completed(site: Site, artifact: Artifact | None, draft: Path) -> tuple[Site, Cluster]:
+def _completed(site: NewSite, artifact: Artifact | None, draft: Path) -> tuple[NewSite, Cluster]:
     """Return the site with the app's own values, and its cluster.
 
     An adoption has no `artifact` yet, because its JAR is among the draft's files.
@@ -185,12 +185,12 @@ def _completed(site: Site, artifact: Artifact | None, draft: Path) -> tuple[Site
     return completed, cluster if completed == site else _read_like_a_deploy(completed, draft)
 
 
-def _read_like_a_deploy(site: Site, inventory: Path) -> Cluster:
+def _read_like_a_deploy(site: NewSite, inventory: Path) -> Cluster:
     """Validate a draft of the files before they are written; raises RefusedError."""
     return build_cluster(read_inventory(str(write_draft(site, inventory))))
 
 
-def _write(site: Site, inventory: Path) -> None:
+def _write(site: NewSite, inventory: Path) -> None:
     write_files(site, inventory)
     (inventory.parent / "known_hosts").touch()
     click.echo(f"Wrote {inventory} and {inventory.parent / 'group_data' / inventory.name}.")

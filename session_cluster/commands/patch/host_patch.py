@@ -19,7 +19,7 @@ from session_cluster.commands.deploy.wiring import goal_of, observer_of, runner_
 from session_cluster.commands.patch.facts import Updates, read_updates
 from session_cluster.commands.patch.plan import is_primary, restart_error, shares_address
 from session_cluster.commands.status.health import lasting_problems, peers
-from session_cluster.rollout.problems import StepError
+from session_cluster.rollout.model import StepError
 from session_cluster.rollout.runner import Runner
 from session_cluster.shared.run.run import Run
 
@@ -109,14 +109,14 @@ class HostPatch:
             required(self.run, self.member, "restart_services", {"roles": " ".join(roles)})
 
     def _runner(self, suspends: str = "", resumes: str = "") -> Runner:
-        observer_of(self.run, self.run.work).read_again()
+        observer_of(self.run).read_again()
         return runner_of(self.run, replace(goal_of(self.run), suspends=suspends, resumes=resumes))
 
     def _carry_out(self, runner: Runner, otherwise: str) -> None:
         if runner.plan.refusal:
             raise RefusedError(runner.plan.refusal)
         try:
-            runner.carry_out()
+            runner.roll_out()
         except StepError as error:
             found = "; ".join(f"{each.host}: {each.reason}" for each in error.problems)
             raise RefusedError(f"{self.member.name} {otherwise} ({found}).") from None

@@ -15,7 +15,7 @@ AllFacts = Mapping[Member, HostFacts]
 
 
 def is_primary(facts: HostFacts) -> bool:
-    return bool(facts.redis_replication and facts.redis_replication.leads)
+    return bool(facts.redis_replication and facts.redis_replication.is_primary)
 
 
 def patch_order(
@@ -71,7 +71,7 @@ def _cost(cluster: Cluster, facts: HostFacts, role: str) -> str | None:
         return f"{who} until nginx is back (no second load balancer shares a virtual_ip)"
     if role == "redis" and not cluster.redis_group.replicates:
         return "requests with a session fail until Redis is back; no session is lost"
-    in_memory = [slot for slot in facts.slots if slot.store == "sticky"]
+    in_memory = [slot for slot in facts.slots if slot.profile.saves_sessions]
     if role == "app" and (in_memory or len(cluster.app) == 1):
         wait = f"its requests wait, and get 503 after {cluster.settings.readiness_timeout} s"
         lost = [slot.sessions if slot.unsaveable is None else slot.unsaveable for slot in in_memory]

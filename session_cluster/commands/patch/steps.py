@@ -27,7 +27,11 @@ def _failures(run: Run) -> dict[Member, list[str]]:
 
 
 def _up_to_date(run: Run) -> str:
-    return "up to date" + " with security fixes" * (run.settings.patch_updates == "security")
+    return (
+        "up to date with security fixes"
+        if run.settings.patch_updates == "security"
+        else "up to date"
+    )
 
 
 @once

@@ -23,8 +23,7 @@ def problems(run: Run, members: Collection[Member]) -> list[str]:
         f"{member.name}: {problem}"
         for member in members
         for role in run.cluster.roles(member)
-        for facts in [run.facts_or_error(member)]
-        if (problem := role_problem(run.cluster, member, role, facts))
+        if (problem := role_problem(run.cluster, member, role, run.facts_or_error(member)))
     ]
 
 
@@ -41,7 +40,9 @@ def refuse_unhealthy(run: Run, members: Collection[Member]) -> None:
                 "restart would use: deploy first."
             )
     if found := problems(run, members):
-        raise RefusedError(f"The site must be healthy before a {run.work}, but {'; '.join(found)}.")
+        raise RefusedError(
+            f"The site must be healthy before a {run.command.work}, but {'; '.join(found)}."
+        )
 
 
 def lasting_problems(run: Run, members: Collection[Member]) -> list[str]:

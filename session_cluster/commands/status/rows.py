@@ -12,6 +12,7 @@ from roles.engine.errors import RefusedError, UnreachableError
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED
 from roles.lb.facts import FoundServer
+from roles.profile import Profile
 from roles.redis.paths import RedisPaths
 from roles.redis.tls_plan import found_redis_certificate, redis_certificate_drift
 from roles.virtual_ip.plan import has_virtual_ip, holders
@@ -26,7 +27,7 @@ class SlotRow:
     name: str
     state: str
     release: str | None
-    profile: str | None
+    profile: Profile | None
     port: int | None
     sessions: int | None
     sessions_lost: str | None
@@ -35,8 +36,8 @@ class SlotRow:
 def _slot_row(slot: SlotFacts) -> SlotRow:
     state = "candidate" if slot.candidate else slot.state
     release = slot.candidate or slot.release or None
-    store, port = slot.store or None, slot.port or None
-    return SlotRow(slot.name, state, release, store, port, slot.sessions, slot.lost)
+    profile, port = slot.profile or None, slot.port or None
+    return SlotRow(slot.name, state, release, profile, port, slot.sessions, slot.lost)
 
 
 @dataclass(frozen=True)
@@ -182,17 +183,17 @@ def _app_row(member: Member, facts: HostFacts, lbs: Sequence[HostFacts]) -> Stat
         "app",
         facts.release,
         facts.installed,
-        facts.sessions,
+        facts.profile or None,
         health,
         all(own in lb.upstream for lb in lbs if lb.upstream) if lbs and facts.release else None,
-        None if facts.sessions == "clustered" else facts.sessions_in_memory,
+        None if facts.profile.in_redis else facts.sessions_in_memory,
         drift,
         previous_until=datetime.fromtimestamp(until, UTC).isoformat() if until else None,
         previous_sessions=draining.sessions,
         slots=[
             *map(_slot_row, facts.slots),
             *(
-                SlotRow(ADOPTED, "draining", ORIGINAL, "sticky", port, None, None)
+                SlotRow(ADOPTED, "draining", ORIGINAL, Profile.STICKY, port, None, None)
                 for port in facts.old_draining
             ),
         ],
@@ -205,9 +206,13 @@ def _redis_health(facts: HostFacts) -> str:
         return "does not answer"
     if facts.sentinel_primary is None or found is None:
         return "answers"
-    if found.leads:
+    if found.is_primary:
         return "leads"
-    return f"follows {found.follows}" if found.hears else f"does not hear {found.follows}"
+    return (
+        f"follows {found.primary_address}"
+        if found.link_is_up
+        else f"does not hear {found.primary_address}"
+    )
 
 
 def _redis_row(member: Member, facts: HostFacts, now: datetime) -> StatusRow:

@@ -28,7 +28,7 @@ def service_problem(role: str, facts: HostFacts | RefusedError) -> str | None:
     redis = facts.redis_replication
     if not facts.redis_answers or redis is None:
         return "Redis does not answer"
-    return None if redis.leads or redis.hears else "Redis does not follow the primary"
+    return None if redis.is_primary or redis.link_is_up else "Redis does not follow the primary"
 
 
 def symptoms(role: str, facts: HostFacts | RefusedError) -> list[str]:
@@ -57,7 +57,7 @@ def role_problem(
     if role == "lb" and cluster.settings.virtual_ip and not facts.keepalived.runs:
         return "keepalived does not run"
     if role == "redis" and cluster.redis_group.replicates and (redis := facts.redis_replication):
-        primary = member.address if redis.leads else redis.follows
+        primary = member.address if redis.is_primary else redis.primary_address
         if facts.sentinel_primary != primary:
             return "Sentinel is down, or names another primary"
     return None

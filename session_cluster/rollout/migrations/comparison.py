@@ -25,7 +25,7 @@ from roles.app.revisions import has_kept
 from roles.engine.member import Member
 from roles.engine.steps.once import Once
 from session_cluster.rollout.migrations.locations import desired_migrations
-from session_cluster.rollout.migrations.stored import Stored, read_list
+from session_cluster.rollout.migrations.stored import StoredMigrations, read_list
 from session_cluster.shared.run.run import Run
 
 Method = Literal["", "compatible", "breaking"]
@@ -57,7 +57,7 @@ class Changes:
         return "compatible" if self.new or self.unseen else ""
 
 
-def compare(desired: Sequence[Migration], running: Sequence[Stored]) -> Changes:
+def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -> Changes:
     """Return what differs from any of the running revisions."""
     seen = [each for each in desired if not each.is_outside]
     new = {each.key for old in running for each in pending(seen, old.checksums)}
@@ -97,7 +97,7 @@ def compare(desired: Sequence[Migration], running: Sequence[Stored]) -> Changes:
     )
 
 
-def _from_other_folders(desired: Sequence[Migration], running: Stored) -> list[Migration]:
+def _from_other_folders(desired: Sequence[Migration], running: StoredMigrations) -> list[Migration]:
     """Return those that share only their version with one that is listed, as another vendor's."""
     listed = {each.key: each for each in running.migrations}
     return [
@@ -161,7 +161,7 @@ def _of_rollback(run: Run, replaced: dict[str, Member]) -> Changes:
 
 def _find_changes(run: Run) -> Changes:
     artifact = run.decision.artifact
-    if run.work not in ("deploy", "rollback"):
+    if not run.command.changes_revision:
         return Changes()
     if not (replaced := _replaced(run)):
         return _of_first_deploy(run)

@@ -14,7 +14,7 @@ LIST_SECONDS = 60
 
 
 @dataclass(frozen=True)
-class Stored:
+class StoredMigrations:
     """A revision's migrations. Without a list, they are an estimate from the names of its files."""
 
     migrations: Sequence[Migration]
@@ -31,11 +31,13 @@ def render_list(migrations: Sequence[Migration]) -> str:
     )
 
 
-def read_list(run: Run, server: Member, revision: str, likely: Sequence[Migration] = ()) -> Stored:
+def read_list(
+    run: Run, server: Member, revision: str, likely: Sequence[Migration] = ()
+) -> StoredMigrations:
     """Return the migrations of a revision; without a list, those of `likely` that it has."""
     has_list = revision in run.facts(server).with_migrations
     if not has_list and not likely:
-        return Stored(())
+        return StoredMigrations(())
     if has_list:
         # Earlier kits have not listed these.
         likely = [each for each in likely if each.is_callback]
@@ -52,5 +54,5 @@ def read_list(run: Run, server: Member, revision: str, likely: Sequence[Migratio
     if has_list:
         listed = [Migration(*json.loads(line)) for line in found["listed"]]
         has_callbacks = any(each.is_callback for each in listed)
-        return Stored(listed if has_callbacks else listed + contained)
-    return Stored(contained, is_estimate=bool(contained))
+        return StoredMigrations(listed if has_callbacks else listed + contained)
+    return StoredMigrations(contained, is_estimate=bool(contained))

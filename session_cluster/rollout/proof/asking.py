@@ -4,6 +4,8 @@ import json
 from collections.abc import Callable, Iterable, Sequence
 
 from roles.agent.entrance.requests import Patience, Request, Response
+from roles.agent.queries import ask_site as query
+from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
@@ -23,9 +25,8 @@ def ask_site(
     """Return the responses to those requests that were sent; raises RefusedError."""
     if not requests:
         return {}
-    limits = {name: str(seconds) for name, seconds in patience._asdict().items()}
-    variables = {"requests": json.dumps(requests), **limits}
-    result = run.ask(lb, "ask_site", variables, sum(patience) + MARGIN_SECONDS)
+    call = call_of(query.main, query.Round(json.dumps(requests)), patience)
+    result = run.ask(lb, *call, sum(patience) + MARGIN_SECONDS)
     if not result.succeeded:
         # Only the other lines are free of secrets.
         errors = [line for line in result.lines if not line.startswith("response ")]

@@ -22,7 +22,7 @@ Parts = Mapping[str, str]
 
 @dataclass(frozen=True)
 class Difference:
-    """What a request has got before a change and after it, as text that is safe to print."""
+    """A request with its old and its new response, as text that is safe to print."""
 
     request: str
     before: str

@@ -58,7 +58,7 @@ def _other_entrances(settings: Settings) -> Iterator[Entrance]:
 
 
 @dataclass(frozen=True)
-class Failure:
+class FailedPage:
     """A start page that fails now."""
 
     page: StartPage
@@ -111,7 +111,7 @@ class StartPages:
         is_same = running_front(self.settings.paths, facts) == desired_front(self.settings)
         return self._pages if is_same else []
 
-    def look(self, pages: Sequence[StartPage] | None = None) -> list[Failure]:
+    def look(self, pages: Sequence[StartPage] | None = None) -> list[FailedPage]:
         """Request all pages, or these again; return those that worked before and fail now."""
         asked = self._pages if pages is None else pages
         found = self.ask(self.lb, [each.request for each in asked], AFTER)
@@ -127,11 +127,11 @@ class StartPages:
             return False
         return has_failed(page._replace(status=earlier), self._now[page.name], self._excuses)
 
-    def _failure(self, page: StartPage, earlier: int) -> Failure:
+    def _failure(self, page: StartPage, earlier: int) -> FailedPage:
         request, response = page.request, self._now[page.name]
         difference = Difference(described(request), str(earlier), shown(request, response))
         is_broken = condition_of(status_of(request, response)) == Condition.BROKEN
-        return Failure(page, difference, is_broken)
+        return FailedPage(page, difference, is_broken)
 
     def record(self, accepted: Collection[str] = (), accepts_refusals: bool = False) -> list[str]:
         """Record the last look; return a warning for each page that the status will report.

@@ -4,14 +4,14 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from session_cluster.rollout.rehearsal.copies import Copy, count_classes
-from session_cluster.rollout.rehearsal.pages import Instance, Pages
+from session_cluster.rollout.rehearsal.pages import AppAddress, Pages
 from session_cluster.rollout.rehearsal.plan import Reading, Response, is_worse
 
 
-class Comparison:
+class Rehearsal:
     """Reads copies with the new release, and then with the old one; raises RehearsalError."""
 
-    def __init__(self, pages: Pages, new: Instance, old: Instance | None) -> None:
+    def __init__(self, pages: Pages, new: AppAddress, old: AppAddress | None) -> None:
         self.pages, self.new, self.old = pages, new, old
         # The running release's response to each control copy.
         self._usual: dict[str, Response] = {}
@@ -53,7 +53,7 @@ class Comparison:
         )
 
     def _read(
-        self, instance: Instance, copies: Sequence[Copy]
+        self, instance: AppAddress, copies: Sequence[Copy]
     ) -> tuple[dict[Copy, Response], set[str]]:
         found = self.pages.request(instance, [copy.trial for copy in copies])
         if not self.pages.classes:

@@ -19,7 +19,7 @@ USER_AGENT = "session-cluster rehearsal"
 
 
 @dataclass(frozen=True)
-class Instance:
+class AppAddress:
     """A running release."""
 
     member: Member
@@ -39,7 +39,7 @@ class Pages:
         self.cookies = [cookie] if cookie else sorted(session_cookie_names(run.settings))
         self.classes, self.issued = set[str](), set[str]()
 
-    def request(self, instance: Instance, sessions: Sequence[str]) -> dict[str, Response]:
+    def request(self, instance: AppAddress, sessions: Sequence[str]) -> dict[str, Response]:
         """Return the response for each session ID; raises RehearsalError."""
         if not sessions:
             return {}
@@ -67,7 +67,7 @@ class Pages:
     def _value(self, session: str) -> str:
         return b64encode(session.encode()).decode() if self.is_encoded else session
 
-    def _options(self, instance: Instance, number: int, session: str) -> str:
+    def _options(self, instance: AppAddress, number: int, session: str) -> str:
         """Return one request in the format of curl's configuration files."""
         forwarded = forwarded_headers(self.run.cluster)
         headers: Mapping[str, str] = {

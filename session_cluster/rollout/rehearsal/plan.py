@@ -71,7 +71,7 @@ class Reading:
 
 
 def _counted(count: int, verb: str) -> str:
-    return f"{count} {verb}{'s' * (count == 1)}"
+    return f"{count} {verb}{'s' if count == 1 else ''}"
 
 
 @dataclass(frozen=True)

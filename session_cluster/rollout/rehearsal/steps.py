@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from uuid import uuid4
 
-from session_cluster.rollout.rehearsal.comparison import Comparison
+from session_cluster.rollout.rehearsal.comparison import Rehearsal
 from session_cluster.rollout.rehearsal.copies import (
     COPY_SECONDS,
     Copy,
@@ -13,7 +13,7 @@ from session_cluster.rollout.rehearsal.copies import (
     delete_copies,
     make_copies,
 )
-from session_cluster.rollout.rehearsal.pages import Instance, Pages
+from session_cluster.rollout.rehearsal.pages import AppAddress, Pages
 from session_cluster.rollout.rehearsal.plan import Reading, Verdict, verdict, without_veto
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.run import Run
@@ -25,7 +25,7 @@ UUID = re.compile("[0-9a-f-]{36}")
 WAY_BACK = "A rollback would break sessions"
 
 
-def rehearse(run: Run, new: Instance, old: Instance | None) -> Verdict:
+def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> Verdict:
     """Test whether the new release reads the live sessions, and the old one those of the new."""
     settings, visits = run.settings, Visits(run, new.member, new.port)
     visitor, tried = visits.new_session(new.port)
@@ -35,9 +35,9 @@ def rehearse(run: Run, new: Instance, old: Instance | None) -> Verdict:
         cookie, session = _session_of(settings, visitor.cookies)
         path = settings.rehearsal_path or visitor.walk.last_path
         pages = Pages(run, path, cookie, is_encoded=session not in visitor.cookies.values())
-        result = rehearse_with_copies(Comparison(pages, new, old), session)
+        result = rehearse_with_copies(Rehearsal(pages, new, old), session)
         forget(run, pages.issued)
-        if run.work == "rollback":
+        if run.command.goes_back:
             return without_veto(result)
         if old and (error := Visits(run, old.member, old.port).unreadable(visitor)):
             line = f"{WAY_BACK}: the running release can't read a new visitor's ({error})."
@@ -64,14 +64,14 @@ def _session_of(settings: Settings, cookies: Mapping[str, str]) -> tuple[str | N
     return found[-1] if found else (None, str(uuid4()))
 
 
-def rehearse_with_copies(comparison: Comparison, own_session: str) -> Verdict:
+def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> Verdict:
     """Copy sessions, compare the releases, and always delete the copies."""
     run, notes, used = comparison.pages.run, list[str](), None
     copies: list[Copy] = []
     try:
         copies, live = make_copies(run, own_session)
         forward = comparison.forward(copies, own_session)
-        back = comparison.back() if run.work == "deploy" else Reading()
+        back = comparison.back() if run.command.installs_jar else Reading()
     except RehearsalError as error:
         # The owner of an external Redis decides what the app's user may do.
         if run.settings.redis_address and not copies:

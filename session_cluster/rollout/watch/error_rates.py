@@ -53,7 +53,7 @@ class Tally:
     def errors_by_page(self, without_client: str | None = None) -> Counter[str]:
         found = Counter[str]()
         for (page, client), count in self.errors.items():
-            found[page] += count * (client != without_client)
+            found[page] += 0 if client == without_client else count
         return +found
 
 

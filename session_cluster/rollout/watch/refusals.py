@@ -53,7 +53,8 @@ class Refusals:
             self._tried.add(page)
             if self.witness.refuses(suspect.example) == (True, False):
                 return _verdict(suspect)
-        for each in [] if self._has_ended_sessions else self.pages.refusing():
+        refusing = [] if self._has_ended_sessions else self.pages.refusing()
+        for each in refusing:
             if each.page not in self._worked - self._excused:
                 continue
             if each.method == "GET" and self.witness.refuses(each.example)[1]:

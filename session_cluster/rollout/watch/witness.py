@@ -5,6 +5,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from roles.agent.machine.network import Answer
+from roles.agent.queries import look_at_slot
+from roles.engine.agent import call_of
 from roles.engine.facts import facts_in, number, read_facts
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED
@@ -47,13 +49,10 @@ class Look:
 
 
 def look_at(run: Run, instance: Watched, is_thorough: bool = False) -> Look:
-    variables = {
-        "name": instance.name,
-        "thorough": "yes" * is_thorough,
-        "url_address": instance.member.url_address,
-        "actuator": run.decision.actuator,
-    }
-    result = run.ask(instance.member, "look_at_slot", variables, LOOK_SECONDS)
+    address = instance.member.url_address
+    order = look_at_slot.LookOrder(instance.name, is_thorough, address, run.decision.actuator)
+    call = call_of(look_at_slot.main, run.paths.layout, order)
+    result = run.ask(instance.member, *call, LOOK_SECONDS)
     return read_facts(Look, facts_in(result.lines))
 
 
@@ -83,7 +82,7 @@ class Slots:
         instance = self.old or self.new[0]
         health = look_at(self.run, instance, is_thorough=True).health
         # Some apps always report a part as down.
-        if health == UNAVAILABLE != self.at_first.health:
+        if health == UNAVAILABLE and self.at_first.health != UNAVAILABLE:
             return f"Actuator on {instance} reports an outage, such as of the database or Redis"
         return None
 

@@ -7,6 +7,7 @@ from itertools import combinations
 from roles.app.own_files import read_env_file
 from roles.app.spring import application_json, owned_property, properties_error, shutdown_error
 from roles.lb.contradictions import edge_contradiction
+from roles.profile import Profile
 from roles.redis.settings import external_redis_error, overlap
 from session_cluster.shared.cluster.settings import Settings
 
@@ -94,7 +95,7 @@ def _redis_certificate(settings: Settings) -> str | None:
 
 
 def _session_loss(settings: Settings) -> str | None:
-    if settings.session_profile != "local" or settings.allow_session_loss:
+    if settings.session_profile is not Profile.LOCAL or settings.allow_session_loss:
         return None
     return (
         'session_profile is "local", which loses sessions: set allow_session_loss=true to allow '

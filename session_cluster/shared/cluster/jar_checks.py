@@ -83,15 +83,16 @@ def _refuse_another_store(properties: list[Property], settings: Settings, is_boo
                 f"{shortened(found.document.file)}, which "
                 f"overrides the Redis host and port that the kit sets. {advice}"
             )
-    for store in effective(properties, "spring.session.store-type") if is_boot2 else []:
-        if settings.session_profile == "clustered" and "redis" not in str(store.value).lower():
+    stores = effective(properties, "spring.session.store-type") if is_boot2 else []
+    for store in stores:
+        if settings.session_profile.in_redis and "redis" not in str(store.value).lower():
             raise RefusedError(
                 f"{_owner(store.document)} has {_assignment(store)}, so its sessions "
                 f"would not be stored in Redis. {advice}"
             )
     exclusions = effective(properties, EXCLUDE)
     excluded = set(list_elements(exclusions)).intersection(REDIS_AUTO_CONFIGURATIONS)
-    if excluded and settings.session_profile == "clustered":
+    if excluded and settings.session_profile.in_redis:
         raise RefusedError(
             f"{_owner(exclusions[0].document)} excludes {min(excluded)} ({EXCLUDE} in "
             f"{shortened(exclusions[0].document.file)}), so its sessions would not be stored in "

@@ -12,6 +12,7 @@ from roles.app.settings import AppSettings
 from roles.baseline.settings import BaselineSettings
 from roles.engine.durations import SecondsOrZero
 from roles.engine.local_paths import LocalFolder
+from roles.engine.setting_types import setting
 from roles.engine.spelling import comma_separated
 from roles.firewall.settings import FirewallSettings
 from roles.lb.settings import LbSettings
@@ -51,15 +52,24 @@ class Settings(
 ):
     """The settings of a cluster."""
 
-    minimum_version: Annotated[str, StringConstraints(pattern=r"^([0-9]+(\.[0-9]+)*)?$")]
-    lock_wait: SecondsOrZero
-    without: Names
-    allow_empty: Names
-    replace_site: bool
-    accept_differences: Names
-    report_folder: LocalFolder
-    staging: bool
-    drill_confirm: str
+    minimum_version: Annotated[str, StringConstraints(pattern=r"^([0-9]+(\.[0-9]+)*)?$")] = setting(
+        example="0.3", accepts='a version of the kit, such as "0.2", or ""'
+    )
+    lock_wait: SecondsOrZero = setting(example="15min")
+    without: Names = setting(
+        example="app3,lb2", accepts="host names separated by commas, such as app3,lb2"
+    )
+    allow_empty: Names = setting(
+        example="MAIL_PASSWORD",
+        accepts="names of variables, properties or app_files, separated by commas",
+    )
+    replace_site: bool = setting(example=True)
+    accept_differences: Names = setting(
+        example="3fa2c1,9b07de", accepts="the IDs that a run has printed, separated by commas"
+    )
+    report_folder: LocalFolder = setting(example="")
+    staging: bool = setting(example=True)
+    drill_confirm: str = setting(example="shop")
 
     @property
     def paths(self) -> Paths:

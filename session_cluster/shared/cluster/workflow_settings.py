@@ -17,7 +17,7 @@ from roles.engine.durations import (
 )
 from roles.engine.local_paths import LocalFile, LocalFolder
 from roles.engine.member import url_address
-from roles.engine.setting_types import RoleSettings, ShellCommand, TextLine
+from roles.engine.setting_types import RoleSettings, ShellCommand, TextLine, setting
 from roles.engine.shares import number_or_share, part_of
 from roles.site import SiteSettings
 from session_cluster.shared.cluster.journey import Journey
@@ -36,25 +36,38 @@ def _page(path: str) -> str:
 class RolloutSettings(SiteSettings):
     """The release, the size of a batch, the health checks, and the operator's hooks."""
 
-    release: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9._-]*$")]
-    keep_releases: Annotated[int, Field(ge=2, le=100)]
-    rollback_on_failure: Literal["fleet", "host"]
-    allow_downtime: bool
-    allow_session_loss: bool
-    linger: Annotated[str, duration_for_spring("0s", "365d")] | None
-    handover: bool
-    restarts: Literal["auto", "in_place", "side_by_side"]
-    migrations: Literal["auto", "compatible", "breaking"]
-    rolling_batch: Servers
-    rolling_keep: Servers
-    journey: Journey
-    smoke_timeout: Seconds
-    session_gate_timeout: Seconds
-    watch_seconds: SecondsOrZero
-    removed_pages: list[Annotated[str, AfterValidator(_page)]]
-    before_roll: ShellCommand
-    after_deploy: ShellCommand
-    hook_timeout: Seconds
+    release: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9._-]*$")] = setting(
+        example="original",
+        accepts="the identifier of an installed release, quoted if it looks like a number",
+    )
+    keep_releases: Annotated[int, Field(ge=2, le=100)] = setting(example=10)
+    rollback_on_failure: Literal["fleet", "host"] = setting(example="host")
+    allow_downtime: bool = setting(example=True)
+    allow_session_loss: bool = setting(example=True)
+    linger: Annotated[str, duration_for_spring("0s", "365d")] | None = setting(example="30m")
+    handover: bool = setting(example=False)
+    restarts: Literal["auto", "in_place", "side_by_side"] = setting(example="in_place")
+    migrations: Literal["auto", "compatible", "breaking"] = setting(example="compatible")
+    rolling_batch: Servers = setting(example="25%")
+    rolling_keep: Servers = setting(example=2)
+    journey: Journey = setting(
+        example=[
+            {"post": "/cart", "form": {"item": "{unique}"}},
+            {"get": "/", "shows": "{unique}"},
+        ],
+        accepts='a list of steps, such as [{"get": "/"}]',
+    )
+    smoke_timeout: Seconds = setting(example=30)
+    session_gate_timeout: Seconds = setting(example=30)
+    watch_seconds: SecondsOrZero = setting(example="5min")
+    removed_pages: list[Annotated[str, AfterValidator(_page)]] = setting(example=["/old-shop/*"])
+    before_roll: ShellCommand = setting(
+        example="./migrate.sh", accepts="a shell command for this machine, as one string"
+    )
+    after_deploy: ShellCommand = setting(
+        example="./notify.sh", accepts="a shell command for this machine, as one string"
+    )
+    hook_timeout: Seconds = setting(example="20min")
 
     @property
     def linger_seconds(self) -> int:
@@ -74,15 +87,22 @@ def _endpoint(text: str) -> str:
 class AdoptionSettings(RoleSettings):
     """The apps that were started by hand."""
 
-    adopt_apps: list[Annotated[str, AfterValidator(_endpoint)]]
+    adopt_apps: list[Annotated[str, AfterValidator(_endpoint)]] = setting(
+        example=["127.0.0.1:8080"], accepts='addresses with ports, such as ["127.0.0.1:8080"]'
+    )
 
 
 class RehearsalSettings(RoleSettings):
     """The size of the sample, the page to request, and how many sessions may be unreadable."""
 
-    rehearsal_sessions: Annotated[int, Field(ge=0, le=MOST_SESSIONS)]
-    rehearsal_tolerance: Annotated[int | str, number_or_share("sessions", 0, MOST_SESSIONS)]
-    rehearsal_path: ReadinessPath
+    rehearsal_sessions: Annotated[int, Field(ge=0, le=MOST_SESSIONS)] = setting(example=500)
+    rehearsal_tolerance: Annotated[int | str, number_or_share("sessions", 0, MOST_SESSIONS)] = (
+        setting(example="1%")
+    )
+    rehearsal_path: ReadinessPath = setting(
+        example="/account",
+        accepts='a path that starts with /, without spaces, or "" to run no page',
+    )
 
     def tolerated_sessions(self, tested: int) -> int:
         """Return how many of the tested sessions may be unreadable; a share is rounded down."""
@@ -92,30 +112,34 @@ class RehearsalSettings(RoleSettings):
 class CheckSettings(RoleSettings):
     """The scratch database."""
 
-    scratch_database_url: TextLine
-    scratch_database_user: TextLine
+    scratch_database_url: TextLine = setting(
+        example="jdbc:postgresql://localhost/shop_scratch", accepts="a JDBC URL on one line"
+    )
+    scratch_database_user: TextLine = setting(example="shop", accepts="the name of a database user")
     scratch_database_password_from: Annotated[
         str, StringConstraints(pattern=r"^([A-Z_][A-Z0-9_]*)?$")
-    ]
+    ] = setting(example="SCRATCH_PASSWORD", accepts="the name of an environment variable")
 
 
 class BackupSettings(RoleSettings):
     """The place, encryption, number and age of backups, and the one to restore."""
 
-    backup_folder: LocalFolder
-    backup_public_key: LocalFile
-    keep_backups: Annotated[int, Field(ge=0, le=1000)]
-    backup_max_hours: Annotated[int, duration_in("h", "0h", "10000h")]
-    backup: LocalFile
-    backup_private_key: LocalFile
+    backup_folder: LocalFolder = setting(example="~/backups/shop")
+    backup_public_key: LocalFile = setting(example="~/.ssh/id_ed25519.pub")
+    keep_backups: Annotated[int, Field(ge=0, le=1000)] = setting(example=14)
+    backup_max_hours: Annotated[int, duration_in("h", "0h", "10000h")] = setting(example=0)
+    backup: LocalFile = setting(example="backups/shop-20261217T020000Z.tar")
+    backup_private_key: LocalFile = setting(example="~/.ssh/id_ed25519")
 
 
 class PatchSettings(RoleSettings):
     """The updates to install, and the time for it."""
 
-    patch_updates: Literal["all", "security"]
-    patch_window: Annotated[str, StringConstraints(pattern=rf"^({TIME}-{TIME})?$")]
-    reboot_timeout: Seconds
+    patch_updates: Literal["all", "security"] = setting(example="security")
+    patch_window: Annotated[str, StringConstraints(pattern=rf"^({TIME}-{TIME})?$")] = setting(
+        example="22:00-04:30", accepts='two times in UTC, such as "22:00-04:30", or ""'
+    )
+    reboot_timeout: Seconds = setting(example="15min")
 
     def window_error(self, now: datetime) -> str | None:
         """Report that a moment is outside patch_window, which may include midnight."""

@@ -7,10 +7,11 @@ from dataclasses import dataclass
 
 import yaml
 
-from roles.agent.slots.environment import comment_in, store_in
+from roles.agent.slots.environment import comment_in, profile_in
 from roles.app.jar_properties import active_properties
 from roles.app.own_files import configuration_in
 from roles.app.spring import flattened
+from roles.profile import Profile
 
 # A line that was added by hand may have no quotes.
 ASSIGNMENT = re.compile(r'^(\w+)=(?:"((?:[^"\\]|\\[\s\S])*)"|(.*))$', re.MULTILINE)
@@ -33,7 +34,7 @@ class AppSetup:
     properties: Mapping[str, str]
     files: Mapping[str, bytes]
     service: Mapping[str, str]
-    profile: str
+    profile: Profile
     static: str
 
 
@@ -62,6 +63,6 @@ def read_setup(
         {str(name): "" if value is None else str(value) for name, value in values.items()},
         files,
         service,
-        store_in(environment),
+        profile_in(environment),
         comment_in(environment, "Static files"),
     )

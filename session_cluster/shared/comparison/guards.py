@@ -33,7 +33,7 @@ def _decided(run: Run, stage: StateStage) -> Once[str]:
 
 
 def _is_way_back(run: Run) -> bool:
-    return run.work == "rollback" and run.settings.release == ORIGINAL
+    return run.command.goes_back and run.settings.release == ORIGINAL
 
 
 def _another_site(run: Run, has_other_configuration: bool) -> str:
@@ -66,7 +66,7 @@ def _another_site(run: Run, has_other_configuration: bool) -> str:
 
 def _emptied_secrets(run: Run, changes: list[AppChange]) -> str:
     settings = run.settings
-    if run.work != "deploy":
+    if not run.command.installs_jar:
         return ""
     emptied = {name for each in changes for name in each.emptied_secrets(settings)}
     if not (refused := emptied.difference(settings.allow_empty.split(","))):

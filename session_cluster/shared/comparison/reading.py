@@ -2,9 +2,11 @@
 
 from functools import cache
 
+from roles.agent.queries import read_settings
 from roles.agent.slots.candidate import decoded_files
 from roles.app.environment import plain_names
 from roles.app.own_files import read_app_files
+from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
@@ -24,7 +26,7 @@ def plain_variables(run: Run) -> frozenset[str]:
 
 def app_changes(run: Run) -> list[AppChange]:
     """Return a change for each state that the servers are in; raises RefusedError."""
-    if run.work not in ("deploy", "rollback"):
+    if not run.command.changes_revision:
         return []
     by_state: dict[object, Member] = {}
     for server in run.cluster.app:
@@ -37,14 +39,14 @@ def app_changes(run: Run) -> list[AppChange]:
             _stored(run, server),
             _desired(run, server),
             plain_variables(run),
-            run.work == "rollback",
+            run.command.goes_back,
         )
         for server in by_state.values()
     ]
 
 
 def _desired(run: Run, server: Member) -> AppSetup:
-    if run.work == "deploy":
+    if run.command.installs_jar:
         environment, properties, unit = run.decision.app_files(server).values()
         return read_setup(environment, properties, unit, read_app_files(run.settings.app_files))
     revision = run.decision.revision
@@ -63,7 +65,8 @@ def _stored(run: Run, server: Member, revision: str = "") -> AppSetup:
 @cache
 def _read(run: Run, server: Member, revision: str, fingerprint: str | None) -> AppSetup:
     """With the fingerprint, a server is read again only if it has changed."""
-    result = run.ask(server, "read_settings", {"revision": revision}, READING_TIMEOUT)
+    call = call_of(read_settings.main, run.paths.layout, read_settings.Revision(revision))
+    result = run.ask(server, *call, READING_TIMEOUT)
     if not result.succeeded:
         errors = [line for line in result.lines if not line.startswith("file ")]
         raise RefusedError(

@@ -41,7 +41,7 @@ def hook_environment(run: Run, outcome: HookOutcome, reason: str = "") -> dict[s
     The kit adds no secrets, but those in this process's environment are passed on.
     """
     about = {
-        "WORK": run.work,
+        "WORK": run.command.work,
         "APP": run.settings.app_name,
         "RELEASE": run.decision.release,
         "PROFILE": run.decision.profile,
@@ -73,7 +73,7 @@ def after_deploy(run: Run, ended: Outcome) -> None:
         return
     failed = run_hook(run, "after_deploy", "failed" if failure else "succeeded", failure or "")
     if failed:
-        unchanged = f"This doesn't change the outcome and exit code of the {run.work}."
+        unchanged = f"This doesn't change the outcome and exit code of the {run.command.work}."
         logger.warning(format_text(f"    {failed} {unchanged}", "yellow"))
 
 
@@ -105,8 +105,8 @@ def run_command_before_roll(run: Run, member: Member) -> Commands:
     failed = lost_lock(lost_on) if lost_on else run_hook(run, "before_roll", "pending")
     if failed and not lost_on:
         failed += (
-            f" The {run.work} stopped before any server was taken out of rotation. Fix the command "
-            "and run it again, or skip it with --data before_roll=."
+            f" The {run.command.work} stopped before any server was taken out of rotation. "
+            "Fix the command and run it again, or skip it with --data before_roll=."
         )
     if failed:
         yield FunctionCommand(_stop, (failed,), {})

@@ -41,7 +41,7 @@ def is_for_people(record: logging.LogRecord) -> bool:
 def summary(changes: Mapping[str, int], seconds: float) -> str:
     """Describe a run; `changes` has the number of steps that changed each host."""
     made = sum(changes.values())
-    changed = f"{made} change{'s' * (made > 1)} made to {', '.join(changes)}"
+    changed = f"{made} change{'s' if made > 1 else ''} made to {', '.join(changes)}"
     return f"{changed if made else 'Nothing was changed'}; it took {max(1, round(seconds))} s."
 
 

@@ -12,6 +12,7 @@ from roles.app.facts import SlotFacts
 from roles.app.revisions import ORIGINAL
 from roles.engine.member import Member
 from roles.lb.access_log import BASELINE_BYTES, AccessLog
+from roles.profile import Profile
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.reports.requests import (
@@ -107,7 +108,7 @@ def _crashed(run: Run, measured: Measured) -> Iterator[SlotFacts]:
 def in_memory(facts: HostFacts) -> int | None:
     """Return the sessions of a server's current and previous release; None if unknown."""
     slots = [slot for slot in facts.slots if slot.state == "active" or not slot.is_shared]
-    counts = [slot.sessions for slot in slots if slot.store not in ("", "clustered")]
+    counts = [slot.sessions for slot in slots if slot.profile and not slot.profile.in_redis]
     return None if None in counts or facts == HostFacts() else sum(filter(None, counts))
 
 
@@ -127,7 +128,7 @@ def _on_old_release(facts: HostFacts) -> int | None:
     if facts == HostFacts() or facts.old_apps:
         return None
     slot = facts.slot("draining")
-    if slot.store != "sticky" or slot.revision == facts.slot("active").revision:
+    if not slot.profile.saves_sessions or slot.revision == facts.slot("active").revision:
         return 0
     return slot.staying if slot.is_shared else slot.sessions
 
@@ -135,11 +136,11 @@ def _on_old_release(facts: HostFacts) -> int | None:
 def _sessions(run: Run, measured: Measured, ended: Sequence[int | None]) -> str:
     before = [measured.before[each] for each in run.cluster.app]
     after = [measured.after[each] for each in run.cluster.app]
-    stores = {slot.store for each in (*before, *after) for slot in each.slots} - {""}
+    profiles = {slot.profile for each in (*before, *after) for slot in each.slots if slot.profile}
     counts = []
-    if any(slot.store == "clustered" for each in after for slot in each.slots):
+    if any(slot.profile.in_redis for each in after for slot in each.slots):
         counts.append(f"{_sum([in_redis(measured.after.values())])} in Redis")
-    if stores != {"clustered"} or any(each.old_apps for each in after):
+    if profiles != {Profile.CLUSTERED} or any(each.old_apps for each in after):
         counts.append(f"{sum(record_of(run).moved_sessions.values())} moved")
         counts.append(f"{_sum(list(map(_on_old_release, after)))} still on the old release")
     return ", ".join([*counts, f"{_sum(ended)} ended"])
@@ -166,7 +167,7 @@ def sentence(run: Run, measured: Measured) -> str:
     is_adopting = any(each.old_apps and each.adoption != "done" for each in before)
     if is_adopting or run.settings.release == ORIGINAL:
         gaps.append("for the old site")
-    uncounted = [None for slot in crashed if slot.store == "sticky" and not slot.is_shared]
+    uncounted = [None for slot in crashed if slot.profile.saves_sessions and not slot.is_shared]
     # Each exercise has reported these, and "0 failed" would seem to deny that.
     left_out = " That leaves out the drill's own visitors." if record.exercises else ""
     return (

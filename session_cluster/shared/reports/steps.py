@@ -90,7 +90,7 @@ def write_report(run: Run, outcome: Outcome) -> None:
     }
     tables = _tables(run, measured, began.timestamp())
     bars = timeline(measured.visited, _releases(run, measured), began.timestamp(), seconds)
-    name = f"{settings.app_name}-{began:%Y%m%dT%H%M%SZ}-{run.work}.html"
+    name = f"{settings.app_name}-{began:%Y%m%dT%H%M%SZ}-{run.command.work}.html"
     page = Path(settings.report_folder) / name
     try:
         page.parent.mkdir(parents=True, exist_ok=True)

@@ -13,9 +13,9 @@ from roles.app.java import java_path
 from roles.app.revisions import ORIGINAL, revision_to_go_back_to, revision_to_stay_with
 from roles.engine.member import Member
 from roles.lb.static_files import StaticFolder, read_static_folder
+from roles.profile import Profile
 from roles.redis.run import RedisRun
 from roles.redis.tls_plan import trusted_ca
-from roles.site import Profile
 from session_cluster.shared.cluster.peers import app_peers
 from session_cluster.shared.run.hosts import ClusterHosts
 
@@ -106,7 +106,7 @@ class Decision:
 
         Only a deploy uses the new password of a rotation, because it adds it to all Redis hosts.
         """
-        uses_redis = self.profile == "clustered" or self.hosts.settings.uses_redis
+        uses_redis = self.profile.in_redis or self.hosts.settings.uses_redis
         is_deploy = self.artifact is not None
         return self.redis.password(to_come=is_deploy) if uses_redis else None
 
@@ -144,7 +144,7 @@ class Decision:
     def is_desired(self, member: Member, slot: SlotFacts) -> bool:
         """Return whether a slot has started from the files that its server should run."""
         facts = self.hosts.facts(member)
-        if not facts.is_intact(slot) or slot.store != self.profile:
+        if not facts.is_intact(slot) or slot.profile != self.profile:
             return False
         if self.artifact is None:
             return slot.revision == self.revision_of(member)

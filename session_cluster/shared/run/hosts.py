@@ -7,6 +7,8 @@ from gevent import Greenlet, spawn
 from pyinfra.api import Inventory
 from pyinfra.api.state import StateStage
 
+from roles.agent.queries import inspect_slots
+from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
 from roles.engine.facts import facts_in
 from roles.engine.member import InventoryHost, Member
@@ -94,7 +96,7 @@ class ClusterHosts(Hosts):
                 self._facts[self.stage][server.name] = spawn(self._inspect, server, facts)
 
     def _inspect(self, server: Member, facts: HostFacts) -> HostFacts:
-        result = self.ask(server, "inspect_slots", timeout=FACTS_TIMEOUT)
+        result = self.ask(server, *call_of(inspect_slots.main, self.paths.layout), FACTS_TIMEOUT)
         return facts.with_inspection(facts_in(result.lines))
 
     def used_redis(self) -> set[str]:
@@ -102,7 +104,7 @@ class ClusterHosts(Hosts):
         return {
             app.session_redis[0].rpartition(":")[0].strip("[]")
             for app in map(self.facts, self.cluster.app)
-            if app.answers and app.sessions == "clustered" and len(app.session_redis) == 1
+            if app.answers and app.profile.in_redis and len(app.session_redis) == 1
         }
 
     def _try_to_read(self, member: Member) -> HostFacts | RefusedError:

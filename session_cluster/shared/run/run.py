@@ -1,7 +1,6 @@
 """One run of the kit: its hosts, their facts and the decisions."""
 
 from collections.abc import Mapping
-from typing import Literal
 
 from gevent import Timeout
 from pyinfra.api import Inventory
@@ -10,6 +9,7 @@ from roles.agent.slots.environment import CONFIGURE_ACTIONS
 from roles.app.artifact import read_artifact
 from roles.app.spring import configured_values
 from roles.certificates.supplied import check_certificate
+from roles.engine.command import Command
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.lock import FoundLock
@@ -30,7 +30,6 @@ from session_cluster.shared.run.hosts import ClusterHosts
 
 # How long the audit log may wait for hosts that haven't been read yet.
 AUDIT_SECONDS = 20
-Work = Literal["deploy", "rollback", "rotation", "drain", "patch", "drill", "status"]
 
 
 class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
@@ -39,26 +38,26 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
     Nothing here outlives the run: all state is on the hosts.
     """
 
-    def __init__(self, inventory: Inventory, work: Work) -> None:
+    def __init__(self, inventory: Inventory, command: Command) -> None:
         """Read the cluster, and a deploy's artifact; raises RefusedError."""
         super().__init__(inventory)
-        self.work: Work = work
+        self.command = command
         settings = self.settings
-        self.lock_wait, self.checks_health = settings.lock_wait, work == "status"
-        if work == "rotation" and (error := renewal_error(self.cluster.redis_group)):
+        self.lock_wait, self.checks_health = settings.lock_wait, not command.changes_hosts
+        if command.renews_passwords and (error := renewal_error(self.cluster.redis_group)):
             raise RefusedError(error)
-        if work != "status":
+        if command.changes_hosts:
             # Missing secrets and wrong files are refused before any host is contacted.
             journey_secrets(settings.journey)
             check_certificate(settings)
             check_redis_certificate(self.cluster.redis_group)
-        if work in ("deploy", "rotation") and settings.release:
+        if command.revision in ("new", "same") and settings.release:
             raise RefusedError(
                 "release is only for `session-cluster rollback`: a deploy installs app_jar."
             )
         secrets: dict[str, str] = {}
         artifact, self.desired_release = None, settings.release
-        if work == "deploy":
+        if command.installs_jar:
             artifact = read_artifact(settings.jar)
             refuse_packaged_contradictions(artifact, settings)
             if error := version_error(artifact, self.cluster):
@@ -70,23 +69,23 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
                 refuse_served_secrets(
                     settings, read_static_folder(settings.static_folder), ssh_keys
                 )
-        if work != "status" and settings.uses_redis:
+        if command.changes_hosts and settings.uses_redis:
             supplied_password(settings.redis_password_from, settings.local_secrets)
         self.redis = RedisRun(self, self.cluster.redis_group, self.used_redis, self._sets_up_redis)
-        stays = work in ("rotation", "drain", "patch", "drill")
+        stays = command.changes_hosts and not command.changes_revision
         self.decision = Decision(self, self.redis, artifact, secrets, stays)
 
     @property
     def description(self) -> str:
         """Describe the run without the hosts' facts, which may still change."""
         settings = self.settings
-        if self.work == "deploy":
+        if self.command.installs_jar:
             return f"deploy of {settings.app_name} {self.decision.release}, {self.decision.profile}"
-        if self.work == "rotation":
+        if self.command.renews_passwords:
             return f"rotation of the passwords of {settings.app_name} for Redis"
-        if self.work in ("drain", "patch", "drill"):
-            return f"{self.work} of {settings.app_name}"
-        return f"{self.work} of {settings.app_name} to {settings.release or 'what ran before'}"
+        if self.command.goes_back:
+            return f"rollback of {settings.app_name} to {settings.release or 'what ran before'}"
+        return f"{self.command.work} of {settings.app_name}"
 
     def _sets_up_redis(self, is_last: bool) -> bool:
         """Return whether an app server may configure Redis when it starts.
@@ -107,7 +106,7 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         """Return whether a host is an app server that has yet to start the desired revision."""
         facts = self.facts(server)
         is_done = facts.active and self.decision.is_desired(server, facts.slot("active"))
-        return server in self.cluster.app and (self.work == "rotation" or not is_done)
+        return server in self.cluster.app and (self.command.renews_passwords or not is_done)
 
     def found_lock(self, member: Member) -> FoundLock:
         """Return a host's lock; raises RefusedError if commands don't run as root there."""
@@ -129,13 +128,13 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         """Return each server's previous release and profile, and the new ones."""
         try:
             with Timeout(AUDIT_SECONDS, RefusedError):
-                before = {
-                    server.name: {"release": first.release, "profile": first.sessions}
-                    for server in self.cluster.app
-                    for first in [self.first_facts.get(server) or self.facts(server)]
-                }
+                before = {server.name: self._before_run(server) for server in self.cluster.app}
         except RefusedError:
             # The run may have failed because a host can't be read.
             before = {}
         after = {"release": self.decision.release, "profile": self.decision.profile}
         return {"from": before, "to": after}
+
+    def _before_run(self, server: Member) -> Mapping[str, object]:
+        first = self.first_facts.get(server) or self.facts(server)
+        return {"release": first.release, "profile": first.profile or None}

@@ -126,7 +126,7 @@ def _settings_in(path: Path) -> Iterator[tuple[str, dict[str, Any]]]:
     if error := misnamed_file(path, set(ctx_inventory.get().groups)):
         raise RefusedError(error)
     # macOS adds files such as ._production.py to archives and shared disks.
-    for file in sorted(path.glob("[!.]*.py")) if path.is_dir() else []:
+    for file in sorted(path.glob("[!.]*.py")):
         yield file.stem, settings_of(run_file(file))
 
 

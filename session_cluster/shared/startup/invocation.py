@@ -3,28 +3,18 @@
 import shlex
 import sys
 from collections.abc import Iterator, Mapping, Sequence
-from os.path import exists
+from os.path import exists, relpath
 from pathlib import Path
 from typing import Any
 
 import click
 
+from roles.engine.command import Command
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import find_inventory
 from roles.engine.steps.failures import can_ask
+from session_cluster.shared.catalog import command_of
 
-# Scripts that change the cluster in a fixed order.
-DEPLOYS = {"deploy.py", "rollback.py", "drain.py", "rotate.py", "patch.py", "drill.py"}
-# Removes an app from hosts that have left its inventory.
-RETIRES = "retire.py"
-# Scripts that change hosts.
-CHANGES = {*DEPLOYS, RETIRES, "unlock.py", "restore.py"}
-# Scripts that only read hosts, and do so even if some are unreachable.
-READS = {"status.py", "backup.py"}
-# Scripts that need valid settings, unlike `pyinfra ... exec` and `fact`.
-SCRIPTS = {*CHANGES, *READS}
-# Scripts that work on single hosts.
-ON_SINGLE_HOSTS = {RETIRES, "unlock.py"}
 # The name under which `exec` and `logs` start pyinfra.
 SHELL_PROGRAM = "session-cluster exec"
 ASKING_FLAGS = ("same_sudo_password", "ssh_password_prompt")
@@ -49,24 +39,35 @@ _inventory = ["INVENTORY"]
 DETAILS = (*("verbosity", "debug", "debug_all", "debug_facts", "debug_operations"), "json_output")
 
 
-def _scripts() -> set[str]:
-    operations = click.get_current_context().params["operations"]
+def _commands() -> list[Command | None]:
+    """Return the command of each script on the command line; None for anything else."""
+    parameters = click.get_current_context().params
+    operations, folder = parameters["operations"], parameters["chdir"]
     # The words of a shell command may look like scripts.
-    return {"exec"} if operations[0] == "exec" else {Path(each).name for each in operations}
+    if operations[0] == "exec":
+        return [None]
+    # pyinfra has changed to that folder, and accepts paths that begin with it.
+    paths = (each if exists(each) or not folder else relpath(each, folder) for each in operations)
+    return list(map(command_of, paths))
+
+
+def _kit_commands() -> list[Command]:
+    return list(filter(None, _commands()))
 
 
 def runs_kit_script() -> bool:
-    return bool(_scripts() & SCRIPTS)
+    """Return whether the run needs valid settings, unlike `pyinfra ... exec` and `fact`."""
+    return bool(_kit_commands())
 
 
 def only_reads() -> bool:
     """Return whether all scripts on the command line only read the hosts."""
-    return _scripts() <= READS
+    return all(each and not each.changes_hosts for each in _commands())
 
 
 def only_retires() -> bool:
     """Return whether the command line is only about hosts that have left their cluster."""
-    return _scripts() <= {RETIRES}
+    return all(each and each.hosts == "retired" for each in _commands())
 
 
 def runs_shell_command() -> bool:
@@ -75,15 +76,16 @@ def runs_shell_command() -> bool:
 
 def runs_own_code() -> bool:
     """Return whether the command line may name the operator's own deploy files or functions."""
-    return not _scripts() <= {*SCRIPTS, "exec"}
+    is_exec = click.get_current_context().params["operations"][0] == "exec"
+    return None in _commands() and not is_exec
 
 
 def deploys_a_jar() -> bool:
-    return "deploy.py" in _scripts()
+    return any(each.installs_jar for each in _kit_commands())
 
 
 def needs_all_hosts() -> bool:
-    return bool(_scripts() & SCRIPTS - ON_SINGLE_HOSTS)
+    return any(each.needs_all_hosts for each in _kit_commands())
 
 
 def limit() -> Sequence[str]:
@@ -125,12 +127,15 @@ def refuse_unsafe_invocation() -> None:
     """
     parameters = click.get_current_context().params
     _refuse(list(_option_errors(parameters)))
-    if _scripts() & SCRIPTS - {RETIRES}:
+    commands = _kit_commands()
+    if any(each.hosts != "retired" for each in commands):
         find_inventory(parameters["inventory"])
     deploy_errors = list(_deploy_errors(parameters))
     unconfirmed = [UNCONFIRMED] if must_ask() and not can_ask() else []
-    _refuse(deploy_errors if _scripts() & DEPLOYS else [])
-    _refuse(unconfirmed if _scripts() & CHANGES else [])
+    if any(each.hosts == "in step" for each in commands):
+        _refuse(deploy_errors)
+    if any(each.changes_hosts for each in commands):
+        _refuse(unconfirmed)
     _inventory[:] = [parameters["inventory"]]
     _errors_of_a_deploy[:] = [*deploy_errors, *unconfirmed]
 

@@ -109,7 +109,8 @@ def _imported(tree: ast.Module) -> Iterator[str]:
 def misnamed_file(folder: Path, groups: set[str]) -> str | None:
     """Report a file of group_data that is ignored because of its case or its ending."""
     known = {group.lower(): group for group in groups}
-    for file in sorted(folder.iterdir()) if folder.is_dir() else []:
+    files = sorted(folder.iterdir()) if folder.is_dir() else []
+    for file in files:
         group = known.get(file.stem.lower())
         if group is None or (file.stem in groups and file.suffix == ".py"):
             continue

@@ -193,7 +193,7 @@ class Visits:
 
     def _clear_caches(self) -> None:
         """On the way back to a release, delete what the later one has cached meanwhile."""
-        if self.run.work == "rollback" or self.run.failure:
+        if self.run.command.goes_back or self.run.failure:
             self.said += [line for line in clear_caches(self.run) if line not in self.said]
 
     def _look_again(self) -> None:
@@ -215,7 +215,7 @@ class Visits:
         refused = refused_sessions(self.run, monotonic() - self._since)
         failed = f"{tried.failed}; {refused}" if refused else tried.failed
         is_in_doubt = journeys_of(self.run).is_in_doubt(self.member, self.revision)
-        if self.run.work == "rollback" and is_in_doubt:
+        if self.run.command.goes_back and is_in_doubt:
             return None, f"{failed}. {OTHER_JOURNEY}"
         return None, failed
 

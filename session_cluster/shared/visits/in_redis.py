@@ -47,7 +47,7 @@ def _as_app(run: Run, script: str, own: Mapping[str, str], seconds: int) -> Scri
 
 
 def forget(run: Run, keys: Collection[str]) -> Forgotten:
-    if not keys or run.decision.profile != "clustered":
+    if not keys or not run.decision.profile.in_redis:
         return Forgotten()
     variables = {"keys": " ".join(sorted(keys)), "index_seconds": str(INDEX_SECONDS)}
     result = _as_app(run, "redis_forget", variables, FORGET_TIMEOUT)
@@ -94,7 +94,7 @@ def refused_sessions(run: Run, seconds: float) -> str | None:
     None if it hasn't, if Redis is external, or if it can't be queried.
     """
     cluster, settings = run.cluster, run.settings
-    if run.decision.profile != "clustered" or not cluster.redis:
+    if not run.decision.profile.in_redis or not cluster.redis:
         return None
     variables = {"port": str(settings.redis_port), "most": str(MOST)}
     # Any of them may have been the primary at that time.

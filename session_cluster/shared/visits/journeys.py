@@ -2,6 +2,8 @@
 
 from functools import cache
 
+from roles.agent.queries import read_journey as query
+from roles.engine.agent import call_of
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
 from session_cluster.shared.cluster.journey import StartPage, Step, proves_sessions, variables
@@ -61,7 +63,9 @@ class Journeys:
     def _own_journey(self, member: Member, revision: str) -> list[Step] | None:
         """An empty `revision` is the one that the run wants on that server."""
         run = self._run
-        if run.work == "deploy" and (not revision or revision == run.decision.revision_of(member)):
+        if run.command.installs_jar and (
+            not revision or revision == run.decision.revision_of(member)
+        ):
             return self.today
         revision = revision or run.decision.revision_of(member)
         if (member, revision) not in self._own:
@@ -69,7 +73,8 @@ class Journeys:
         return self._own[member, revision]
 
     def _read(self, member: Member, revision: str) -> list[Step] | None:
-        result = self._run.ask(member, "read_journey", {"revision": revision}, READING_SECONDS)
+        call = call_of(query.main, self._run.paths.layout, query.Revision(revision))
+        result = self._run.ask(member, *call, READING_SECONDS)
         try:
             if not result.succeeded:
                 raise UnusableJourneyError("it can't be read from this host")

@@ -6,7 +6,7 @@ import pytest
 
 from bench.end_state import EndState, Entry, differences, parse
 from bench.playbook_hosts import Variables, host_variables, inventory, placed_paths
-from roles.site import Profile
+from roles.profile import Profile
 from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.examples import cluster
 

@@ -12,6 +12,7 @@ import pytest
 from pyinfra.api.host import Host
 
 from roles.app import steps as app
+from roles.engine.command import Command
 from roles.engine.scripts import script_text
 from roles.engine.steps import transfers
 from session_cluster.commands.backups import restoring
@@ -21,12 +22,17 @@ from session_cluster.commands.deploy import network
 from session_cluster.commands.retire import steps as retiring
 from session_cluster.rollout.rehearsal import copies
 from session_cluster.runs import run_of
-from session_cluster.shared.run.run import Run, Work
+from session_cluster.shared.catalog import COMMANDS
+from session_cluster.shared.run.run import Run
 from tests.unit.doubles.examples import inventory
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.locked_hosts import LockedHosts
 from tests.unit.doubles.loopback_transport import LoopbackTransport
 from tests.unit.doubles.scripted_hosts import ScriptedHosts
+
+
+def command_for(work: str) -> Command:
+    return next(each for each in COMMANDS if each.work == work)
 
 
 class StreamingChannel:
@@ -77,9 +83,11 @@ class AnsweringHosts(ScriptedHosts):
         self.given[script] = variables
         yield StreamingChannel(self.streamed, int(script in self.failing))
 
-    def run(self, work: Work = "deploy", **data: object) -> Run:
+    def run(self, work: str = "deploy", **data: object) -> Run:
         """Return a run for the example site."""
-        return run_of(inventory(**{"app_jar": _jar(), "report_folder": "", **data}), work)
+        return run_of(
+            inventory(**{"app_jar": _jar(), "report_folder": "", **data}), command_for(work)
+        )
 
 
 class LockedSite(LockedHosts, AnsweringHosts):

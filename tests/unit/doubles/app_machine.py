@@ -11,7 +11,7 @@ from roles.agent.services.supervisor import look_at_slots
 from roles.agent.slots.handover import read_order
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS
-from roles.agent.slots.readiness import Checks
+from roles.agent.slots.readiness import Readiness
 from roles.agent.slots.supervising import Supervisor
 from roles.app.facts import AppFacts
 from roles.app.paths import AppPaths
@@ -21,7 +21,7 @@ from tests.unit.doubles.slot_units import SlotUnits
 from tests.unit.doubles.tomcat import sessions_in
 
 SESSION_SECONDS = 1800
-CHECKS = Checks("127.0.0.1", ":8080/ready", start_timeout=30, readiness_timeout=60)
+CHECKS = Readiness("127.0.0.1", ":8080/ready", start_timeout=30, readiness_timeout=60)
 CHANGES = ("write", "link", "hard_link", "move", "copy_folder", "remove")
 UNUSED = (
     "properties migrations locations file_lines redis_password redis_place migration_lines "
@@ -160,9 +160,9 @@ class AppMachine:
     def has_suspended_slot(self):
         return any(self.files.exists(f"{self.layout.slots}/{name}/suspended") for name in SLOTS)
 
-    def shared_sessions(self):
+    def shared_sessions(self, phases=("share", "take")):
         order = read_order(self.files, self.layout)
-        if order.phase not in ("share", "take"):
+        if order.phase not in phases:
             return set()
         return sessions_in(self.files, f"{self.layout.shared_sessions}/{order.folder}/sessions")
 
@@ -182,10 +182,10 @@ class AppMachine:
         folder = f"{self.layout.releases}/{slot.revision}"
         if action == "start":
             self.files.make_folder(folder)
-        no_redis = 'SPRING_AUTOCONFIGURE_EXCLUDE="Redis"\n' * (slot.store == "sticky")
+        no_redis = 'SPRING_AUTOCONFIGURE_EXCLUDE="Redis"\n' * (slot.profile == "sticky")
         new = {
             "release": slot.revision,
-            "environment": f"# Made by the deploy. Session profile: {slot.store}\n"
+            "environment": f"# Made by the deploy. Session profile: {slot.profile}\n"
             f'SERVER_PORT="8080"\n{no_redis}{environment}',
             "unit_text": f"[Service]\nExecStart=java -jar {folder}/app.jar\n",
         }

@@ -31,7 +31,7 @@ class Balancer:
         """Return where a request may end up; `slot_id` is "" for Redis, None without a session."""
         found = set()
         for slot in self._slots_for(slot_id):
-            direct = [s for s in self._servers if s.id == slot and s.store == "sticky"]
+            direct = [s for s in self._servers if s.id == slot and s.profile == "sticky"]
             if slot == "any":
                 tried = self._pool()
             elif direct and not direct[0].held_by:
@@ -43,8 +43,8 @@ class Balancer:
         return set(filter(self._is_served, found))
 
     def _slots_for(self, slot_id):
-        in_memory = [s for s in self.backends if s.store == "sticky" and s.state != STANDBY]
-        in_redis = [s.id for s in self.backends if s.store == "clustered" and s.state != "out"]
+        in_memory = [s for s in self.backends if s.profile == "sticky" and s.state != STANDBY]
+        in_redis = [s.id for s in self.backends if s.profile == "clustered" and s.state != "out"]
         own = [each.id for each in in_memory if each.id == slot_id]
         heirs = [each.id for each in in_memory if slot_id and slot_id.startswith(each.families)]
         if own or heirs:

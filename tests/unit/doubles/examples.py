@@ -31,9 +31,9 @@ INVENTORY = Path(__file__).parent / "site_inventory.py"
 UPLOAD = smoke_journey(SMOKE_DEFAULTS)
 # Further facts lines: of a running app server, and of a load balancer that sends it requests.
 RUNNING = [
-    *("release 0ld", "sessions sticky", "active active", "answered 200", "port 8080"),
+    *("release 0ld", "profile sticky", "active active", "answered 200", "port 8080"),
     *("sessions_in_memory 3", "healthy sum1"),
-    *("blue_state active", "blue_revision 0ld.1", "blue_release 0ld", "blue_store sticky"),
+    *("blue_state active", "blue_revision 0ld.1", "blue_release 0ld", "blue_profile sticky"),
     *("blue_id 0123456789", "blue_port 8080", "blue_process 7", "blue_listens yes"),
     *("blue_sessions 3", "blue_unsaveable 0"),
 ]

@@ -88,7 +88,7 @@ class FakeAppServer:
             "journey": "",
             "name": "blue",
             "desired_state": "active",
-            "store": "clustered",
+            "profile": "clustered",
             "id": "1",
             "how": "deploy",
             "release": release,

@@ -8,6 +8,7 @@ from roles.lb.nginx_features import HostNginx, host_nginx
 from roles.lb.settings import LbSettings
 from roles.lb.site import SiteState, render_site
 from roles.lb.upstream import ProxiedApp, render_upstream
+from roles.profile import Profile
 from tests.unit.doubles.role import role_facts, role_settings
 
 SERVERS = {"app1": "192.0.2.11:8080", "app2": "192.0.2.12:8080"}
@@ -22,10 +23,10 @@ def nginx(**changes) -> HostNginx:
     return replace(host_nginx(role_facts(LbFacts)), **changes)
 
 
-def backends(store="clustered", down=(), servers=SERVERS):
+def backends(profile="clustered", down=(), servers=SERVERS):
     """Return the active slot of each server."""
     return [
-        Backend(f"{number:010}", address, store, "out" if name in down else "active")
+        Backend(f"{number:010}", address, Profile(profile), "out" if name in down else "active")
         for number, (name, address) in enumerate(servers.items(), start=1)
     ]
 

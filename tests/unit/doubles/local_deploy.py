@@ -14,9 +14,12 @@ CONFIG = """
 from pyinfra import config, state
 
 from roles.engine.steps.failures import stop_at_failures
+from session_cluster.shared.catalog import DEPLOY
 from session_cluster.shared.output.quiet_run import replace_output
+from session_cluster.shared.startup import invocation
 from session_cluster.shared.startup.invocation import is_quiet, kit_command
 
+invocation.command_of = lambda path: DEPLOY if path.endswith("deploy.py") else None
 config.FAIL_PERCENT = 0
 stop_at_failures(state)
 if is_quiet():

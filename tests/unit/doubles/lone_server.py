@@ -44,14 +44,14 @@ class LoneServer(AppMachine):
         self.renew_lock("run")
         return self.act(action, self._wanted[name], lock_id="run", **variables)
 
-    def start(self, name, release, store="sticky", app=None, **variables):
+    def start(self, name, release, profile="sticky", app=None, **variables):
         self.systemd.apps[release] = app or App()
         self._wanted[name] = SimpleNamespace(
             name=name,
             state="active",
             revision=release,
-            store=store,
-            id=name + store,
+            profile=profile,
+            id=name + profile,
             port=PORTS[name],
         )
         return self.do("start", name, **variables)

@@ -25,6 +25,7 @@ from roles.lb.site import (
     render_site,
 )
 from roles.lb.upstream import ProxiedApp, render_upstream
+from roles.profile import Profile
 from tests.unit.doubles.edge_app import EdgeApp
 from tests.unit.doubles.lb import SERVERS, lb_settings, nginx, site_text, upstream_text
 from tests.unit.doubles.loopback_nginx import reload_nginx, running_nginx, unused_port
@@ -77,7 +78,7 @@ class Edge:
     def load(self, *changes: dict[str, Any]) -> None:
         """Make the apps slots in `sticky`, each with these fields."""
         backends = [
-            Backend(f"{number:010}", f"127.0.0.1:{app.server_port}", "sticky", **fields)
+            Backend(f"{number:010}", f"127.0.0.1:{app.server_port}", Profile.STICKY, **fields)
             for number, (app, fields) in enumerate(zip(self.apps, changes, strict=True), start=1)
         ]
         upstream = render_upstream(self.settings, backends, ProxiedApp())

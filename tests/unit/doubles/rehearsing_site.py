@@ -12,8 +12,8 @@ from roles.engine.steps import changes
 from roles.engine.steps import run as engine_run
 from roles.redis.access import RedisAccess
 from session_cluster.rollout.rehearsal import copies
-from session_cluster.rollout.rehearsal.comparison import Comparison
-from session_cluster.rollout.rehearsal.pages import Instance, Pages
+from session_cluster.rollout.rehearsal.comparison import Rehearsal
+from session_cluster.rollout.rehearsal.pages import AppAddress, Pages
 from session_cluster.rollout.rehearsal.steps import rehearse_with_copies
 from tests.unit.doubles.held_lock import hold_lock
 
@@ -99,8 +99,8 @@ class RehearsingSite:
         server = self.stack.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Handler))
         Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
         self.stack.callback(server.shutdown)
-        return Instance(Member("app1", "127.0.0.1"), server.server_port)
+        return AppAddress(Member("app1", "127.0.0.1"), server.server_port)
 
     def rehearse(self, new, old, **data):
         self.pages = Pages(self.hosts.run(**data), "/cart?a[0]=1", "SESSION", is_encoded=False)
-        return rehearse_with_copies(Comparison(self.pages, new, old), "own")
+        return rehearse_with_copies(Rehearsal(self.pages, new, old), "own")

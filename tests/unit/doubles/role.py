@@ -12,6 +12,7 @@ from pyinfra.api.inventory import Inventory
 from pyinfra.api.state import State
 
 from roles.app.artifact import Artifact
+from roles.engine.command import Command
 from roles.engine.facts import facts_in, read_facts
 from roles.engine.member import Member
 from roles.engine.paths import EnginePaths
@@ -63,6 +64,13 @@ def role_facts(kind, *lines: str, **changes):
     return replace(read_facts(kind, facts_in([*lines, *FRESH_HOST.splitlines()])), **changes)
 
 
+COMMANDS = {
+    "deploy": Command("deploy", "", revision="new"),
+    "rollback": Command("rollback", "", revision="earlier"),
+    "rotation": Command("rotate", "", revision="same", renews_passwords=True),
+}
+
+
 class OneRole(RoleRun):
     """A run with one role's settings, and its facts by host. Hosts have no connection."""
 
@@ -73,7 +81,7 @@ class OneRole(RoleRun):
         State(inventory, Config())
         paths = getattr(settings, "paths", EnginePaths(settings.app_name))
         super().__init__(inventory, list(found), paths)
-        self.settings, self.found, self.work = settings, found, work
+        self.settings, self.found, self.command = settings, found, COMMANDS[work]
 
     def facts(self, member):
         return self.found[member]

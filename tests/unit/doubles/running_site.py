@@ -95,8 +95,10 @@ class RunningSite:
         self.recovering.add(name)
         yield
         # Tomcat's own file isn't loaded, unless the agent has taken it over.
-        self._ended |= self._alive - self.in_memory(without="SESSIONS.ser").keys()
-        self._alive -= self._ended
+        gone = self._alive - self.in_memory(without="SESSIONS.ser").keys()
+        # An offer has current copies, which the receiver serves if the run goes on.
+        self._ended |= gone - self.hosts[name].shared_sessions(("rehearse",))
+        self._alive -= gone
 
     def expire_sessions(self, jvm):
         self._alive -= jvm.sessions
@@ -128,13 +130,14 @@ class RunningSite:
                 jvm = self._jvm_at(address)
                 # A known limit: a run has died between a change of the store and nginx's reload.
                 if not any(
-                    (each.address, each.store) == (address, jvm.store) and jvm.id in ("", each.id)
+                    (each.address, each.profile) == (address, jvm.profile)
+                    and jvm.id in ("", each.id)
                     for each in lb.backends
                 ):
                     continue
                 # Another known limit: an attribute that can't be serialized appears in a handover.
                 session = Session(next(self.numbers), jvm.id, is_saveable or jvm.is_sharing)
-                (jvm.begin if jvm.store == "sticky" else self.in_redis.add)(session)
+                (jvm.begin if jvm.profile == "sticky" else self.in_redis.add)(session)
                 self.visitors[session] = lb
                 self._share_changes()
         self._alive = set(self.in_memory())
@@ -183,7 +186,7 @@ class RunningSite:
 
     def _check_session(self, session, jvms, place):
         if session in self.in_redis:
-            if all(jvm.store == "clustered" for jvm in jvms):
+            if all(jvm.profile == "clustered" for jvm in jvms):
                 return
             assert "in Redis" in self.doomed or self.recovering, "a session in Redis is lost"
             self.in_redis.remove(session)

@@ -6,6 +6,7 @@ import pytest
 from pyinfra.api.state import StateStage
 from pyinfra.context import ctx_host
 
+from roles.agent.steps.slot import Actions
 from roles.app import copying
 from roles.app.steps import install_slots, restore_tcp_timeout, share_old_folders
 from roles.certificates import acme
@@ -22,13 +23,13 @@ from roles.virtual_ip.moving import move_address
 from session_cluster.adoption import actions as adoption
 from session_cluster.commands.deploy import front
 from session_cluster.commands.deploy.hosts import metrics_script
-from session_cluster.commands.deploy.wiring import slot_actions_of
+from session_cluster.commands.deploy.wiring import slots_of
 from session_cluster.commands.patch import host_patch
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.commands.patch.host_patch import find_updates
 from session_cluster.rollout.model import Slot
 from session_cluster.rollout.rehearsal import copies
-from session_cluster.rollout.rehearsal.pages import Instance, Pages
+from session_cluster.rollout.rehearsal.pages import AppAddress, Pages
 from session_cluster.shared.comparison import reading
 from session_cluster.shared.comparison.steps import record_site
 from session_cluster.shared.visits import virtual_ip as virtual_ip_visit
@@ -72,7 +73,7 @@ def start_a_slot(hosts: AnsweringHosts) -> None:
     for step in (mark_format, install_slots, restore_tcp_timeout):
         (command,) = step._inner(run, server)
         command.function(run.inventory.state, run.host(server), *command.args)
-    slot_actions_of(run, "deploy").act("start", Slot(server.name, "blue"))
+    slots_of(run).act(Actions.start, Slot(server.name, "blue"))
     run.ask(server, "inspect_slots")
     reading._stored(run, server)
     pyinfra_internals._inventory_files[run.inventory] = INVENTORY
@@ -85,7 +86,7 @@ def rehearse(hosts: AnsweringHosts) -> None:
     """Run each script of a rehearsal."""
     run = hosts.run()
     copies.make_copies(run, "own")
-    Pages(run, "/", None, is_encoded=True).request(Instance(run.cluster.app[0], 8080), ["copy"])
+    Pages(run, "/", None, is_encoded=True).request(AppAddress(run.cluster.app[0], 8080), ["copy"])
     copies.count_classes(run, ["copy"], ["shop.Cart"])
     copies.delete_copies(run)
 

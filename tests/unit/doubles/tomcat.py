@@ -45,7 +45,7 @@ class Jvm:
         self._files, self._log = files, log
         self.process, self.release, self.app, self.environment = process, release, app, environment
         self.port = int(environment["SERVER_PORT"])
-        self.store = "sticky" if "SPRING_AUTOCONFIGURE_EXCLUDE" in environment else "clustered"
+        self.profile = "sticky" if "SPRING_AUTOCONFIGURE_EXCLUDE" in environment else "clustered"
         has_library = "-javaagent:" in environment.get("JDK_JAVA_OPTIONS", "")
         self._variables = environment if has_library else {}
         self.id = self._variables.get("SLOT_ID", "")

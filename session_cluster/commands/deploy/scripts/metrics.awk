@@ -36,7 +36,7 @@ END {
         service("app", fact["answered"] == "200",
             fact["fingerprint"] != fact["healthy"] || fact["exposed"] || fact["whole"] != fact["release"] ||
                 (fact["active"] == "active" && !fact["fresh"]),
-            fact["sessions"] == "clustered" ? "" : fact["sessions_in_memory"])
+            fact["profile"] == "clustered" ? "" : fact["sessions_in_memory"])
     if (roles ~ /redis/) {
         is_primary = fact["info_role"] == "master"
         service("redis", fact["redis_answers"] && fact["sentinel_primary"] != "-",

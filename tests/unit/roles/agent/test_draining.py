@@ -39,7 +39,7 @@ def test_slot_continues_with_the_active_release_at_the_end_of_linger():
 def test_slot_keeps_its_session_store_with_the_active_release(stores):
     server = draining(stores=stores, visitors=0)
     server.wait(LINGER + 10)
-    assert (server.jvm("blue").release, server.jvm("blue").store) == ("new", stores[0])
+    assert (server.jvm("blue").release, server.jvm("blue").profile) == ("new", stores[0])
     assert server.slot("blue").lost is None
 
 

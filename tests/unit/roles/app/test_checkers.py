@@ -9,7 +9,7 @@ import pytest
 from roles.app.artifact import JAR
 from roles.app.files import render_unit
 from roles.engine.templates import environment_value
-from roles.site import Profile
+from roles.profile import Profile
 from tests.unit.doubles.environments import app_settings
 
 # Parses NAME=VALUE like an EnvironmentFile, but also expands $.

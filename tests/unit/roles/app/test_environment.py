@@ -9,7 +9,7 @@ import yaml
 from roles.app.environment import COOKIE, cookie_attributes
 from roles.app.files import render_environment, render_properties, render_unit
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
-from roles.site import Profile
+from roles.profile import Profile
 from tests.unit.doubles.environments import APP1, APP2, PEERS, SECRET, app_settings, environment
 
 IN_MEMORY: list[Profile] = ["sticky", "local"]

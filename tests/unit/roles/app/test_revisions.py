@@ -5,6 +5,7 @@ import pytest
 from roles.app.facts import AppFacts, Revision
 from roles.app.revisions import has_kept, revision_to_go_back_to, revision_to_stay_with
 from roles.engine.errors import RefusedError
+from roles.profile import Profile
 from tests.unit.doubles.role import role_facts
 
 # r2 has two revisions, because its settings changed.
@@ -19,7 +20,7 @@ def server(
     installed: tuple[str, ...] = ("r1", "r2", "r3"),
 ) -> AppFacts:
     revisions = tuple(
-        Revision(name, name.partition(".")[0], f"sum of {name}", "clustered") for name in kept
+        Revision(name, name.partition(".")[0], f"sum of {name}", Profile.CLUSTERED) for name in kept
     )
     return role_facts(
         AppFacts,

@@ -8,9 +8,11 @@ import sys
 import pytest
 
 from roles.app.paths import AppPaths
-from roles.engine.agent import AGENT, PYTHON, program, sources
+from roles.engine.agent import PYTHON, program, sources
 from roles.engine.without_python import answered
+from tests.unit.doubles.role import PROJECT
 
+AGENT = PROJECT / "roles/agent"
 ENTRIES = [
     f"{folder}.{path.stem}"
     for folder in ("steps", "queries", "services")
@@ -42,9 +44,9 @@ def test_agent_needs_only_the_standard_library_and_has_no_unused_module():
     nodes = [node for text in modules.values() for node in ast.walk(ast.parse(text))]
     imported = [node.module for node in nodes if isinstance(node, ast.ImportFrom)]
     imported += [each.name for node in nodes if isinstance(node, ast.Import) for each in node.names]
-    others = {name.partition(".")[0] for name in imported if not name.startswith("roles.agent")}
+    others = {name.partition(".")[0] for name in imported if not name.startswith("roles.")}
     assert others <= sys.stdlib_module_names
-    assert len(modules) == len(list(AGENT.rglob("[a-z]*.py")))
+    assert len(modules.keys() - {"roles.profile"}) == len(list(AGENT.rglob("[a-z]*.py")))
 
 
 def test_installed_service_gets_no_variable_that_it_does_not_name():
@@ -73,7 +75,7 @@ def test_host_without_python_reports_the_same_facts(tmp_path):
     os.symlink(tmp_path / "releases/r1", tmp_path / "current")
 
     on_host = run_program(program(["queries.app_facts"], variables), "queries.app_facts")
-    assert {"blue_sessions 7", "sessions sticky", "whole r1", "exposed yes"} <= set(on_host)
+    assert {"blue_sessions 7", "profile sticky", "whole r1", "exposed yes"} <= set(on_host)
     assert list(answered(["without_python queries.app_facts"], variables, shell)) == on_host
 
 

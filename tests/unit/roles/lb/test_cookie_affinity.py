@@ -10,6 +10,7 @@ import pytest
 
 from roles.lb.backends import Backend
 from roles.lb.upstream import ProxiedApp, render_upstream
+from roles.profile import Profile
 from tests.unit.doubles import loopback_site
 from tests.unit.doubles.loopback_nginx import reload_nginx
 from tests.unit.doubles.loopback_site import Edge, edge
@@ -183,7 +184,7 @@ def test_other_cookies_lend_no_attributes(tmp_path, cookies, attributes):
 
 def test_cookie_lasts_and_travels_like_a_session_cookie_that_comes_second(tmp_path):
     with edge(tmp_path, balancing="cookie", trusted_proxies=["127.0.0.0/8"]) as site:
-        backends = [Backend("b" * 10, f"127.0.0.1:{site.apps[0].server_port}", "sticky")]
+        backends = [Backend("b" * 10, f"127.0.0.1:{site.apps[0].server_port}", Profile.STICKY)]
         upstream = render_upstream(site.settings, backends, ProxiedApp(has_lasting_cookie=True))
         (tmp_path / "upstream.conf").write_text(upstream)
         reload_nginx(tmp_path)

@@ -11,6 +11,7 @@ import pytest
 from lab.topology import PROJECT
 from roles.lb.backends import Backend
 from roles.lb.upstream import ProxiedApp, render_upstream
+from roles.profile import Profile
 from tests.unit.doubles.hold_service import hold_service, is_running, questions
 from tests.unit.doubles.loopback_nginx import reload_nginx, wait_until
 from tests.unit.doubles.loopback_site import edge, visitor
@@ -45,7 +46,7 @@ def released_service(folder):
 def route(site, blue=None, green=None):
     """Load the two apps as slots, with changes; None leaves one out."""
     backends = [
-        replace(Backend(name, f"127.0.0.1:{app.server_port}", "sticky"), **changes)
+        replace(Backend(name, f"127.0.0.1:{app.server_port}", Profile.STICKY), **changes)
         for name, app, changes in zip((BLUE, GREEN), site.apps, (blue, green), strict=True)
         if changes is not None
     ]

@@ -13,13 +13,14 @@ from roles.agent.hold.questions import Questions, listen
 from roles.agent.hold.queues import Queues
 from roles.agent.limits import QUEUE_SECONDS, RELEASED_AT_ONCE, STOP_SECONDS
 from roles.lb import backends as written
+from roles.profile import Profile
 from tests.unit.doubles.loopback_nginx import unused_port, wait_until
 
 START = 20
 
 
-def backend(name, store="sticky", state="active", until=0, held_by=""):
-    return Backend(name, name, store, state, until, held_by)
+def backend(name, profile="sticky", state="active", until=0, held_by=""):
+    return Backend(name, name, Profile(profile), state, until, held_by)
 
 
 def held_seconds(slot, closed=(), alive=(), first=0):
@@ -69,7 +70,7 @@ def test_end_of_linger_that_is_long_past_holds_nothing():
 
 
 @pytest.mark.parametrize(
-    ("question", "store", "restarting", "closed", "address"),
+    ("question", "profile", "restarting", "closed", "address"),
     [
         (Question("a"), "sticky", "", "a", "a"),
         (Question("a", has_failed=True), "sticky", "", "", "a"),
@@ -82,8 +83,8 @@ def test_end_of_linger_that_is_long_past_holds_nothing():
         (Question("unknown"), "sticky", "", "ab", ANY),
     ],
 )
-def test_request_goes_where_its_session_is(question, store, restarting, closed, address):
-    backends = [backend("out", store, "out"), backend("a", store), backend("b", store)]
+def test_request_goes_where_its_session_is(question, profile, restarting, closed, address):
+    backends = [backend("out", profile, "out"), backend("a", profile), backend("b", profile)]
     moment = Moment(0, lambda name: name not in closed, lambda _: True)
     holding = [each for each in backends if each.id in restarting]
     assert address_for(question, backends, holding, moment) == address

@@ -59,7 +59,7 @@ def test_included_files_are_reported_with_those_that_they_include(tmp_path):
     for name, text in texts.items():
         (tmp_path / name).write_text(text)
     said = []
-    asked = nginx_includes.Asked(f"{tmp_path}/*/*.conf\n{tmp_path}/missing", f"{tmp_path}/main")
+    asked = nginx_includes.Includes(f"{tmp_path}/*/*.conf\n{tmp_path}/missing", f"{tmp_path}/main")
     nginx_includes.main(machine_of(Clock(), Files(), Commands(), said.append), asked)
     found = files_in(b64decode(said[0].split()[1]).decode())
     assert found == {f"{tmp_path}/{name}": f"{texts[name]}\n" for name in ("snippets/a.conf", "b")}

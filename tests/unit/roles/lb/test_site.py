@@ -9,7 +9,7 @@ from roles.lb.backends import Balancing
 from roles.lb.nginx_features import HostNginx
 from roles.lb.site import ERROR_PAGES, error_page
 from roles.lb.upstream import ProxiedApp, render_upstream
-from roles.site import Profile
+from roles.profile import Profile
 from tests.unit.doubles.directives import Block, read_directives
 from tests.unit.doubles.lb import backends, lb_settings, nginx, site_text, upstream_text
 
@@ -30,7 +30,7 @@ def site(maintenance: bool = False, features: HostNginx = NGINX, **data: object)
     ("profile", "hashed"), [("clustered", False), ("sticky", True), ("local", False)]
 )
 def test_only_sticky_uses_ip_hash(profile: Profile, hashed: bool) -> None:
-    text = render_upstream(lb_settings(), backends(store=profile), ProxiedApp())
+    text = render_upstream(lb_settings(), backends(profile=profile), ProxiedApp())
     found = read_directives(text).blocks["upstream image-studio"]
     assert found.all("ip_hash") == ([[]] if hashed else [])
     assert [words[0] for words in found.all("server")] == SERVERS

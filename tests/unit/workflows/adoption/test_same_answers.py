@@ -30,6 +30,7 @@ from roles.lb.own_settings import implied_settings
 from roles.lb.site import SiteState
 from roles.lb.syntax import files_in
 from roles.lb.upstream import ProxiedApp, render_upstream
+from roles.profile import Profile
 from session_cluster.adoption.old_site.finding import find_site
 from tests.unit.doubles.lb import lb_settings
 from tests.unit.doubles.loopback_nginx import unused_port, wait_until
@@ -200,7 +201,7 @@ def adopt(vm, own_file, app_port):
     for path, content in rewritten_files(settings, facts).items():
         vm.write(path, content.decode())
     nginx = replace(host_nginx(facts), files=remaining_files(settings, facts))
-    slot = Backend("0" * 10, f"127.0.0.1:{app_port}", "clustered")
+    slot = Backend("0" * 10, f"127.0.0.1:{app_port}", Profile.CLUSTERED)
     upstream = render_upstream(settings, [slot], ProxiedApp())
     for path, text in lb_files(settings, (), nginx, upstream, SiteState(False, ()), ()).items():
         if text and path.startswith(("/etc/nginx/", settings.paths.error_pages)):

@@ -6,7 +6,7 @@ import pytest
 
 from roles.app.files import render_environment
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, SESSION_AUTO_CONFIGURATIONS
-from roles.site import Profile
+from roles.profile import Profile
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.peers import app_peers
 from tests.unit.doubles.environments import PASSWORD, variables_in
@@ -40,7 +40,7 @@ def test_clustered_configures_external_redis() -> None:
         cluster(redis_address="redis.example.org", session_profile="sticky"), every_redis=()
     )
     settings = configured.settings.model_copy(
-        update={"session_profile": "clustered", "redis_user": "shop", "redis_tls": True}
+        update={"session_profile": Profile.CLUSTERED, "redis_user": "shop", "redis_tls": True}
     )
     found = environment_of(replace(configured, settings=settings), "a/b+c&=")
     assert found["SPRING_DATA_REDIS_HOST"] == "redis.example.org"

@@ -7,19 +7,16 @@ from roles.engine.errors import RefusedError
 from session_cluster.shared.cluster.journey import Step
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.cluster.validation import build_settings, is_cluster_setting
+from setup.setting_values import adapter_of
 from tests.unit.doubles.examples import UPLOAD, defaults
 
 NETWORKS = 'networks such as ["203.0.113.0/24", "2001:db8::/32"]'
+SCHEMAS = {name: adapter_of(name).json_schema() for name in Settings.model_fields}
 RANGES = [
-    ("app_port", 1024, 65535),
-    ("readiness_port", 1024, 65535),
-    ("redis_port", 1024, 65535),
-    ("sentinel_port", 1024, 65535),
-    ("http_port", 1, 65535),
-    ("upload_limit_mb", 1, 1024),
-    ("rehearsal_sessions", 0, 2000),
-    ("keep_backups", 0, 1000),
-    ("keep_releases", 2, 100),
+    (name, each["minimum"], each["maximum"])
+    for name, schema in SCHEMAS.items()
+    for each in schema.get("anyOf", [schema])
+    if "maximum" in each
 ]
 TAKEN = ["root", "daemon", "www-data", "nginx", "redis", "redis-server", "default", "ssh", "sshd"]
 # An app named admin would use /etc/redis/admin.password, which belongs to the Redis host.

@@ -9,8 +9,9 @@ import pytest
 from click.testing import CliRunner
 
 from roles.engine.version import VERSION
-from session_cluster.command import SCRIPTS, cli
+from session_cluster.command import cli
 from session_cluster.commands.manual import OLD_NAMES
+from session_cluster.shared.catalog import COMMANDS
 from tests.unit.doubles.examples import INVENTORY
 from tests.unit.doubles.role import PROJECT
 
@@ -79,7 +80,7 @@ def test_mistakes_get_a_message_with_the_correct_command(
     assert ended.returncode != 0 and message in ended.stderr
 
 
-@pytest.mark.parametrize("script", SCRIPTS)
+@pytest.mark.parametrize("script", [each.name for each in COMMANDS])
 def test_help_of_a_script_shows_its_call(script: str) -> None:
     result = CliRunner().invoke(cli, [script, "--help"])
     assert result.exit_code == 0

@@ -5,14 +5,14 @@ import pytest
 from roles.engine.errors import RefusedError
 from roles.engine.ssh import route as ssh_route
 from session_cluster.commands.init.answers import Answers, ask_artifact, ask_ssh_key
-from session_cluster.commands.init.hosts import Host, Hosts
+from session_cluster.commands.init.hosts import Host, NamedHosts
 from tests.unit.doubles.jars import write_jar
 
 IP = "192.0.2.1"
 
 
 def read(**given):
-    hosts = Hosts()
+    hosts = NamedHosts()
     hosts.ask(Answers(dict.fromkeys(("host", "lb", "app", "redis")) | given), uses_redis=True)
     return hosts
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from roles.site import Profile
+from roles.profile import Profile
 from session_cluster.commands.check.nginx import write_configuration
 from tests.unit.doubles.lb import lb_settings, nginx, site_text, upstream_text
 from tests.unit.roles.app.test_checkers import PROFILES, run

@@ -9,7 +9,7 @@ import pytest
 
 from roles.engine.steps import holding
 from roles.engine.steps.holding import Holding
-from session_cluster.shared.run.run import Run, Work
+from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import LockedSite
 from tests.unit.doubles.examples import KEPT_REVISIONS
 from tests.unit.doubles.role import FRESH_HOST
@@ -33,7 +33,7 @@ def end(
         *,
         changed: bool = True,
         gets_lock: bool = True,
-        work: Work = "deploy",
+        work: str = "deploy",
         **data: object,
     ) -> list[str]:
         run = locked.run(work, **{"after_deploy": PRINT_RESULT, **data})

@@ -3,7 +3,7 @@
 import pytest
 
 from session_cluster.rollout.migrations.comparison import compare
-from session_cluster.rollout.migrations.stored import Stored
+from session_cluster.rollout.migrations.stored import StoredMigrations
 from session_cluster.rollout.migrations.wording import planned
 from tests.unit.doubles.migrations import migrations_of
 
@@ -14,7 +14,7 @@ MASTER = "config/liquibase/master.xml"
 
 def plan(folder, old, new, library=FLYWAY, **options):
     before, after = (migrations_of(folder, files, library, **options) for files in (old, old | new))
-    return " ".join(planned(compare(after, [Stored(before)])))
+    return " ".join(planned(compare(after, [StoredMigrations(before)])))
 
 
 def changelog(*scripts, options=""):

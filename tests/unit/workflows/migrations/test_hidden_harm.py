@@ -6,7 +6,7 @@ import pytest
 
 from roles.app.migrations.migration import Migration
 from session_cluster.rollout.migrations.comparison import Changes, compare
-from session_cluster.rollout.migrations.stored import Stored, render_list
+from session_cluster.rollout.migrations.stored import StoredMigrations, render_list
 from tests.unit.doubles.migrations import migrations_of
 from tests.unit.roles.app.migrations.test_liquibase import DROP, change_set, read, xml
 
@@ -21,7 +21,7 @@ FORMATTED = "--liquibase formatted sql\n"
 
 def changes(old, new):
     listed = [Migration(*json.loads(line)) for line in render_list(old).splitlines()]
-    return compare(new, [Stored(listed)])
+    return compare(new, [StoredMigrations(listed)])
 
 
 def method(old, new):

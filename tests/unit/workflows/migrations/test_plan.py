@@ -10,13 +10,14 @@ from roles.app.jobs import Job
 from roles.engine.errors import RefusedError
 from roles.engine.scripts import script_text
 from roles.lb.steps import installed_files
+from roles.profile import Profile
 from session_cluster.commands.deploy.wiring import announcer_of, goal_of, runner_of
-from session_cluster.rollout import overlap
-from session_cluster.rollout.described import surprises
+from session_cluster.rollout import announcement
 from session_cluster.rollout.migrations.comparison import changes_of
 from session_cluster.rollout.migrations.locations import desired_migrations
 from session_cluster.rollout.migrations.stored import render_list
 from session_cluster.rollout.migrations.wording import planned
+from session_cluster.rollout.slots import surprises
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
@@ -100,7 +101,7 @@ def test_stored_list_follows_the_locations_that_the_new_release_reports(run_with
     migrations.reported["app1"] = ("flyway classpath:more",)
     stored = migrations.files("app1")
     assert "V4__d.sql" in stored["migrations"] and stored["locations"] == "flyway classpath:more\n"
-    (warning,) = surprises("sticky", "memory", migrations.unplanned("app1"))
+    (warning,) = surprises(Profile.STICKY, "memory", migrations.unplanned("app1"))
     assert "the plan has not judged: V4__d.sql" in warning
 
 
@@ -177,9 +178,11 @@ def test_requests_wait_longer_only_while_a_breaking_migration_holds_them(run_wit
     ],
 )
 def test_plan_says_for_how_long_two_releases_run_the_jobs(run_with, hosts, monkeypatch, data, said):
-    monkeypatch.setattr(overlap, "unlocked_jobs", lambda *_: [Job("Loans.remind", "every 1 h")])
+    monkeypatch.setattr(
+        announcement, "unlocked_jobs", lambda *_: [Job("Loans.remind", "every 1 h")]
+    )
     run = run_with(CREATE, CREATE, **data)
     hosts.all_facts["app1"] = ["available_mb 9000", *hosts.all_facts["app1"], *RUNNING]
     plan = runner_of(run, goal_of(run)).plan
-    lines = overlap.announced_jobs(run.settings, run.decision.artifact, {}, plan)
+    lines = announcement.announced_jobs(run.settings, run.decision.artifact, {}, plan)
     assert [said in line for line in lines] == [True] * bool(said)

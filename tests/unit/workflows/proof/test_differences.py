@@ -1,4 +1,4 @@
-"""What counts as a difference between two responses, and how it is shown."""
+"""Two responses are compared without the parts that vary, and shown without secrets."""
 
 import json
 

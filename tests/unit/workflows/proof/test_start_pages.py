@@ -19,15 +19,16 @@ from roles.engine.installed_files import checksum
 from roles.lb.previous_site import previous_site
 from roles.lb.steps import Routing
 from roles.lb.upstream import ProxiedApp
-from session_cluster.rollout import visiting
-from session_cluster.rollout.model import Goal, Step
-from session_cluster.rollout.problems import StepError
+from roles.profile import Profile
+from session_cluster.rollout import start_page_check as checking
+from session_cluster.rollout.model import Goal, Step, StepError
 from session_cluster.rollout.proof.asking import ask_site
 from session_cluster.rollout.proof.start_pages import StartPages, start_pages
-from session_cluster.rollout.visiting import VisitingRunner
+from session_cluster.rollout.start_page_check import StartPageCheck
 from session_cluster.shared.cluster.facts import parse_facts
 from tests.unit.doubles.examples import SENDING
 from tests.unit.doubles.loopback_site import edge
+from tests.unit.doubles.mocked_runner import runner_for
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import site_after
 
@@ -109,16 +110,15 @@ class Site:
     def deploy(self, journey_error=None, watches=True, interrupted=()):
         """Roll a release out; `done` has the actions that were carried out."""
         model, self.done, self.progress = site_after("clustered"), [], Mock()
-        goal = Goal("run", PORTS, {"app1": ("new", "clustered")}, watches=watches)
+        goal = Goal("run", PORTS, {"app1": ("new", Profile.CLUSTERED)}, watches=watches)
         observer = Mock(site=model.site, cluster=self.run.cluster)
         observer.previous_revisions.return_value = interrupted
-        servers = Mock(is_recovery=False, **{"check.return_value": []})
-        servers.act.side_effect = lambda action, *_: self.done.append(action) or []
-        servers.checks.watch.side_effect = lambda *_: self.done.append("watch") or []
-        servers.checks.visitors.failed_journey.return_value = journey_error
-        lbs = Mock(**{"load.return_value": [], "unreached.return_value": []})
-        parts = (goal, observer, Mock(), lbs, servers, self.progress)
-        VisitingRunner(*parts, lambda: [self.pages]).roll_out()
+        check = StartPageCheck(lambda: [self.pages], observer, self.progress)
+        runner = runner_for(goal, model.site, start_pages=check, progress=self.progress)
+        runner.slots.act.side_effect = lambda action, *_, **__: self.done.append(action.__name__)
+        runner.checks.watch.side_effect = lambda *_: self.done.append("watch") or []
+        runner.checks.visitors.failed_journey.return_value = journey_error
+        runner.roll_out()
 
     @property
     def warnings(self):
@@ -127,7 +127,7 @@ class Site:
 
 @pytest.fixture
 def site(hosts, monkeypatch):
-    monkeypatch.setattr(visiting, "sleep", lambda seconds: None)
+    monkeypatch.setattr(checking, "sleep", lambda seconds: None)
     return partial(Site, hosts)
 
 
@@ -210,7 +210,7 @@ def test_page_is_asked_before_where_the_site_was_then(site):
 @pytest.mark.parametrize(("status", "written"), [(404, [404]), (500, [])])
 def test_rollback_may_lack_a_page_but_not_break_it(site, status, written):
     lb = site([status])
-    visiting.record_start_pages([lb.pages], Mock())
+    checking.record_start_pages([lb.pages], Mock())
     assert lb.written == written
 
 
@@ -224,13 +224,10 @@ def restored(site, own_sum, revision, action):
     observer.facts.return_value = before
     lbs, router = Mock(**{"load_on.return_value": None}), Mock()
     router.routing.return_value = Routing([], [], ProxiedApp())
-    runner = VisitingRunner(
-        Goal("run", PORTS), observer, router, lbs, Mock(), Mock(), lambda: [lb.pages]
-    )
-    runner.carry_out = Mock()
-    runner.roll_out()
+    check = StartPageCheck(lambda: [lb.pages], observer, Mock())
+    check.look_before()
     observer.facts.return_value = replace(before, own_site_sum=own_sum, revision=revision)
-    said = " ".join(runner.restore_nginx_site(StepError(Step(action), [])))
+    said = " ".join(check.restore_nginx_site(StepError(Step(action), []), router.routing, lbs))
     return [call.args[1].restored[paths.site_file] for call in lbs.load_on.call_args_list], said
 
 

@@ -8,7 +8,6 @@ from pyinfra.context import ctx_host
 from roles.engine.errors import RefusedError
 from session_cluster.commands.deploy import hosts as base
 from session_cluster.shared.cluster.packages import packages
-from session_cluster.shared.run.run import Work
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import KEPT_REVISIONS, cluster
 from tests.unit.doubles.jars import write_jar
@@ -18,7 +17,7 @@ from tests.unit.roles.app.test_java import MESSAGE, VENDOR_JAVA
 
 @pytest.mark.parametrize(("work", "is_refused"), [("deploy", True), ("rollback", False)])
 def test_java_is_checked_before_deploys_but_not_before_rollbacks(
-    work: Work, is_refused: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    work: str, is_refused: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     jar = write_jar(tmp_path / "site.jar", classes={"BOOT-INF/classes/Site.class": 21})
     hosts = AnsweringHosts(monkeypatch)

@@ -4,13 +4,14 @@ from typing import Any
 
 import pytest
 
+from roles.profile import Profile
 from session_cluster.commands.deploy.redis_moves import moved_redis
 from tests.unit.doubles.examples import cluster, facts, site_of
 
 RUNNING: dict[str, Any] = {
     "active": True,
     "answered": 200,
-    "sessions": "clustered",
+    "profile": Profile.CLUSTERED,
     "session_redis": ("192.0.2.21:6379",),
     "session_namespace": "spring:session",
 }
@@ -47,7 +48,7 @@ def test_move_is_refused_while_running_server_uses_sessions(
         ("app1", {}, {}),
         ("redis1", {}, {"redis_port": 6380}),
         # The server keeps no sessions there, does not serve, or stops using Redis.
-        ("app1", {"sessions": "sticky"}, {"redis_port": 6380}),
+        ("app1", {"profile": Profile.STICKY}, {"redis_port": 6380}),
         ("app1", {"active": False}, {"redis_port": 6380}),
         ("app1", {"answered": 503}, {"session_namespace": "shop"}),
         ("app1", {}, {"redis_port": 6380, "session_profile": "sticky"}),

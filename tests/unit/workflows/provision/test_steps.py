@@ -9,7 +9,7 @@ from roles.app.artifact import read_artifact
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from session_cluster.commands.deploy.hosts import check_host
-from session_cluster.shared.run.run import Run, Work
+from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import KEPT_REVISIONS
 from tests.unit.doubles.jars import write_jar
@@ -48,7 +48,7 @@ def test_app_server_without_ssh_port_forwarding_is_refused(
     [("another", "deploy", True), ("", "deploy", False), ("", "rollback", False)],
 )
 def test_installed_release_needs_no_disk_space(
-    hosts: AnsweringHosts, jar: Path, installed: str, work: Work, is_refused: bool
+    hosts: AnsweringHosts, jar: Path, installed: str, work: str, is_refused: bool
 ) -> None:
     release = installed or read_artifact(jar).release("")
     found = FRESH_HOST.replace("/opt 9000", "/opt 1").splitlines()
@@ -62,9 +62,9 @@ def test_installed_release_needs_no_disk_space(
 
 @pytest.mark.parametrize(("work", "is_refused"), [("deploy", True), ("rollback", False)])
 def test_only_deploy_is_refused_if_sessions_would_move(
-    hosts: AnsweringHosts, jar: Path, work: Work, is_refused: bool
+    hosts: AnsweringHosts, jar: Path, work: str, is_refused: bool
 ) -> None:
-    app = ["active active", "answered 200", "sessions clustered", "session_redis 192.0.2.21:6379"]
+    app = ["active active", "answered 200", "profile clustered", "session_redis 192.0.2.21:6379"]
     found = [*FRESH_HOST.splitlines(), *app, "session_namespace spring:session", *KEPT_REVISIONS]
     hosts.all_facts = {"app1": found, "app2": found}
     run = hosts.run(work, app_jar=str(jar), redis_port=6380)

@@ -21,7 +21,7 @@ SERVER = [
     "blue_state active",
     "blue_release r1",
     "blue_port 8080",
-    "blue_store clustered",
+    "blue_profile clustered",
 ]
 
 
@@ -77,8 +77,8 @@ def test_last_line_of_a_drill_says_that_it_leaves_out_the_drills_visitors(hosts,
 )
 def test_last_line_counts_the_sessions_on_the_old_release(hosts, caplog, draining, staying):
     run = hosts.run(report_folder="")
-    active = ["state active", "store sticky", "revision new", "sessions 9"]
-    draining = ["state draining", "store sticky", "sessions 5", *draining]
+    active = ["state active", "profile sticky", "revision new", "sessions 9"]
+    draining = ["state draining", "profile sticky", "sessions 5", *draining]
     lines = [*(f"green_{each}" for each in active), *(f"blue_{each}" for each in draining)]
     hosts.all_facts["app1"], hosts.all_facts["app2"] = ["release r1", *lines], ["release r1"]
     hosts.answers["open_requests"] = []

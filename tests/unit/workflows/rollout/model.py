@@ -4,11 +4,12 @@ from contextlib import suppress
 from dataclasses import replace
 
 from roles.agent.limits import LATEST_RESTART
+from roles.profile import Profile
 from session_cluster.rollout.goals import recovery_goal
 from session_cluster.rollout.model import AFTER_LINGER, Goal, Server, Site
 from session_cluster.rollout.observing import slot_of
 from session_cluster.rollout.planner import plan_rollout
-from session_cluster.rollout.servers import may_decline
+from session_cluster.rollout.runner import may_decline
 from tests.unit.doubles.running_site import RunningSite
 from tests.unit.doubles.tomcat import App
 
@@ -166,13 +167,13 @@ class Model(RunningSite):
                     return False
         assert not self.spare or not is_exact, "the plan has counted too many"
         # A dead run may have announced that loss.
-        if "in Redis" in self.doomed and all(slot.store != "clustered" for slot in self.slots()):
+        if "in Redis" in self.doomed and all(slot.profile != "clustered" for slot in self.slots()):
             self.in_redis.clear()
         self.doomed, self.given_up = set(), set()
         return True
 
     def _active(self):
-        return {s.server: (s.revision, s.store) for s in self.slots() if s.state == "active"}
+        return {s.server: (s.revision, s.profile) for s in self.slots() if s.state == "active"}
 
     def _run(self, goal, fails_on):
         before = self._active()
@@ -196,10 +197,11 @@ class Model(RunningSite):
 
     def run(self, revision=None, fails_on=(), then=None, **options):
         """Carry out a run and its recovery; return whether it has succeeded."""
+        revision = revision and (revision[0], Profile(revision[1]))
         revisions = dict.fromkeys(self.inventory, revision) if revision else {}
         goal = Goal(f"run{next(self.numbers)}", PORTS, revisions, batch=self.batch, **options)
         goal, has_succeeded = replace(goal, lingers=self.lingers), False
-        with suppress(KilledError), self.locked(goal.run):
+        with suppress(KilledError), self.locked(goal.lock_id):
             has_succeeded = self._run(goal, fails_on) and (not then or then(goal))
             for host in self.hosts.values() if revision else ():
                 host.files.remove(f"{host.layout.state}/moved")

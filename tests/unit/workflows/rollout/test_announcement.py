@@ -4,7 +4,7 @@ import pytest
 
 from roles.app.jobs import Job
 from session_cluster.commands.deploy.wiring import announcer_of, goal_of, runner_of
-from session_cluster.rollout import overlap
+from session_cluster.rollout import announcement
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
@@ -18,7 +18,9 @@ WATCH = "Watches the release for 60 s"
 
 @pytest.fixture
 def plan(hosts, tmp_path, monkeypatch):
-    monkeypatch.setattr(overlap, "unlocked_jobs", lambda *_: [Job("Loans.remind", "every 1 h")])
+    monkeypatch.setattr(
+        announcement, "unlocked_jobs", lambda *_: [Job("Loans.remind", "every 1 h")]
+    )
 
     def text(before, after, facts=(), **data):
         running = [*facts, *(line.replace("sticky", before) for line in RUNNING)]

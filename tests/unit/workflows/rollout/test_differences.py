@@ -43,7 +43,7 @@ def diff_run(hosts: AnsweringHosts, folder: Path, **data: object) -> Run:
 
 
 def routing(run: Run) -> lb.Routing:
-    return lb.Routing(run.cluster.lb, backends(store="sticky"), ProxiedApp())
+    return lb.Routing(run.cluster.lb, backends(profile="sticky"), ProxiedApp())
 
 
 def printed_diff(run: Run, caplog: pytest.LogCaptureFixture) -> str:

@@ -1,4 +1,4 @@
-"""Below the rollout's entry points, functions take the values that they need."""
+"""The rollout's parts take the values that they need."""
 
 import ast
 
@@ -10,7 +10,6 @@ def imports_run(path):
     return any(alias.name == "Run" for node in imports for alias in node.names)
 
 
-def test_only_entry_points_see_the_whole_run():
-    modules = (PROJECT / "session_cluster/rollout").glob("*.py")
-    seeing = {path.stem for path in modules if imports_run(path)}
-    assert seeing == {"steps", "front", "way_back", "wiring"}
+def test_no_part_sees_the_whole_run():
+    modules = list((PROJECT / "session_cluster/rollout").glob("*.py"))
+    assert modules and not list(filter(imports_run, modules))

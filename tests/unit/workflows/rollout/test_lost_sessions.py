@@ -5,6 +5,7 @@ from collections import defaultdict
 import pytest
 
 from roles.app.facts import SlotFacts
+from roles.profile import Profile
 from session_cluster.rollout.model import Slot
 from session_cluster.rollout.progress import count_lost_sessions
 from session_cluster.shared.reports.record import Record
@@ -14,9 +15,9 @@ from session_cluster.shared.reports.record import Record
 @pytest.mark.parametrize(
     ("before", "lost"),
     [
-        (SlotFacts(store="sticky", listens=True), None),
-        (SlotFacts(store="sticky", is_suspended=True), None),
-        (SlotFacts(store="clustered", is_suspended=True), 0),
+        (SlotFacts(profile=Profile.STICKY, listens=True), None),
+        (SlotFacts(profile=Profile.STICKY, is_suspended=True), None),
+        (SlotFacts(profile=Profile.CLUSTERED, is_suspended=True), 0),
         (SlotFacts(is_suspended=True), 0),
     ],
 )
@@ -28,7 +29,10 @@ def test_sessions_without_a_count_are_an_unknown_loss(actions, before, lost):
 
 
 def test_start_in_a_slot_that_the_run_has_freed_loses_nothing():
-    record, before = Record(), SlotFacts(store="sticky", listens=True, process=7, sessions=3)
+    record, before = (
+        Record(),
+        SlotFacts(profile=Profile.STICKY, listens=True, process=7, sessions=3),
+    )
     for action, counts in (("stop", ["3 0"]), ("start", []), ("accept", [])):
         count_lost_sessions(record, action, Slot("app1", "blue"), before, {"sessions": counts})
     assert record.lost_sessions == [0, 0]

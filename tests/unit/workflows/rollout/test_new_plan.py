@@ -119,7 +119,7 @@ def test_run_that_did_not_wait_prints_no_new_plan(
 def test_rollout_prints_its_plan_again_if_memory_has_run_short(
     site, caplog, monkeypatch, available, is_printed
 ):
-    monkeypatch.setattr(Runner, "carry_out", lambda runner: None)
+    monkeypatch.setattr(Runner, "roll_out", lambda runner: None)
     site.change_hosts({**SERVING, "app1": [*RUNNING, "available_mb 4000"]})
     run = site.run(session_profile="sticky")
     run.inventory.state.current_stage = StateStage.Prepare

@@ -2,6 +2,7 @@
 
 import pytest
 
+from roles.profile import Profile
 from session_cluster.rollout.goals import batch_and_kept
 from session_cluster.rollout.model import Goal
 from tests.unit.doubles.examples import cluster
@@ -17,7 +18,7 @@ def site_after(*stores, servers=1, lingers=False, **host):
 
 
 def plan(site, store, ports=(8080, 18080), **options):
-    revisions = dict.fromkeys(site.inventory, ("new", store))
+    revisions = dict.fromkeys(site.inventory, ("new", Profile(store)))
     return site.plan(Goal("run", ports, revisions, lingers=site.lingers, **options))
 
 

@@ -5,7 +5,7 @@ import logging
 import pytest
 
 from session_cluster.commands.deploy.rollout import announce
-from session_cluster.shared.run.run import Run, Work
+from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import KEPT_REVISIONS
 from tests.unit.doubles.role import FRESH_HOST
@@ -18,7 +18,7 @@ RESTART = (
 )
 
 
-def deployed(hosts: AnsweringHosts, work: Work, **data: object) -> Run:
+def deployed(hosts: AnsweringHosts, work: str, **data: object) -> Run:
     for name in APPS:
         hosts.all_facts[name] = [*FRESH_HOST.splitlines(), *KEPT_REVISIONS]
     return hosts.run(work, **data)
@@ -35,7 +35,7 @@ def deployed(hosts: AnsweringHosts, work: Work, **data: object) -> Run:
 def test_restart_is_announced_only_if_run_deploys_redis(
     hosts: AnsweringHosts,
     caplog: pytest.LogCaptureFixture,
-    work: Work,
+    work: str,
     profile: str,
     is_announced: bool,
 ) -> None:

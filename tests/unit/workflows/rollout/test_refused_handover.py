@@ -5,11 +5,11 @@ from unittest.mock import Mock
 
 import pytest
 
-from roles.agent.steps.slot import HAVE_OPEN_REQUESTS
-from session_cluster.rollout.handing_over import hand_over
-from session_cluster.rollout.model import Goal, Slot, Step
-from session_cluster.rollout.problems import Problem, StepError
-from session_cluster.rollout.runner import NO_SLOT_IS_FREE, Runner
+from roles.agent.steps.slot import HAVE_OPEN_REQUESTS, Actions
+from roles.profile import Profile
+from session_cluster.rollout.model import Goal, Plan, Problem, Server, Site, Slot, Step, StepError
+from session_cluster.rollout.runner import NO_SLOT_IS_FREE
+from tests.unit.doubles.mocked_runner import runner_for
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import site_after
 
@@ -18,18 +18,17 @@ REASON = "the release cannot load the class shop.Cart"
 
 def steps_of(model, store, refusing, is_refusal=True):
     """Return the actions that a run carries out, with their servers."""
-    goal = Goal("run", PORTS, dict.fromkeys(model.inventory, ("new", store)), watches=True)
-    servers = Mock(is_recovery=False)
-    runner, done = Runner(goal, Mock(site=model.site), Mock(), Mock(), servers, Mock()), []
+    goal = Goal("run", PORTS, dict.fromkeys(model.inventory, ("new", Profile(store))), watches=True)
+    runner, done = runner_for(goal, model.site), []
 
-    def carry_out(step):
+    def take(step):
         done.append(" ".join([step.action, *(slot.server[-1] for slot in step.slots)]))
         return [
             Problem(h, REASON, is_refusal=is_refusal) for h in refusing if step.action == "share"
         ]
 
-    runner._carry_out = carry_out
-    runner.carry_out()
+    runner._take = take
+    runner.roll_out()
     return ", ".join(done)
 
 
@@ -50,24 +49,25 @@ def test_swap_stops_before_it_ends_sessions_that_the_plan_has_not_counted():
 
 def test_restart_that_the_plan_did_not_announce_must_load_all_sessions():
     model = site_after("sticky", "sticky", lingers=True)
-    unloadable = Problem("app1", "start", obstacle="")
-    servers = Mock(is_recovery=False, act=Mock(return_value=[unloadable]))
-    servers.share.return_value = [Problem("app1", REASON, is_refusal=True)]
-    goal = Goal("run", PORTS, {"app1": ("new", "sticky")})
-    lbs = Mock(**{"load.return_value": []})
+    problems = {
+        Actions.offer: Problem("app1", REASON, is_refusal=True),
+        Actions.start: Problem("app1", "start", retry_with="blue-green"),
+    }
+    runner = runner_for(Goal("run", PORTS, {"app1": ("new", Profile.STICKY)}), model.site)
+    runner.slots.act.side_effect = lambda action, *_, **__: problems.get(action)
     with pytest.raises(StepError) as error:
-        Runner(goal, Mock(site=model.site), Mock(), lbs, servers, Mock()).carry_out()
+        runner.roll_out()
     assert error.value.problems[0].reason == NO_SLOT_IS_FREE
-    assert servers.act.call_args.args[::2] == ("start", {"app1 (green)"})
+    (action, slot), named = runner.slots.act.call_args
+    assert (action, slot.key, named) == (Actions.start, "app1 (green)", {"can_drain": True})
 
 
 def stopping(problem, is_optional):
     """Return what is left of a stop that a host has declined, and the slots that must stop now."""
-    servers = Mock(is_recovery=False, act=Mock(side_effect=[[problem], []]))
-    observer, goal = Mock(site=site_after("sticky").site), Goal("run", PORTS)
-    runner = Runner(goal, observer, Mock(), Mock(), servers, Mock())
-    problems = runner._carry_out(Step("stop", (Slot("app1", "blue"),), is_optional=is_optional))
-    return problems, list(map(str, servers.act.call_args.args[1]))
+    runner = runner_for(Goal("run", PORTS), site_after("sticky").site)
+    runner.slots.act.side_effect = [problem, None]
+    problems = runner._take(Step("stop", (Slot("app1", "blue"),), is_optional=is_optional))
+    return problems, [call.args[1].key for call in runner.slots.act.call_args_list[1:]]
 
 
 @pytest.mark.parametrize("reason", [REASON, HAVE_OPEN_REQUESTS])
@@ -86,10 +86,15 @@ def test_slot_that_is_needed_stops_for_open_requests_but_ends_no_uncounted_sessi
 @pytest.mark.parametrize(("failure", "last"), [(None, "share"), (REASON, "withdraw")])
 def test_one_moved_test_session_decides_for_all_servers(failure, last):
     events = Mock(**{"act.return_value": None, "failed_move.return_value": failure})
-    givers = [Slot(server, "blue", revision="old") for server in ("app1", "app2")]
-    receivers = {each.server: Slot(each.server, "green", revision="new") for each in givers}
-    problems = hand_over(givers, receivers, events, events)
-    done = [arguments[0] if name == "act" else name for name, arguments, _ in events.mock_calls]
+    names = ("app1", "app2")
+    givers = tuple(Slot(name, "blue", "draining", "old") for name in names)
+    servers = tuple(Server(name, name, (Slot(name, "green", "active", "new"),)) for name in names)
+    runner = runner_for(
+        Goal("run", PORTS), site_after("sticky").site, Mock(visitors=events), slots=events
+    )
+    runner.site, runner.plan = Site(servers, (), 0), Plan([Step("share", givers)])
+    problems = runner._take(runner.plan.steps[0])
+    done = [given[0].__name__ if name == "act" else name for name, given, _ in events.mock_calls]
     assert done == ["begin_move", "offer", "failed_move", last, "offer", last]
     assert [each.reason for each in problems] == ([failure, failure] if failure else [])
 

@@ -31,7 +31,7 @@ def deployed(run: Run, server: str) -> dict[str, str]:
         "port": "8080",
         "whole": release,
         "blue_state": "active",
-        "blue_store": "clustered",
+        "blue_profile": "clustered",
         "blue_port": "8080",
         "blue_process": "7",
         "blue_is_fresh": "yes",

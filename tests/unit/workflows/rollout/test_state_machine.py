@@ -9,7 +9,7 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, ru
 
 from tests.unit.workflows.rollout.model import LINGER, Model
 
-STORES = st.sampled_from(["sticky", "sticky", "clustered"])
+PROFILES = st.sampled_from(["sticky", "sticky", "clustered"])
 HOSTS = st.sampled_from([{}, {}, {"obstacle": "files"}, {"drawback": "memory"}])
 MIGRATES = st.sampled_from(["", "", "compatible", "breaking"])
 ANY, STEPS = st.integers(0, 5), st.integers(0, 16)
@@ -32,25 +32,25 @@ class Rollouts(RuleBasedStateMachine):
         kinds=st.lists(HOSTS, min_size=1, max_size=3),
         lbs=st.integers(1, 2),
         batch=st.integers(1, 2),
-        store=STORES,
+        profile=PROFILES,
         lingers=st.sampled_from([False, False, True]),
     )
-    def first_deploy(self, kinds, lbs, batch, store, lingers):
+    def first_deploy(self, kinds, lbs, batch, profile, lingers):
         hosts = {f"app{number}": kind for number, kind in enumerate(kinds, start=1)}
         self.site = Model(hosts, lbs, batch, lingers)
-        self.site.deploy(store)
+        self.site.deploy(profile)
 
-    @rule(store=STORES, watches=st.booleans(), migrates=MIGRATES)
-    def deploy(self, store, watches, migrates):
-        self.site.deploy(store, watches=watches, migrates=migrates)
+    @rule(profile=PROFILES, watches=st.booleans(), migrates=MIGRATES)
+    def deploy(self, profile, watches, migrates):
+        self.site.deploy(profile, watches=watches, migrates=migrates)
 
-    @rule(store=STORES, server=ANY, in_watch=st.booleans(), migrates=MIGRATES)
-    def deploy_and_fail(self, store, server, in_watch, migrates):
-        self.site.deploy(store, [one_of(self.site.inventory, server)], in_watch, migrates)
+    @rule(profile=PROFILES, server=ANY, in_watch=st.booleans(), migrates=MIGRATES)
+    def deploy_and_fail(self, profile, server, in_watch, migrates):
+        self.site.deploy(profile, [one_of(self.site.inventory, server)], in_watch, migrates)
 
-    @rule(store=STORES)
-    def break_the_previous_release(self, store):
-        self.site.deploy(store, ["previous"], migrates="compatible")
+    @rule(profile=PROFILES)
+    def break_the_previous_release(self, profile):
+        self.site.deploy(profile, ["previous"], migrates="compatible")
 
     @rule(watches=st.booleans())
     def deploy_a_release_that_refuses_the_handover(self, watches):

@@ -27,7 +27,7 @@ neighbour shop http_port 81
 release 0123456789ab
 fingerprint f1
 port 8080
-sessions sticky
+profile sticky
 active active
 answered 200
 session_redis 192.0.2.21:6379
@@ -87,7 +87,7 @@ def test_complete_facts_are_parsed() -> None:
         Neighbour("shop", "http_port", 81),
     )
     assert (found.release, found.installed) == ("0123456789ab", ("0123456789ab", "ba9876543210"))
-    assert (found.sessions, found.fingerprint, found.healthy) == ("sticky", "f1", "f2")
+    assert (found.profile, found.fingerprint, found.healthy) == ("sticky", "f1", "f2")
     assert (found.port, found.previous) == (8080, "ba9876543210.11aa22bb")
     assert (found.revision, found.moved) == ("0123456789ab.33cc44dd", True)
     assert found.revisions == (
@@ -128,7 +128,7 @@ def test_empty_facts_have_default_values() -> None:
     found = parse_facts([])
     assert (found.system, found.init, found.user, found.memory_mb) == ("unknown",) * 3 + (0,)
     assert not (found.free_mb or found.listeners or found.installed or found.upstream)
-    assert found.release is found.sessions is found.fingerprint is found.lb_installed is None
+    assert not found.profile and found.release is found.fingerprint is found.lb_installed is None
     assert (found.nginx_version, found.worker_connections, found.processors) == (None, None, 1)
     assert found.port is found.sessions_in_memory is found.sessions_in_redis is None
     assert found.previous is found.lock is found.redis is found.redis_files is None
@@ -140,10 +140,10 @@ def test_empty_facts_have_default_values() -> None:
     assert not found.redis_answers and not found.neighbours and not found.redis_users
 
 
-@pytest.mark.parametrize("line", ["release ", "release", "sessions ", "healthy "])
+@pytest.mark.parametrize("line", ["release ", "release", "profile ", "healthy "])
 def test_key_without_value_is_ignored(line: str) -> None:
     found = parse_facts([line])
-    assert found.release is found.sessions is found.healthy is None
+    assert not found.profile and found.release is found.healthy is None
 
 
 @pytest.mark.parametrize("state", ["inactive", "failed", "activating", "deactivating", "unknown"])

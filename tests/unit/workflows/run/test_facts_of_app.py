@@ -43,7 +43,7 @@ def test_fingerprint_of_app_server_matches_the_one_from_python(
     host.write("state/healthy/fingerprint", "what was healthy\n")
     found = host.facts()
     assert found.fingerprint == app_fingerprint(environment, properties, unit, RELEASE)
-    assert (found.release, found.sessions, found.active) == (RELEASE, profile, True)
+    assert (found.release, found.profile, found.active) == (RELEASE, profile, True)
     assert found.slot("active").fingerprint == found.fingerprint
     assert found.healthy == "what was healthy"
 
@@ -96,7 +96,7 @@ def test_location_of_sessions_is_reported(host: FolderHost) -> None:
     host.activate_slot()
     host.write("etc/site.env", environment_of(site))
     found = host.facts()
-    assert (found.sessions, found.actuator) == ("clustered", ":8080/actuator")
+    assert (found.profile, found.actuator) == ("clustered", ":8080/actuator")
     assert found.session_redis == ("192.0.2.21:6379",)
     assert found.session_namespace == "spring:session"
 

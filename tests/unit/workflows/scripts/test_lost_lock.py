@@ -8,10 +8,10 @@ from subprocess import PIPE, CompletedProcess, Popen
 
 import pytest
 
-from roles.engine.agent import AGENT
 from roles.engine.scripts import script_text
 from roles.engine.steps.lock import LOST, new_lock
 from tests.unit.doubles.held_lock import HELD, hold_lock
+from tests.unit.doubles.role import PROJECT
 from tests.unit.roles.system.test_package_lists_script import wait_until_exists
 from tests.unit.workflows.scripts.test_script_variables import NAMES, used
 
@@ -48,7 +48,7 @@ RECEIVING = {"receive_sessions"}
 BACKGROUND = {"archive", "delete_copies_later", "write_metrics"}
 # Write files that no run depends on: apt's lists, and the result of a backup.
 NOTING = {"find_updates", "note_backup"}
-STEPS = {path.stem for path in (AGENT / "steps").glob("[a-z]*.py")}
+STEPS = {path.stem for path in (PROJECT / "roles/agent/steps").glob("[a-z]*.py")}
 # New scripts belong here, unless they are added above.
 CHANGING = sorted({*NAMES, *STEPS} - READ_ONLY - LOCKING - RECEIVING - BACKGROUND - NOTING)
 # Commands that a script can call before it has checked the lock; PATH contains no others.

@@ -67,7 +67,7 @@ def test_debug_inventory_accepts_limit() -> None:
 
 def parameters(**changes: object) -> dict[str, object]:
     flags = {"serial": False, "no_wait": False, "limit": (), "exclude": (), "fail_percent": None}
-    flags |= {"yes": True, "dry": False, "group_data": ()}
+    flags |= {"yes": True, "dry": False, "group_data": (), "chdir": None}
     flags |= dict.fromkeys(("parallel", "retry", "retry_delay", *ASKING_FLAGS))
     command = {"inventory": str(INVENTORY), "operations": ("deploy.py",), "data": ()}
     return {**command, **flags, **changes}

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from session_cluster.shared.cluster.settings import Settings
-from setup.setting_examples import EXAMPLES
+from setup.setting_values import OF_SSH, example_of
 from tests.unit.doubles.own_folder import OwnFolder
 
 INVENTORY = "sites/production.py"
@@ -42,9 +42,9 @@ def read_by_the_kit(root, settings_by_place):
 
 @pytest.mark.parametrize("place", PLACES)
 def test_every_setting_overrides_its_default(tmp_path, place):
-    assert EXAMPLES.keys() >= Settings.model_fields.keys()
-    found = read_by_the_kit(tmp_path, {place: EXAMPLES})
-    assert {name: found[name] for name in EXAMPLES} == EXAMPLES
+    examples = {name: example_of(name) for name in (*Settings.model_fields, *OF_SSH)}
+    found = read_by_the_kit(tmp_path, {place: examples})
+    assert {name: found[name] for name in examples} == examples
 
 
 def test_each_place_overrides_all_lower_ones(tmp_path):

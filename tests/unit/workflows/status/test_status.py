@@ -34,7 +34,7 @@ UPSTREAM = (
     FoundServer("192.0.2.12:8080", down=False),
 )
 
-REPLICATING = FoundReplication(leads=False, follows="192.0.2.22", hears=True)
+REPLICATING = FoundReplication(is_primary=False, primary_address="192.0.2.22", link_is_up=True)
 
 
 def rows(**found: HostFacts | RefusedError) -> Mapping[str, StatusRow]:
@@ -98,7 +98,7 @@ def test_health_of_unready_server_includes_its_status_code(status: int, health: 
         ({"sentinel_primary": "192.0.2.21"}, "leads"),
         ({"sentinel_primary": "-", "redis_replication": REPLICATING}, "follows 192.0.2.22"),
         (
-            {"sentinel_primary": "-", "redis_replication": replace(REPLICATING, hears=False)},
+            {"sentinel_primary": "-", "redis_replication": replace(REPLICATING, link_is_up=False)},
             "does not hear 192.0.2.22",
         ),
     ],

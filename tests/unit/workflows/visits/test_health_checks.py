@@ -18,7 +18,7 @@ from tests.unit.doubles.examples import UPLOAD
 from tests.unit.doubles.fake_app import FakeApp, ReleaseHandler
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.loopback_transport import LoopbackTransport
-from tests.unit.doubles.role import FRESH_HOST
+from tests.unit.doubles.role import FRESH_HOST, command_for
 
 UNREAD = "sessions: a session of the previous release can't be read: step 3 (GET /image/raw)"
 FAILURES = {
@@ -261,6 +261,6 @@ def test_only_a_rollback_empties_the_caches_until_its_target_passes(site, monkey
     monkeypatch.setattr(visits, "clear_caches", lambda run: site.play("r1") or ["Emptied"])
     site.play("r1", "answers 500")
     visitors = site.visits()
-    visitors.run.work = work
+    visitors.run.command = command_for(work)
     passes = visitors.failed_check(keeps_in_redis=False) is None
     assert passes == ("Emptied" in visitors.said) == (work == "rollback")

@@ -8,17 +8,19 @@ import pytest
 from pyinfra.api.host import Host
 
 from roles.agent.machine.network import TEST_HEADER
-from session_cluster.commands.deploy.wiring import _checks, slot_actions_of
-from session_cluster.rollout.model import Plan, Slot, Step
-from session_cluster.rollout.servers import Servers
+from roles.profile import Profile
+from session_cluster.commands.deploy.wiring import checks_of, slots_of
+from session_cluster.rollout.model import Goal, Plan, Slot, Step
+from session_cluster.rollout.model import Site as Servers
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.journey import read_journey
 from session_cluster.shared.cluster.stored_journey import stored_text
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.visits import health_checks
 from session_cluster.shared.visits.in_redis import Forgotten
-from tests.unit.doubles.answering_hosts import AnsweringHosts
+from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
 from tests.unit.doubles.loopback_transport import LoopbackTransport
+from tests.unit.doubles.mocked_runner import runner_for
 
 CART = [{"get": "/"}, {"get": "/offers"}, {"get": "/cart", "shows": "mine"}]
 BASKET = [{"get": "/"}, {"get": "/basket", "shows": "mine"}]
@@ -56,9 +58,11 @@ class Site:
     def __init__(self, patch):
         self.hosts, self.said = AnsweringHosts(patch), []
         self.old_app, self.new_app = Release("/cart"), Release("/basket")
-        self.old = Slot("app1", "blue", "active", "0ld.1", "sticky", answers=True)
+        self.old = Slot("app1", "blue", "active", "0ld.1", Profile.STICKY, answers=True)
         self.old = replace(self.old, port=self.old_app.server_port)
-        self.new = Slot("app1", "green", "active", "", "sticky", port=self.new_app.server_port)
+        self.new = Slot(
+            "app1", "green", "active", "", Profile.STICKY, port=self.new_app.server_port
+        )
         patch.setattr(health_checks, "transport_of", lambda host: LoopbackTransport())
         patch.setattr(health_checks, "forget", lambda run, keys: Forgotten(frozenset()))
         patch.setattr(health_checks, "clear_caches", lambda run: [])
@@ -69,18 +73,21 @@ class Site:
         stored = [f"journey {stored_text(read_journey(own)).strip()}"] if own else []
         self.hosts.answers["read_journey"] = stored
         self.run = self.hosts.run(journey=today, smoke_timeout=1, session_gate_timeout=1)
-        self.checks = _checks(self.run, slot_actions_of(self.run, "deploy"))
-        self.run.work = work
+        self.checks = checks_of(self.run, slots_of(self.run))
+        self.run.command = command_for(work)
         return self.checks.visitors
 
     def recheck(self, own, migrated, migrates="compatible"):
         """Return the problems after a migration that changes the old release's pages."""
         self.visitors(own)
-        servers = Servers(None, lambda: self.checks, False, False, migrates)
+        goal = Goal("run", (8080,), migrates=migrates)
+        runner = runner_for(goal, lambda: Servers((), (), 0), self.checks)
+        runner.progress = self.checks.progress
         start, recheck = Step("start", (self.new,)), Step("recheck", (self.old,))
-        servers.prepare_restart(start, Plan([start, recheck]))
+        runner.plan = Plan([start, recheck])
+        runner._prepare_restart(start)
         self.old_app.pages |= migrated
-        return servers.recheck(recheck)
+        return runner._take(recheck)
 
 
 @pytest.fixture

@@ -1,7 +1,8 @@
-"""A deploy that checks the start pages after its cutover, and can put nginx_site back."""
+"""Checks the start pages after a deploy's cutover, and can put nginx_site back."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from time import monotonic
 
 from gevent import sleep
@@ -10,12 +11,13 @@ from gevent.pool import Group
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.lb.previous_site import previous_site
-from session_cluster.rollout.model import Step
-from session_cluster.rollout.problems import Problem, StepError
+from roles.lb.steps import Routing
+from session_cluster.rollout.load_balancers import LoadBalancers
+from session_cluster.rollout.model import Problem, Step, StepError
+from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.proof.differences import Difference, accepting_advice
-from session_cluster.rollout.proof.start_pages import Failure, StartPages
-from session_cluster.rollout.runner import Runner
+from session_cluster.rollout.proof.start_pages import FailedPage, StartPages
 
 # The seconds before each further attempt. Meanwhile, visitors may get the same errors.
 PAUSES = (1, 2)
@@ -57,40 +59,37 @@ def _on_each(
     Group().map(on, sites)
 
 
-@dataclass(eq=False)
-class VisitingRunner(Runner):
-    """A rollout that fails if a start page has worked before it, and fails after the cutover."""
+@dataclass
+class StartPageCheck:
+    """Fails a rollout if a start page has worked before it, and fails after the cutover."""
 
     make_start_pages: Callable[[], list[StartPages]]
+    observer: Observer
+    progress: Progress
     _is_settled: bool = False
 
-    def roll_out(self) -> None:
-        # Now, because the first reload of nginx already installs a changed nginx_site.
+    def look_before(self) -> None:
+        """Call it before the first reload of nginx, which already installs a changed nginx_site."""
         self._sites, self._revisions = self.make_start_pages(), self._running_revisions()
         # An interrupted run of this release may have broken a page, and not have checked it.
         is_resumed = bool(self.observer.previous_revisions())
         before = StartPages.recall if is_resumed else StartPages.look_before
         _on_each(self._sites, before, self.progress)
-        self.carry_out()
 
     def _running_revisions(self) -> dict[str, str | None]:
         return {each.name: self.observer.facts(each).revision for each in self.observer.cluster.app}
 
-    def _carry_out(self, step: Step) -> list[Problem]:
-        problems = super()._carry_out(step)
-        if not problems and not self._is_settled and (step.is_final or step.action == "watch"):
-            self._visit(can_wait=step.is_final and bool(self.plan.slots("watch")))
-        return problems
-
-    def _visit(self, can_wait: bool) -> None:
+    def check(self, find_outage: Callable[[], str | None], will_watch: bool) -> None:
         """Raise StepError if a start page fails. In an outage, the watch may decide first."""
+        if self._is_settled:
+            return
         began, accepted = monotonic(), self.observer.cluster.settings.accept_differences.split(",")
         failures = self._lasting_failures()
         found = {lb: [each.difference for each in failed] for lb, failed in failures.items()}
         problems = problems_with(found, accepted)
         is_broken = any(each.is_broken for failed in failures.values() for each in failed)
-        outage = self._outage() if problems and is_broken else None
-        if outage and can_wait:
+        outage = find_outage() if problems and is_broken else None
+        if outage and will_watch:
             return
         self._is_settled = True
         for site in self._sites:
@@ -106,8 +105,8 @@ class VisitingRunner(Runner):
 
         _on_each(self._sites, record, self.progress)
 
-    def _lasting_failures(self) -> dict[Member, list[Failure]]:
-        failures: dict[Member, list[Failure]] = {}
+    def _lasting_failures(self) -> dict[Member, list[FailedPage]]:
+        failures: dict[Member, list[FailedPage]] = {}
 
         def look(site: StartPages) -> None:
             failed = failures[site.lb] = site.look()
@@ -119,15 +118,9 @@ class VisitingRunner(Runner):
         _on_each(self._sites, look, self.progress)
         return failures
 
-    def _outage(self) -> str | None:
-        """Report a failure of the journey, which has just passed, and doesn't need nginx."""
-        visitors = self.servers.checks.visitors
-        errors = Group().map(visitors.failed_journey, self.final_slots(self.plan))
-        if not errors or not all(errors):
-            return None
-        return f"the journey fails now too, as in an outage of the database or Redis ({errors[0]})"
-
-    def restore_nginx_site(self, error: StepError) -> Iterator[str]:
+    def restore_nginx_site(
+        self, error: StepError, routing_of: Callable[[Step], Routing], lbs: LoadBalancers
+    ) -> Iterator[str]:
         """After the recovery of the slots: undo a change of nginx_site if it may be the cause."""
         self.observer.read_again()
         facts = self.observer.facts
@@ -138,20 +131,22 @@ class VisitingRunner(Runner):
         if changed and self._running_revisions() != self._revisions:
             yield "nginx keeps the new nginx_site, which may belong to the release that runs."
         elif changed:
-            yield from dict.fromkeys(Group().map(self._restore, changed))
+            yield from dict.fromkeys(Group().map(partial(self._restore, routing_of, lbs), changed))
         failures = self._lasting_failures()
         if failing := [lb.name for lb, failed in failures.items() if failed]:
             yield f"The start page still fails on {' and '.join(failing)}."
         elif len(failures) == len(self._sites):
             yield "The start page works again."
 
-    def _restore(self, site: StartPages) -> str:
+    def _restore(
+        self, routing_of: Callable[[Step], Routing], lbs: LoadBalancers, site: StartPages
+    ) -> str:
         lb, facts = site.lb, self.observer.facts(site.lb)
         files = previous_site(site.settings, site.facts)
         if not files:
             return f"The previous nginx_site of {lb.name} is unknown, so the new one stays."
-        routing = self.routing(Step("route", backends=facts.backends))
-        if problem := self.lbs.load_on(lb, replace(routing, restored=files)):
+        routing = routing_of(Step("route", backends=facts.backends))
+        if problem := lbs.load_on(lb, replace(routing, restored=files)):
             return f"{lb.name} can't load its previous files again ({problem.reason})."
         ending = " That has ended maintenance mode." if facts.maintenance else ""
         return (

@@ -1,0 +1,213 @@
+"""Has an app server's agent act on a slot, and interprets its answer."""
+
+import os
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Literal
+
+from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS
+from roles.agent.slots.candidate import NewRevision, RedisToday, file_lines
+from roles.agent.steps import slot as agent
+from roles.agent.steps.slot import Actions, SlotOrder
+from roles.app.environment import render_lines
+from roles.app.facts import SlotFacts
+from roles.app.files import readiness_checks
+from roles.app.log import log_summary, masked
+from roles.app.migrations.migration import Migration
+from roles.app.own_files import read_app_files
+from roles.app.spring import stop_seconds
+from roles.engine.agent import call_of
+from roles.engine.facts import Found, facts_in, lines_after
+from roles.engine.member import Member
+from roles.engine.scripts import ScriptResult
+from roles.profile import Profile
+from roles.redis.app_environment import redis_place, redis_tls_variables
+from session_cluster.rollout.migrations.locations import DesiredMigrations
+from session_cluster.rollout.migrations.log import LINES
+from session_cluster.rollout.migrations.wording import names
+from session_cluster.rollout.model import Problem, Slot
+from session_cluster.rollout.progress import Progress
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import FactsOf
+from session_cluster.shared.cluster.journey import variables as variables_of_journey
+from session_cluster.shared.cluster.secrets import secrets_in_settings
+from session_cluster.shared.cluster.stored_journey import stored_text
+from session_cluster.shared.run.decision import Decision
+
+# A method of `Actions`, which runs on the app server.
+SlotAction = Callable[[Actions], None]
+# How a server's history counts a change of its revision. "restore" undoes a failed deploy.
+How = Literal["deploy", "rollback", "restore"]
+# Runs a script under the deploy lock: the host, the script, its variables and its time limit.
+Change = Callable[[Member, str, Mapping[str, str], int], ScriptResult]
+# How often a JVM reads or writes all its sessions in an action.
+HANDOVER_PHASES: dict[SlotAction, int] = {
+    Actions.offer: 3,
+    Actions.share: 1,
+    Actions.accept: 1,
+    Actions.stop: 2,
+}
+
+
+@dataclass(frozen=True)
+class Slots:
+    """The slots of a cluster, for one rollout."""
+
+    cluster: Cluster
+    facts: FactsOf
+    decision: Decision
+    migrations: DesiredMigrations
+    how: How
+    lock_id: str
+    change: Change
+    progress: Progress
+
+    def act(self, action: SlotAction, slot: Slot, can_drain: bool = False) -> Problem | None:
+        """Run an action. With `can_drain`, a start or a stop fails rather than end sessions."""
+        name, before = action.__name__, self._facts_of(slot)
+        result = self._run(action, slot, can_drain=can_drain)
+        output = facts_in(result.lines)
+        self.progress.action_ran(name, slot, output)
+        if result.succeeded:
+            self.progress.action_succeeded(name, slot, before, output)
+            if output["server"] and self.how == "deploy" and slot.state == "active":
+                self._meet_app(slot, output)
+            if action is Actions.accept:
+                address = self.cluster.member(slot.server).url_address
+                self.progress.serves(f"{address}:{slot.port}", slot.revision)
+            return None
+        if not output["failure"]:
+            return Problem(slot.server, " / ".join(result.lines[-3:]))
+        failure = "".join(output["failure"])
+        if output["staying"]:
+            staying = int(output["staying"][0])
+            self.progress.stop_declined(slot, before, staying)
+            return Problem(slot.server, failure, is_refusal=True, staying=staying)
+        if action in (Actions.offer, Actions.share):
+            return Problem(slot.server, failure, is_refusal=True)
+        if action is Actions.start:
+            self.progress.start_failed(slot, output)
+        return self._with_remedy(Problem(slot.server, failure, self._log_in(result)), output)
+
+    def log(self, slot: Slot, seconds: int) -> tuple[str, ...]:
+        """Return a summary of the last seconds of a slot's log."""
+        return self._log_in(self._run(Actions.log, slot, seconds=seconds))
+
+    # What the agent must know.
+
+    def _run(
+        self, action: SlotAction, slot: Slot, can_drain: bool = False, seconds: int = 0
+    ) -> ScriptResult:
+        settings, member = self.cluster.settings, self.cluster.member(slot.server)
+        order = SlotOrder(
+            action=action.__name__,
+            how=self.how,
+            lock_id=self.lock_id,
+            name=slot.name,
+            desired_state=slot.state,
+            revision=slot.revision,
+            profile=slot.profile,
+            id=slot.id,
+            port=slot.port,
+            until=slot.until,
+            process=self._facts_of(slot).process,
+            can_drain=can_drain,
+            keep_releases=settings.keep_releases,
+            seconds=seconds,
+            migration_lines=LINES,
+            follower_unit=settings.paths.follower_unit,
+            follower_unit_file=settings.paths.follower_unit_file,
+        )
+        call = call_of(
+            agent.main,
+            settings.paths.layout,
+            order,
+            readiness_checks(settings, member.url_address),
+            self._new_revision(action, member),
+            self._redis_today(),
+        )
+        stop = stop_seconds(*settings.given_properties)
+        timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
+        timeout += HANDOVER_SECONDS * HANDOVER_PHASES.get(action, 0)
+        return self.change(member, *call, timeout)
+
+    def _facts_of(self, slot: Slot) -> SlotFacts:
+        """Return the slot as it was when the run planned."""
+        found = self.facts(self.cluster.member(slot.server)).slots
+        return next(each for each in found if each.name == slot.name)
+
+    def _new_revision(self, action: SlotAction, member: Member) -> NewRevision:
+        """Only a deploy sends files: other commands start a revision that the server has kept."""
+        settings, release = self.cluster.settings, self.decision.release
+        if self.how != "deploy" or action not in (Actions.start, Actions.accept):
+            return NewRevision(release)
+        migrations = self.migrations.files(member.name)
+        if action is Actions.accept:
+            return NewRevision(release, **migrations)
+        return NewRevision(
+            release,
+            **self.decision.app_files(member),
+            **migrations,
+            file_lines=file_lines(read_app_files(settings.app_files)),
+            journey=stored_text(settings.journey),
+        )
+
+    def _redis_today(self) -> RedisToday:
+        """Return today's password and address of Redis, for a revision that a server has kept."""
+        cluster, password, place = self.cluster, self.decision.redis_password(), ""
+        if cluster.redis and password is not None and not cluster.settings.redis_address:
+            tls = redis_tls_variables(cluster.settings.redis_tls, self.decision.redis_ca())
+            place = render_lines({**redis_place(cluster.redis_group, password), **tls})
+        return RedisToday(password or "", place)
+
+    # What it answers.
+
+    def _with_remedy(self, problem: Problem, output: Found) -> Problem:
+        if output["conflict"]:
+            conflict = f"the app can't run twice on this host: {output['conflict'][-1]}"
+            return replace(
+                problem, retry_with="in place", obstacle=masked(conflict, self._secrets())
+            )
+        return replace(problem, retry_with="blue-green") if output["unloadable"] else problem
+
+    def _log_in(self, result: ScriptResult) -> tuple[str, ...]:
+        return tuple(log_summary(lines_after("log ", result.lines), self._secrets()))
+
+    def _secrets(self) -> list[str]:
+        """Return the secrets on this machine that the agent may quote from an app's log."""
+        settings = self.cluster.settings
+        variables = [*settings.app_secrets, *variables_of_journey(settings.journey)]
+        exported = (os.environ.get(name, "") for name in variables)
+        return [self.decision.redis_password() or "", *exported, *secrets_in_settings(settings)]
+
+    def _meet_app(self, slot: Slot, output: Found) -> None:
+        """Say what a new release has reported about itself, unless that is nothing new."""
+        migrations, locations = self.migrations, tuple(output["location"])
+        migrations.reported[slot.server] = locations
+        is_first = not self.facts(self.cluster.member(slot.server)).revision
+        (server,), (store,) = output["server"], output["store"]
+        if is_first or locations != migrations.running:
+            self.progress.say(slot.server, [described(server, store, locations)])
+        unplanned = [] if is_first else migrations.unplanned(slot.server)
+        self.progress.warn(slot.server, surprises(slot.profile, store, unplanned))
+
+
+def described(server: str, store: str, locations: Sequence[str]) -> str:
+    tools = (each.partition(" ") for each in locations)
+    migrations = "".join(f", {tool.title()} at {place}" for tool, _, place in tools)
+    return f"the app uses {server}, sessions in {store}{migrations}"
+
+
+def surprises(profile: Profile, store: str, unplanned: Sequence[Migration]) -> Iterator[str]:
+    """Yield where the app differs from what the plan has assumed."""
+    # Another store, such as Shiro's, may use Redis too.
+    if profile.in_redis and store == "memory":
+        yield (
+            "the app keeps its sessions in memory, not in Redis: if visitors have one, add Spring "
+            'Session, or set session_profile = "sticky"'
+        )
+    if unplanned:
+        yield (
+            f"the app has migrations that the plan has not judged: {names(unplanned)}. The next "
+            "plan knows their location"
+        )

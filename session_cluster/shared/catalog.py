@@ -1,0 +1,37 @@
+"""The commands that run a script, in the order of `session-cluster --help`.
+
+The command line, the checks of pyinfra's options and docs/commands.md derive from this list.
+"""
+
+from os.path import isfile, samefile
+
+from roles.engine.command import Command
+
+COMMANDS = (
+    DEPLOY := Command("deploy", "Deploy the app and everything it needs.", revision="new"),
+    STATUS := Command(
+        "status", "Show what every host runs, and its health.", changes_hosts=False, hosts="all"
+    ),
+    ROLLBACK := Command(
+        "rollback", "Return to the previous release and settings.", revision="earlier"
+    ),
+    DRAIN := Command("drain", "End draining now, without waiting for linger."),
+    Command("backup", "Back up the sessions and certificates.", changes_hosts=False, hosts="all"),
+    Command("restore", "Restore a backup.", hosts="all"),
+    PATCH := Command("patch", "Update packages and reboot, one host at a time."),
+    DRILL := Command("drill", "Cause failures, and report what visitors notice."),
+    ROTATE := Command(
+        "rotate",
+        "Replace the passwords of Redis.",
+        revision="same",
+        renews_passwords=True,
+        noun="rotation",
+    ),
+    Command("retire", "Clean up a host that has left the inventory.", hosts="retired"),
+    Command("unlock", "Release the deploy lock by hand.", hosts="any"),
+)
+
+
+def command_of(path: str) -> Command | None:
+    """Return the command whose script this is. A user's own file may have the same name."""
+    return next((each for each in COMMANDS if isfile(path) and samefile(path, each.script)), None)

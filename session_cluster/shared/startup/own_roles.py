@@ -1,0 +1,70 @@
+"""Lets the operator's files import a package `roles` of their own, although the kit has one.
+
+Both may have modules of the same name, such as roles.app. So theirs is loaded as `own_roles`, and
+the import statements of their files lead there.
+"""
+
+import builtins
+import sys
+from collections.abc import Mapping, Sequence
+from importlib.machinery import ModuleSpec, PathFinder
+from importlib.util import module_from_spec, spec_from_file_location
+from pathlib import Path
+from typing import Any
+
+from roles.engine.folders import KIT, PACKAGES
+
+ALIAS = "own_roles"
+
+
+def admit_own_roles() -> None:
+    """Do so if the current folder has a folder `roles`, and is not the kit's checkout."""
+    folder = Path.cwd() / "roles"
+    if not folder.is_dir() or any(map(folder.samefile, PACKAGES)):
+        return
+    usual_import = builtins.__import__
+
+    def own_import(
+        name: str,
+        globals: Mapping[str, Any] | None = None,
+        locals: Mapping[str, Any] | None = None,
+        fromlist: Sequence[str] | None = (),
+        level: int = 0,
+    ) -> Any:
+        package, *path = name.split(".")
+        is_roles = package == "roles" and level == 0
+        if is_roles and not _is_kits_file(globals or {}) and _has_module(folder, path):
+            _load_package(folder)
+            name = ".".join([ALIAS, *path])
+        return usual_import(name, globals, locals, fromlist, level)
+
+    builtins.__import__ = own_import
+
+
+def admit_own_functions() -> None:
+    """Let the command line name a function of theirs, unless the kit has a module of that name.
+
+    pyinfra imports it before it reads config.py, and without an import statement.
+    """
+    sys.modules["roles"].__path__.append("roles")
+
+
+def _is_kits_file(names: Mapping[str, Any]) -> bool:
+    file = Path(names.get("__file__") or "").absolute()
+    return file.parent in (KIT, KIT / "group_data") or any(map(file.is_relative_to, PACKAGES))
+
+
+def _has_module(folder: Path, path: Sequence[str]) -> bool:
+    """A copy of the kit's group_data/all.py still finds the kit's module that it imports."""
+    return not path or bool(PathFinder.find_spec(path[-1], [str(folder.joinpath(*path[:-1]))]))
+
+
+def _load_package(folder: Path) -> None:
+    if ALIAS in sys.modules:
+        return
+    main = folder / "__init__.py"
+    spec = spec_from_file_location(ALIAS, main) if main.exists() else None
+    package = sys.modules[ALIAS] = module_from_spec(spec or ModuleSpec(ALIAS, None))
+    package.__path__ = [str(folder)]
+    if spec and spec.loader:
+        spec.loader.exec_module(package)
