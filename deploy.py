@@ -23,7 +23,7 @@ from session_cluster.shared.comparison.steps import record_site
 from session_cluster.shared.hooks import steps as hooks
 
 run, member = begin(DEPLOY)
-cluster, artifact = run.cluster, run.decision.artifact
+cluster, artifact = run.cluster, run.decision.new_artifact
 roles = cluster.roles(member)
 
 locking.take(run, member)

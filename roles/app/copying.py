@@ -46,3 +46,10 @@ def bring_revision(
             incoming, file_sum(file), revision.release, revision.name, member.address
         )
         yield script_step(run, *call_of(receive.main, run.settings.paths.layout, sent))
+
+
+def apply(
+    run: AppRun, member: Member, servers: Sequence[Member], desired: Callable[[], Revision]
+) -> None:
+    name = f"Copy {desired().name} to servers that lack it"
+    bring_revision(name=name, run=run, member=member, servers=servers, desired=desired)

@@ -6,6 +6,7 @@ from shlex import quote
 from roles.engine.member import Member
 from roles.engine.scripts import script_part
 from roles.firewall.files import ASKS, render_rules
+from roles.profile import Profile
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.cluster.peers import services
@@ -52,7 +53,7 @@ def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
         cluster = replace(cluster, settings=two_ports)
     expected = render_rules(cluster.settings, services(cluster, member), ports, asks)
     # After a switch to sticky, the previous release needs Redis for its visitors.
-    clustered = cluster.settings.model_copy(update={"session_profile": "clustered"})
+    clustered = cluster.settings.model_copy(update={"session_profile": Profile.CLUSTERED})
     earlier = services(replace(cluster, settings=clustered), member)
     before_switch = render_rules(clustered, earlier, ports, asks)
     if rules == before_switch and rules != expected:

@@ -1,7 +1,6 @@
 """The target state of a run, decided once per stage from the hosts' facts."""
 
 from collections.abc import Mapping
-from typing import cast
 
 from pyinfra.api.state import StateStage
 
@@ -41,6 +40,12 @@ class Decision:
         self.hosts, self.redis = hosts, redis
         self.artifact, self.secrets, self.stays = artifact, secrets, stays
         self._targets: dict[StateStage, Revision] = {}
+
+    @property
+    def new_artifact(self) -> Artifact:
+        """The JAR, for steps that only a deploy has."""
+        assert self.artifact is not None
+        return self.artifact
 
     @property
     def kept_revision(self) -> Revision:
@@ -122,7 +127,7 @@ class Decision:
 
         Only for a deploy: a rollback uses the files that the servers have kept.
         """
-        settings, artifact = self.hosts.settings, cast(Artifact, self.artifact)
+        settings, artifact = self.hosts.settings, self.new_artifact
         # Not part of a revision, which stays the same with a new password.
         password = None if member == ANY_SERVER else self.redis_password()
         peers = app_peers(self.hosts.cluster, password, self.redis_ca())

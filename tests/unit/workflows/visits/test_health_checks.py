@@ -13,12 +13,12 @@ from session_cluster.shared.visits.health_checks import Visits, is_warm
 from session_cluster.shared.visits.in_redis import Forgotten, forget
 from session_cluster.shared.visits.retrying import keep_trying
 from session_cluster.shared.visits.walk import StepFailedError
-from tests.unit.doubles.answering_hosts import AnsweringHosts
+from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
 from tests.unit.doubles.examples import UPLOAD
 from tests.unit.doubles.fake_app import FakeApp, ReleaseHandler
 from tests.unit.doubles.jars import write_jar
 from tests.unit.doubles.loopback_transport import LoopbackTransport
-from tests.unit.doubles.role import FRESH_HOST, command_for
+from tests.unit.doubles.role import FRESH_HOST
 
 UNREAD = "sessions: a session of the previous release can't be read: step 3 (GET /image/raw)"
 FAILURES = {
