@@ -108,7 +108,8 @@ def test_each_release_is_judged_by_its_own_journey(rig, site):
     library = site(rig, "postgresql", "flyway", "session_profile=clustered")
     # Only the second release has a start page, and its journey begins there.
     newer = f"journey={json.dumps([{'get': '/'}, *JOURNEY])}"
-    library.deploy(broken="/")
+    (advice,) = re.findall(r"accept_differences=\w+", library.deploy(broken="/", exit_code=1))
+    library.deploy(broken="/", data=[advice])
     stored = rig.run("app1", "cat /var/lib/session-cluster/*/healthy/journey")
     assert '"login": ["reader", "<withheld>"]' in stored
     output = library.deploy("add", data=[newer])
@@ -137,10 +138,12 @@ def test_watch_goes_back_across_a_migration_only_to_a_release_that_works(
     library = site(rig, "postgresql", "flyway")
     with (
         open_target(str(LAB_INVENTORY), library.data, lab_environment(rig.topology)) as target,
-        browsing(target, ["/"]) as noted,
+        browsing(target, ["/about"]) as noted,
     ):
-        output = library.deploy(migration, broken="/", data=["watch_seconds=120"], exit_code=1)
-    assert_says(output, "GET /: ", said, "The database keeps these changes", "passes the journey")
+        output = library.deploy(migration, broken="/about", data=["watch_seconds=120"], exit_code=1)
+    assert_says(
+        output, "GET /about: ", said, "The database keeps these changes", "passes the journey"
+    )
     assert noted.sessions_lost == 0
 
 

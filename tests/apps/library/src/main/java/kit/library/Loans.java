@@ -30,6 +30,12 @@ class Loans {
         return "Welcome";
     }
 
+    @GetMapping("/about")
+    String about() {
+        failIfBroken("/about");
+        return "Welcome";
+    }
+
     @PostMapping("/loans")
     String borrow(@RequestParam String book, HttpSession session) {
         session.setAttribute("reader", book);
