@@ -43,6 +43,8 @@ final class AroundRequest extends ValveBase {
         OpenRequests.Open open = (OpenRequests.Open) request.getNote(NOTE);
         if (open != null) {
             open.resume();
+        } else if (slot.receiver != null && slot.receiver.answers(request)) {
+            return;
         } else if (slot.requests.areTracked()) {
             open = admit(request);
             if (open == null) {
@@ -73,7 +75,7 @@ final class AroundRequest extends ValveBase {
             // A handover that begins after this line finds the request.
             sessions = shared.get();
             if (sessions == null) {
-                return open;
+                return slot.giver != null && slot.giver.answers(open) ? null : open;
             }
             open.end();
         }

@@ -16,6 +16,7 @@ final class Description {
     private String store = "";
     private String actuator = "";
     private boolean isReady;
+    private boolean takesSessions;
 
     Description(Optional<Path> file) {
         this.file = file;
@@ -29,6 +30,11 @@ final class Description {
     /** For sessions that are not in the web server's memory. */
     synchronized void setStore(String name) {
         store = name;
+        write();
+    }
+
+    synchronized void takeSessions() {
+        takesSessions = true;
         write();
     }
 
@@ -51,6 +57,7 @@ final class Description {
         StringBuilder lines = new StringBuilder("ready " + (isReady ? 1 : 0) + "\n");
         add(lines, "server", server);
         add(lines, "sessions", store.isEmpty() ? "memory" : store);
+        add(lines, "takes", takesSessions ? "1" : "");
         add(lines, "actuator", actuator);
         locations.forEach(location -> add(lines, "migrations", location));
         file.ifPresent(path -> Tasks.attempt(TASK, () -> Report.replace(path, lines.toString())));

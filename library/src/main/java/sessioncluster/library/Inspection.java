@@ -29,10 +29,13 @@ final class Inspection {
     private final Set<Session> unchecked = new HashSet<>();
     private final SharedObjects shared = new SharedObjects();
     private Optional<Obstacle> obstacle = Optional.empty();
+    // Null unless the sessions are about to move into Redis.
+    private final RedisFit redis;
 
-    Inspection(Slot slot) {
+    Inspection(Slot slot, boolean isForRedis) {
         this.slot = slot;
         appState = AppState.of(slot);
+        redis = isForRedis ? new RedisFit(slot.code) : null;
     }
 
     /** Returns the lines that README.md describes. */
@@ -49,7 +52,8 @@ final class Inspection {
         unsaveable.addAll(shared.found.keySet());
         obstacle = obstacle.or(() -> shared.found.values().stream().findAny());
         return "unsaveable " + scaledUp(unsaveable, all.size()) + "\nunchecked " + scaledUp(unchecked, all.size()) + "\n"
-                + obstacle.map(reason -> "stays " + reason.getMessage() + "\n").orElse("");
+                + obstacle.map(reason -> "stays " + reason.getMessage() + "\n").orElse("")
+                + (redis == null ? "" : redis.lines(all.size(), obstacle.filter(found -> found.kind != Obstacle.Kind.NO_ROOM)));
     }
 
     private boolean inspectIfIdle(StandardSession session) {
@@ -62,6 +66,9 @@ final class Inspection {
 
     private void judge(StandardSession session, Packing packing) {
         shared.add(session, packing);
+        if (redis != null && packing.obstacle().isEmpty()) {
+            redis.add(session, packing);
+        }
         packing.obstacle().ifPresent(found -> {
             obstacle = Optional.of(found);
             (found.kind == Obstacle.Kind.NO_ROOM ? unchecked : unsaveable).add(session);

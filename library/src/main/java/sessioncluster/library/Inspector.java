@@ -23,14 +23,20 @@ final class Inspector {
     void start() throws IOException {
         // It was meant for an earlier JVM.
         answered = question();
-        Tasks.every(Tasks.IDLE_LOOK, "inspect the sessions", this::answer);
+        Tasks.every(Tasks.IDLE_LOOK, "inspect the sessions", () -> {
+            // Here, because another thread that wakes up would cost an idle app as much again.
+            if (slot.giver != null) {
+                slot.giver.wakeIfOrdered();
+            }
+            answer();
+        });
     }
 
     private void answer() throws IOException {
         String question = question();
         if (!question.isEmpty() && !question.equals(answered)) {
             answered = question;
-            String result = new Inspection(slot).of(manager);
+            String result = new Inspection(slot, question.endsWith(" redis")).of(manager);
             Report.replace(folder.resolve("inspection"), question + "\n" + result);
         }
     }

@@ -17,6 +17,7 @@ final class Obstacle extends IOException {
         NO_ROOM,
     }
 
+    static final String FOR_JAVA = "Make it Serializable, or keep it out of the session";
     private static final long serialVersionUID = 1;
 
     final Kind kind;
@@ -31,8 +32,15 @@ final class Obstacle extends IOException {
     }
 
     static Obstacle unserializable(String type, String place) {
-        return new Obstacle(Kind.INCOMPLETE, "the class " + type + " in " + place + " cannot be serialized",
-                "Make it Serializable, or keep it out of the session");
+        return new Obstacle(Kind.INCOMPLETE, "the class " + type + " in " + place + " cannot be serialized", FOR_JAVA);
+    }
+
+    static Obstacle notForRedis(String type, String place, String remedy) {
+        return new Obstacle(Kind.INCOMPLETE, "the class " + type + " in " + place + " cannot be stored in Redis and read again", remedy);
+    }
+
+    static Obstacle changedByRedis(String type, String place, String remedy) {
+        return new Obstacle(Kind.INCOMPLETE, "the " + type + " in " + place + " would not come back whole from Redis", remedy);
     }
 
     static Obstacle transientValue(Field field) {

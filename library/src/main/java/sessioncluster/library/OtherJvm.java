@@ -37,9 +37,13 @@ final class OtherJvm {
 
     /** Makes a forwarded request look as it did in the other JVM; returns how often it has been forwarded. */
     static int receive(Request request) {
+        return receive(request, SECRET);
+    }
+
+    static int receive(Request request, String secret) {
         String header = request.getCoyoteRequest().getHeader(HEADER);
         String[] words = header == null ? new String[0] : header.split(" ");
-        if (words.length != 3 || !MessageDigest.isEqual(bytes(words[0]), bytes(SECRET))) {
+        if (words.length != 3 || !MessageDigest.isEqual(bytes(words[0]), bytes(secret))) {
             return 0;
         }
         request.getCoyoteRequest().getMimeHeaders().removeHeader(HEADER);
@@ -50,13 +54,16 @@ final class OtherJvm {
 
     /** Tells it where this JVM listens. The turn on the file's name shows that it still runs. */
     void introduce(Connector own) throws IOException {
-        InetAddress address = (InetAddress) own.getProperty("address");
-        InetAddress host = address == null || address.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : address;
-        Report.replace(folder.resolve(fileOf(ownId)), host.getHostAddress() + " " + own.getLocalPort() + " " + SECRET);
+        Report.replace(folder.resolve(fileOf(ownId)), addressOf(own).getHostAddress() + " " + own.getLocalPort() + " " + SECRET);
         for (int tries = 0; tries < 1000 && !turns.tryToBegin(fileOf(ownId)); tries++) {
             // The other JVM has it for the moment in which it looks.
             Thread.yield();
         }
+    }
+
+    static InetAddress addressOf(Connector connector) {
+        InetAddress address = (InetAddress) connector.getProperty("address");
+        return address == null || address.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : address;
     }
 
     boolean isRunning() {

@@ -68,6 +68,8 @@ final class Packing {
     // The objects that a second session must not have too, each with its field or attribute.
     final List<Map.Entry<Object, Object>> state = new ArrayList<>();
 
+    // The attributes with such an object. The app can change them without telling the session.
+    final Set<String> changeable = new TreeSet<>();
     private final Slot slot;
     private final AppState appState;
     private final Limit limit;
@@ -136,8 +138,12 @@ final class Packing {
         if (place instanceof Field) {
             return "the field " + Obstacle.nameOf((Field) place);
         }
-        String name = place.toString().replaceAll("[^\\w.$-]", "?");
-        return "the attribute " + name.substring(0, Math.min(name.length(), LONGEST_NAME));
+        return "the attribute " + printable(place.toString(), LONGEST_NAME);
+    }
+
+    static String printable(String attribute, int longest) {
+        String name = attribute.replaceAll("[^\\w.$-]", "?");
+        return name.substring(0, Math.min(name.length(), longest));
     }
 
     Optional<Obstacle> obstacle() {
@@ -274,6 +280,10 @@ final class Packing {
             boolean isAppsContainer = shape.isContainer && (holder != null || object == values.get(attribute));
             if (shape.isMutable || (isAppsContainer && !isSafeToCopy(object))) {
                 state.add(Map.entry(object, place));
+                // Apps replace an upload as a whole.
+                if (!(object instanceof byte[])) {
+                    changeable.add(attribute);
+                }
                 noteIfHeldByApp(object, place);
             }
             if (names.size() == 1 && values.size() > 1 && !shape.isValue) {

@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.apache.catalina.Lifecycle;
+import org.apache.catalina.Manager;
 import org.apache.catalina.Session;
 import org.apache.catalina.session.StandardManager;
 import org.apache.catalina.session.StandardSession;
@@ -54,8 +56,9 @@ final class SavedSessions {
             Tasks.attempt("load all saved sessions", () -> {
                 try (InputStream content = new BufferedInputStream(Files.newInputStream(file))) {
                     Files.delete(file);
-                    slot.singletons.update();
-                    readAll(new SessionInput(content, slot, manager.getContext().getLoader().getClassLoader()));
+                    readAll(content, manager, slot, this::activate);
+                } catch (Obstacle obstacle) {
+                    Tasks.say(NOT_LOADED + obstacle.getMessage());
                 }
             });
         }
@@ -70,17 +73,34 @@ final class SavedSessions {
         });
     }
 
-    private void readAll(SessionInput stream) {
+    /** Returns the sessions in a file, which join no manager. Throws an Obstacle unless all are whole. */
+    static List<StandardSession> read(Path file, Manager manager, Slot slot) throws IOException {
+        List<StandardSession> sessions = new ArrayList<>();
+        List<SessionOutput.Skipped> skipped = new ArrayList<>();
+        try (InputStream content = new BufferedInputStream(Files.newInputStream(file))) {
+            readAll(content, manager, slot, (session, fields) -> {
+                sessions.add(session);
+                skipped.addAll(fields);
+            });
+        }
+        SessionInput.requireRestored(skipped);
+        return sessions;
+    }
+
+    private static void readAll(InputStream content, Manager manager, Slot slot,
+            BiConsumer<StandardSession, List<SessionOutput.Skipped>> taker) throws IOException {
+        slot.singletons.update();
+        SessionInput stream = new SessionInput(content, slot, manager.getContext().getLoader().getClassLoader());
         try {
             // Tomcat itself, in a JVM of an earlier kit, has written an Integer and no skipped fields.
             Number count = (Number) stream.readObject();
             for (long left = count.longValue(); left > 0; left--) {
                 StandardSession session = (StandardSession) manager.createEmptySession();
                 session.readObjectData(stream);
-                activate(session, count instanceof Long ? stream.readSkipped() : List.of());
+                taker.accept(session, count instanceof Long ? stream.readSkipped() : List.of());
             }
         } catch (IOException | ClassNotFoundException | RuntimeException | LinkageError | StackOverflowError failure) {
-            Tasks.say(NOT_LOADED + stream.obstacleBehind(failure).getMessage());
+            throw stream.obstacleBehind(failure);
         }
     }
 

@@ -17,6 +17,9 @@ final class Slot {
     final Heap heap;
     final Logins logins = new Logins();
     final Examination examination = new Examination();
+    // The two sides of a move into Redis; a JVM has one at most.
+    volatile MoveGiver giver;
+    volatile MoveReceiver receiver;
     // State outside the sessions, which would stay behind in a handover.
     volatile Optional<String> reasonToStay = Optional.empty();
 
@@ -46,6 +49,20 @@ final class Slot {
 
     Optional<Path> orderFile() {
         return variable("SLOT_HANDOVER").map(Path::of);
+    }
+
+    Optional<Path> moveOrderFile() {
+        return variable("SLOT_MOVE").map(Path::of);
+    }
+
+    /** Also with sessions in Redis, where no session's ID ends with it. */
+    String ownId() {
+        return variable("SLOT_OWN_ID").orElseThrow();
+    }
+
+    /** The sessions that this slot's previous JVM has saved. */
+    Path savedForRedis() {
+        return Path.of(variable("SLOT_SAVED").orElseThrow());
     }
 
     Path answerFile() {

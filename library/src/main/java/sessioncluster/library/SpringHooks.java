@@ -54,6 +54,10 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             meetWebServer(bean);
         } else if (isSpringSession.test(bean)) {
             slot.report.hide("Spring Session keeps the sessions");
+            // An app that has Spring Session in `sticky` too has a slot's ID.
+            if (slot.moveOrderFile().isPresent() && slot.id().isEmpty()) {
+                Tasks.attempt("watch this version of Spring Session", () -> slot.receiver = MoveReceiver.behind(bean, slot));
+            }
         } else if (isShiro.test(bean)) {
             slot.attempt("ask Shiro where its sessions are", () -> meetShiro(bean));
         } else {

@@ -55,6 +55,9 @@ final class TomcatHooks implements LifecycleListener {
             slot.attempt("wait for the start", () -> beforePortOpens(context, () -> {
                 slot.attempt("count Tomcat's sessions", () -> manageSessions(context.getManager()));
                 slot.requireLoaded(loaded);
+                if (slot.receiver != null) {
+                    Tasks.attempt("prepare to take sessions", () -> slot.receiver.start(context.getManager()));
+                }
             }));
         }
     }
@@ -117,6 +120,10 @@ final class TomcatHooks implements LifecycleListener {
             handover = new Handover(manager, slot, streams);
             handover.start();
         }
+        if (saves && slot.moveOrderFile().isPresent()) {
+            slot.giver = new MoveGiver(manager, slot);
+            slot.giver.start();
+        }
         slot.sessionFolder().map(folder -> new SavedSessions(manager, slot, folder)).ifPresent(saved -> {
             loaded = saved.load();
             if (saves) {
@@ -145,7 +152,7 @@ final class TomcatHooks implements LifecycleListener {
         if (handover == null) {
             return "";
         }
-        String ability = slot.reasonToStay.map(reason -> "stays " + reason).orElse("handover 2");
+        String ability = slot.reasonToStay.map(reason -> "stays " + reason).orElse(slot.giver == null ? "handover 2" : "handover 2\ngives 1");
         return "visitors " + slot.visitors.count(manager) + "\n" + ability + "\n";
     }
 

@@ -1,7 +1,9 @@
 package sessioncluster.library;
 
 import java.lang.reflect.Method;
+import java.util.Arrays;
 import java.util.function.Predicate;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Recognizes and calls objects by name, because the app may lack their types. */
@@ -16,6 +18,12 @@ final class Types {
         } catch (ClassNotFoundException | LinkageError absent) {
             return bean -> false;
         }
+    }
+
+    /** Returns an abstract method of an interface. Later versions may add default ones with the same name. */
+    static Method method(String type, String name) {
+        return Arrays.stream(ClassUtils.resolveClassName(type, Types.class.getClassLoader()).getMethods())
+                .filter(each -> each.getName().equals(name) && !each.isDefault()).findFirst().orElseThrow();
     }
 
     /** Returns null without a target. */

@@ -10,13 +10,17 @@ import java.util.stream.IntStream;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
+import org.springframework.data.redis.serializer.RedisSerializer;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.security.web.csrf.CsrfToken;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.context.request.WebRequest;
@@ -48,11 +52,50 @@ public class Counter {
     }
 
     @Bean
-    SecurityFilterChain security(HttpSecurity http) throws Exception {
-        return http.csrf(csrf -> csrf.disable())
+    SecurityFilterChain security(HttpSecurity http, @Value("${csrf:false}") boolean checksPuts) throws Exception {
+        return http.csrf(csrf -> {
+                    if (checksPuts) {
+                        csrf.requireCsrfProtectionMatcher(request -> request.getMethod().equals("PUT"));
+                    } else {
+                        csrf.disable();
+                    }
+                })
                 .formLogin(login -> login.defaultSuccessUrl("/", true))
                 .sessionManagement(sessions -> sessions.maximumSessions(1).expiredUrl("/"))
                 .build();
+    }
+
+    /** Where Spring Security has its modules for Jackson 2, JSON can also keep a login. */
+    @Bean
+    @ConditionalOnProperty("json")
+    RedisSerializer<Object> springSessionDefaultRedisSerializer(@Value("${json}") String kind) throws Exception {
+        if (!kind.equals("with-logins")) {
+            return RedisSerializer.json();
+        }
+        Class<?> mapperClass = Class.forName("com.fasterxml.jackson.databind.ObjectMapper");
+        Object mapper = mapperClass.getConstructor().newInstance();
+        Object modules = Class.forName("org.springframework.security.jackson2.SecurityJackson2Modules")
+                .getMethod("getModules", ClassLoader.class).invoke(null, getClass().getClassLoader());
+        mapperClass.getMethod("registerModules", Iterable.class).invoke(mapper, modules);
+        @SuppressWarnings("unchecked")
+        RedisSerializer<Object> serializer = (RedisSerializer<Object>) Class
+                .forName("org.springframework.data.redis.serializer.GenericJackson2JsonRedisSerializer")
+                .getConstructor(mapperClass).newInstance(mapper);
+        return serializer;
+    }
+
+    @GetMapping("/token")
+    String token(WebRequest request) {
+        return ((CsrfToken) request.getAttribute("_csrf", WebRequest.SCOPE_REQUEST)).getToken();
+    }
+
+    /** Keeps a text in the session, or with `lock` an object that can't be serialized; returns the attribute. */
+    @RequestMapping("/note")
+    String note(@RequestParam(name = "text", required = false) String text, WebRequest request) {
+        if (text != null) {
+            request.setAttribute("note", text.equals("lock") ? new Object() : text, SCOPE_SESSION);
+        }
+        return String.valueOf(request.getAttribute("note", SCOPE_SESSION));
     }
 
     @GetMapping("/")

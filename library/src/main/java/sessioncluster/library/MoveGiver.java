@@ -1,0 +1,205 @@
+package sessioncluster.library;
+
+import static sessioncluster.library.MoveReceiver.DONE;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import org.apache.catalina.Lifecycle;
+import org.apache.catalina.Session;
+import org.apache.catalina.session.StandardManager;
+import org.apache.catalina.session.StandardSession;
+import sessioncluster.library.MoveReceiver.Question;
+
+/**
+ * In a JVM with sessions in memory: gives them to the other slot, which saves them in Redis. They leave one by one, each
+ * while it has no open request, and from then on its requests go to the other slot.
+ *
+ * <p>A session is served from memory or from Redis, never from both: otherwise one copy could undo a logout in the other.
+ */
+final class MoveGiver {
+    private static final String TASK = "move the sessions into Redis";
+    private static final int SAMPLE = 200;
+    private static final int UNAVAILABLE = 503;
+    // A session's requests wait for its move. That is longer than any answer of the receiver takes.
+    private static final Duration RESERVATION = OtherSlot.PATIENCE.multipliedBy(2);
+    // Until it tries again with sessions that have had an obstacle.
+    private static final Duration RETRY = Duration.ofSeconds(30);
+    private final StandardManager manager;
+    private final Slot slot;
+    private final OtherSlot receiver;
+    private final AtomicBoolean hasThread = new AtomicBoolean();
+    private volatile MoveOrder order;
+    // Redis has failed while it saved this session, and may have a copy.
+    private volatile StandardSession inDoubt;
+    private String attempt = "";
+    private boolean hasStopped;
+    private long moved;
+    private long retryAt;
+
+    MoveGiver(StandardManager manager, Slot slot) {
+        this.manager = manager;
+        this.slot = slot;
+        receiver = new OtherSlot(manager.getContext());
+    }
+
+    /** Before the port opens, because some sessions may have moved before a restart. */
+    void start() throws IOException {
+        readOrder();
+        manager.addLifecycleListener(event -> {
+            if (Lifecycle.BEFORE_STOP_EVENT.equals(event.getType())) {
+                stop();
+            }
+        });
+    }
+
+    /** Before the sessions are saved, so that none is both in that file and in Redis. */
+    private synchronized void stop() {
+        hasStopped = true;
+        if (inDoubt != null) {
+            manager.remove(inDoubt);
+        }
+    }
+
+    /** An app that never moves gets no thread for it. */
+    void wakeIfOrdered() {
+        if (!hasThread.get() && slot.moveOrderFile().orElseThrow().toFile().exists() && !hasThread.getAndSet(true)) {
+            Tasks.every(Duration.ofMillis(100), TASK, this::followOrder);
+        }
+    }
+
+    /** Returns true if the request has been answered, because this JVM must not serve it. */
+    boolean answers(OpenRequests.Open open) throws IOException {
+        MoveOrder current = order;
+        if (current == null) {
+            return false;
+        }
+        Session own = manager.findSession(open.requestedId);
+        boolean isElsewhere = own == null && (current.phase.equals("move") || receiver.hasSessionFor(open.request, current));
+        if (!isElsewhere && (own == null || own != inDoubt)) {
+            return false;
+        }
+        open.end();
+        if (!isElsewhere || !receiver.forward(open.request, current)) {
+            open.request.getResponse().setStatus(UNAVAILABLE);
+        }
+        return true;
+    }
+
+    private void readOrder() throws IOException {
+        MoveOrder found = MoveOrder.read(slot);
+        order = found != null && found.giverId.equals(slot.ownId()) && !found.phase.equals("load") ? found : null;
+    }
+
+    private void followOrder() throws IOException {
+        readOrder();
+        MoveOrder current = order;
+        if (current == null) {
+            // No slot of this server is left that could delete the copy.
+            inDoubt = null;
+            return;
+        }
+        boolean isNew = !current.attempt.equals(attempt);
+        if (isNew) {
+            attempt = current.attempt;
+            moved = 0;
+            retryAt = System.nanoTime();
+        }
+        settleDoubt(current);
+        if (current.phase.equals("try") && isNew) {
+            current.answer(slot, 0, 0, offerAll(current, Question.TRY));
+        } else if (current.phase.equals("move") && System.nanoTime() - retryAt >= 0) {
+            String reason = offerAll(current, Question.SAVE);
+            retryAt = System.nanoTime() + (reason.isEmpty() ? 0 : RETRY.toNanos());
+            current.answer(slot, moved, realSessions().size(), reason);
+        }
+    }
+
+    private void settleDoubt(MoveOrder current) {
+        if (inDoubt != null
+                && receiver.ask(current, Question.DELETE, inDoubt.getIdInternal().getBytes(StandardCharsets.UTF_8)).equals(DONE)) {
+            inDoubt = null;
+        }
+    }
+
+    /** Offers each session that has no open request; returns why some can't move, or "". */
+    private String offerAll(MoveOrder current, Question question) throws IOException {
+        List<StandardSession> sessions = realSessions();
+        if (sessions.isEmpty()) {
+            return "";
+        }
+        // If Redis is down, no session should come into doubt.
+        String answer = receiver.ask(current, Question.PING, new byte[0]);
+        if (!answer.equals(DONE) || inDoubt != null) {
+            return answer.equals(DONE) ? MoveReceiver.REDIS_FAILS + "has just failed. Deploy again" : answer;
+        }
+        AppState appState = AppState.of(slot);
+        String obstacle = "";
+        int count = question == Question.TRY ? Math.min(sessions.size(), SAMPLE) : sessions.size();
+        for (StandardSession session : sessions.subList(0, count)) {
+            readOrder();
+            if (order == null || !order.phase.equals(current.phase)) {
+                return "another run has taken the order back";
+            }
+            answer = offerIfIdle(current, question, session, appState);
+            if (isFailure(answer)) {
+                return answer;
+            }
+            if (!answer.equals(DONE)) {
+                obstacle = answer;
+            }
+        }
+        return obstacle;
+    }
+
+    private String offerIfIdle(MoveOrder current, Question question, StandardSession session, AppState appState) throws IOException {
+        String[] answer = {DONE};
+        try {
+            slot.requests.runIfIdle(session, System.nanoTime() + RESERVATION.toNanos(),
+                    () -> answer[0] = offer(current, question, session, appState));
+        } catch (Packing.PostponedException changing) {
+            // The next round tries again.
+        }
+        return answer[0];
+    }
+
+    private synchronized String offer(MoveOrder current, Question question, StandardSession session, AppState appState) throws IOException {
+        // Only this JVM knows that Spring Security has logged it out.
+        if (slot.logins.isExpired(session.getIdInternal())) {
+            session.expire();
+        }
+        if (hasStopped || !session.isValid()) {
+            return DONE;
+        }
+        if (!OldCookies.canFind(session.getIdInternal())) {
+            return "the app makes its own session IDs. Such sessions can only drain";
+        }
+        Packing packing = Packing.ofIdle(slot, appState, session, Packing.Limit.NONE);
+        if (packing.obstacle().isPresent()) {
+            return packing.obstacle().get().getMessage();
+        }
+        String answer = receiver.ask(current, question, MovingSession.pack(session, packing));
+        if (question == Question.SAVE && answer.equals(DONE)) {
+            // The app hears nothing, since the session goes on. The report counts it as expired.
+            manager.remove(session, true);
+            moved++;
+        } else if (question == Question.SAVE && isFailure(answer)) {
+            inDoubt = session;
+            settleDoubt(current);
+        }
+        return answer;
+    }
+
+    private static boolean isFailure(String answer) {
+        return answer.startsWith(MoveReceiver.REDIS_FAILS) || answer.equals(OtherSlot.NO_ANSWER);
+    }
+
+    private List<StandardSession> realSessions() {
+        return Arrays.stream(manager.findSessions()).filter(session -> !slot.visitors.isTest(session))
+                .map(StandardSession.class::cast).collect(Collectors.toList());
+    }
+}

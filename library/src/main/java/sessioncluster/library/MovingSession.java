@@ -1,0 +1,67 @@
+package sessioncluster.library;
+
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.catalina.session.StandardSession;
+
+/** A session on its way from Tomcat's memory into Redis. */
+final class MovingSession {
+    final String oldId;
+    final long created;
+    final long lastUsed;
+    final int timeout;
+    final Map<String, Object> attributes;
+
+    private MovingSession(String oldId, long created, long lastUsed, int timeout, Map<String, Object> attributes) {
+        this.oldId = oldId;
+        this.created = created;
+        this.lastUsed = lastUsed;
+        this.timeout = timeout;
+        this.attributes = attributes;
+    }
+
+    static MovingSession of(StandardSession session) {
+        return new MovingSession(session.getIdInternal(), session.getCreationTimeInternal(), lastUseOf(session),
+                session.getMaxInactiveInterval(), Packing.attributesOf(session));
+    }
+
+    /** Returns what `read` takes in the other JVM. */
+    static byte[] pack(StandardSession session, Packing packing) throws IOException {
+        ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+        DataOutputStream data = new DataOutputStream(buffer);
+        data.writeUTF(session.getIdInternal());
+        data.writeLong(lastUseOf(session));
+        Snapshot snapshot = new Snapshot(0, session.getCreationTimeInternal(), session.getMaxInactiveInterval(), false, "");
+        snapshot.parts.addAll(packing.parts);
+        snapshot.write(data);
+        return buffer.toByteArray();
+    }
+
+    /** Throws an Obstacle if this release can't load it. */
+    static MovingSession read(InputStream source, Slot slot, ClassLoader classes) throws IOException {
+        DataInputStream data = new DataInputStream(source);
+        String oldId = data.readUTF();
+        long lastUsed = data.readLong();
+        Snapshot snapshot = Snapshot.read(data);
+        Map<String, Object> attributes = new TreeMap<>();
+        for (Part part : snapshot.parts) {
+            // Spring Session calls no activation listener that could restore a field.
+            SessionInput.requireRestored(part.unpack(slot, classes, attributes));
+        }
+        return new MovingSession(oldId, snapshot.created, lastUsed, snapshot.timeout, attributes);
+    }
+
+    boolean hasExpired() {
+        return timeout > 0 && System.currentTimeMillis() - lastUsed >= TimeUnit.SECONDS.toMillis(timeout);
+    }
+
+    private static long lastUseOf(StandardSession session) {
+        return System.currentTimeMillis() - session.getIdleTimeInternal();
+    }
+}

@@ -1,0 +1,107 @@
+package sessioncluster.library;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.catalina.connector.Request;
+import org.apache.catalina.connector.Response;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Finds a moved session by the cookie that Tomcat gave its visitor, and sets the new one. It wraps the app's resolver of
+ * session IDs, so the names and formats of both cookies are the app's own.
+ */
+final class OldCookies implements InvocationHandler {
+    private static final String RESOLVER = "org.springframework.session.web.http.HttpSessionIdResolver";
+    // Tomcat's ID with a slot's, in a cookie of any name. templates/nginx/conf.d/upstream.conf.j2 has the same pattern.
+    private static final String OLD_ID = "[0-9A-Za-z]{16,}\\.[0-9a-f]{8,10}";
+    private static final Pattern OLD_COOKIE = Pattern.compile("=(" + OLD_ID + ")(?:;|$)");
+    // A request must not cause any number of lookups.
+    private static final int MOST_COOKIES = 3;
+    private static final String ATTRIBUTE = OldCookies.class.getName();
+    private final RedisSessions sessions;
+    private final Object resolver;
+    private final Method resolve = Types.method(RESOLVER, "resolveSessionIds");
+    private final Method setCookie = Types.method(RESOLVER, "setSessionId");
+    private final Method getAttribute = ReflectionUtils.findMethod(resolve.getParameterTypes()[0], "getAttribute", String.class);
+
+    /** Takes the place of the resolver in Spring Session's filter. */
+    OldCookies(Object filter, RedisSessions sessions) {
+        this.sessions = sessions;
+        DirectFieldAccessor fields = new DirectFieldAccessor(filter);
+        resolver = fields.getPropertyValue("httpSessionIdResolver");
+        Class<?> type = resolve.getDeclaringClass();
+        fields.setPropertyValue("httpSessionIdResolver",
+                java.lang.reflect.Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, this));
+    }
+
+    static boolean canFind(String oldId) {
+        return oldId.matches(OLD_ID);
+    }
+
+    /** Before the app gets a request. Redis is only asked if the app wants the session. */
+    void note(Request request) {
+        List<String> ids = movedIds(request);
+        if (!ids.isEmpty()) {
+            request.getCoyoteRequest().setAttribute(ATTRIBUTE, new Visitor(ids, request.getResponse()));
+        }
+    }
+
+    boolean hasSession(Request request) {
+        return movedIds(request).stream().anyMatch(sessions::has) || ownIds(request).stream().anyMatch(sessions::has);
+    }
+
+    @Override
+    public Object invoke(Object proxy, Method method, Object[] arguments) {
+        if (!method.equals(resolve)) {
+            return ReflectionUtils.invokeMethod(method, resolver, arguments);
+        }
+        Object request = arguments[0];
+        List<String> own = ownIds(request);
+        Visitor visitor = (Visitor) ReflectionUtils.invokeMethod(getAttribute, request, ATTRIBUTE);
+        return visitor == null ? own : visitor.idsInPlaceOf(own, request);
+    }
+
+    @SuppressWarnings("unchecked")
+    private List<String> ownIds(Object request) {
+        return (List<String>) ReflectionUtils.invokeMethod(resolve, resolver, request);
+    }
+
+    private static List<String> movedIds(Request request) {
+        String cookies = request.getCoyoteRequest().getHeader("Cookie");
+        if (cookies == null) {
+            return List.of();
+        }
+        return OLD_COOKIE.matcher(cookies).results().limit(MOST_COOKIES).map(found -> RedisSessions.newId(found.group(1)))
+                .collect(Collectors.toList());
+    }
+
+    /** The visitor of one request, who has an old cookie. */
+    private final class Visitor {
+        private final List<String> movedIds;
+        private final Response response;
+        private List<String> chosen;
+
+        Visitor(List<String> movedIds, Response response) {
+            this.movedIds = movedIds;
+            this.response = response;
+        }
+
+        /** A session of the new cookie wins, because it has begun later. */
+        synchronized List<String> idsInPlaceOf(List<String> own, Object request) {
+            if (chosen == null) {
+                Optional<String> moved = movedIds.stream().filter(id -> !own.contains(id) && sessions.has(id)).findFirst();
+                boolean isMoved = moved.isPresent() && own.stream().noneMatch(sessions::has);
+                chosen = isMoved ? List.of(moved.get()) : own;
+                if (isMoved) {
+                    ReflectionUtils.invokeMethod(setCookie, resolver, request, response, moved.get());
+                }
+            }
+            return chosen;
+        }
+    }
+}

@@ -1,0 +1,154 @@
+package sessioncluster.library;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.NotSerializableException;
+import java.io.ObjectOutputStream;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.springframework.core.ConfigurableObjectInputStream;
+import org.springframework.core.NestedExceptionUtils;
+
+/** Tests whether attributes come back whole from Redis, which stores each one by itself and knows no beans by name. */
+final class RoundTrip {
+    /** Serializes a value, and reads it again. */
+    interface Serializer {
+        Object copy(Object value) throws IOException, ClassNotFoundException;
+    }
+
+    private final AppCode code;
+    private final Serializer serializer;
+    private final String remedy;
+
+    RoundTrip(AppCode code, Serializer serializer, String remedy) {
+        this.code = code;
+        this.serializer = serializer;
+        this.remedy = remedy;
+    }
+
+    /** With Spring Session's default, which is also what the old JVM can know about the new one. */
+    static RoundTrip byJava(AppCode code, ClassLoader classes) {
+        return new RoundTrip(code, value -> {
+            ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+            try (ObjectOutputStream out = new ObjectOutputStream(buffer)) {
+                out.writeObject(value);
+            }
+            return new ConfigurableObjectInputStream(new ByteArrayInputStream(buffer.toByteArray()), classes).readObject();
+        }, Obstacle.FOR_JAVA);
+    }
+
+    void require(Map<String, Object> attributes) throws Obstacle {
+        for (Map.Entry<String, Object> each : attributes.entrySet()) {
+            String place = Packing.describe(each.getKey());
+            Object copy;
+            try {
+                copy = serializer.copy(each.getValue());
+            } catch (IOException | ClassNotFoundException | RuntimeException | LinkageError | StackOverflowError failure) {
+                throw Obstacle.notForRedis(culprit(failure, each.getValue()), place, remedy);
+            }
+            compare(each.getValue(), copy, place, Collections.newSetFromMap(new IdentityHashMap<>()));
+        }
+    }
+
+    /** Only this exception's message is sure to have nothing but a class's name. */
+    private static String culprit(Throwable failure, Object value) {
+        Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
+        boolean namesClass = cause instanceof NotSerializableException && String.valueOf(cause.getMessage()).matches("[\\w.$]+");
+        return namesClass ? cause.getMessage() : value.getClass().getName();
+    }
+
+    /** It looks into collections and the app's own classes. Those of libraries only need to keep their type. */
+    private void compare(Object original, Object copy, String place, Set<Object> seen) throws Obstacle {
+        boolean isPlain = original instanceof Number || original instanceof String || original instanceof Boolean;
+        if (original == null || !(isPlain || seen.add(original))) {
+            return;
+        }
+        if (!hasSameType(original, copy) || sizeOf(original) != sizeOf(copy) || (isPlain && isOther(original, copy))) {
+            throw Obstacle.changedByRedis(original.getClass().getName(), place, remedy);
+        }
+        if (original instanceof Map) {
+            for (Map.Entry<?, ?> entry : ((Map<?, ?>) original).entrySet()) {
+                // JSON turns each key into text. Other keys may lack `equals`.
+                Object key = entry.getKey();
+                if (!(key instanceof Comparable && AppCode.isJdk(key.getClass()))) {
+                    continue;
+                }
+                if (!hasKey((Map<?, ?>) copy, key)) {
+                    throw Obstacle.changedByRedis(key.getClass().getName(), place, remedy);
+                }
+                compare(entry.getValue(), ((Map<?, ?>) copy).get(key), place, seen);
+            }
+        } else if (original instanceof List || original instanceof Object[]) {
+            Iterator<?> copies = elementsOf(copy).iterator();
+            for (Object element : elementsOf(original)) {
+                compare(element, copies.next(), place, seen);
+            }
+        } else if (code.shapeOf(original.getClass()).isOwn && original.getClass() == copy.getClass() && !(original instanceof Enum)) {
+            compareFields(original, copy, seen);
+        }
+    }
+
+    private void compareFields(Object original, Object copy, Set<Object> seen) throws Obstacle {
+        for (Class<?> type = original.getClass(); type != null; type = type.getSuperclass()) {
+            if (!code.isOwn(type)) {
+                continue;
+            }
+            for (Field field : Shape.declaredFields(type)) {
+                if (Modifier.isStatic(field.getModifiers())) {
+                    continue;
+                }
+                Object value = Shape.read(field, original);
+                Object copied = Shape.read(field, copy);
+                if (!Modifier.isTransient(field.getModifiers())) {
+                    compare(value, copied, Packing.describe(field), seen);
+                } else if (!Shape.isDefault(field, value) && Shape.isDefault(field, copied)) {
+                    throw Obstacle.transientValue(field);
+                }
+            }
+        }
+    }
+
+    private static boolean hasSameType(Object original, Object copy) {
+        // A serializer may choose another kind of collection.
+        for (Class<?> kind : List.of(List.class, Set.class, Map.class)) {
+            if (kind.isInstance(original) && kind.isInstance(copy)) {
+                return true;
+            }
+        }
+        // A class may replace itself by one of the same kind, as proxies do. JSON without types gives a map.
+        return copy != null && (original.getClass() == copy.getClass()
+                || !(AppCode.isJdk(original.getClass()) || AppCode.isJdk(copy.getClass())));
+    }
+
+    private static boolean isOther(Object original, Object copy) {
+        return !original.toString().equals(copy.toString());
+    }
+
+    private static boolean hasKey(Map<?, ?> map, Object key) {
+        try {
+            return map.containsKey(key);
+        } catch (ClassCastException sortedByAnotherType) {
+            return false;
+        }
+    }
+
+    private static int sizeOf(Object object) {
+        if (object instanceof Map) {
+            return ((Map<?, ?>) object).size();
+        }
+        return object instanceof Collection || object instanceof Object[] ? elementsOf(object).size() : 0;
+    }
+
+    private static Collection<?> elementsOf(Object object) {
+        return object instanceof Object[] ? Arrays.asList((Object[]) object) : (Collection<?>) object;
+    }
+}

@@ -1,0 +1,96 @@
+"""Runs the two slots of a swap on this machine, with a real Redis, and gives them orders."""
+
+from contextlib import ExitStack, contextmanager
+from hashlib import sha256
+from itertools import count
+from uuid import UUID
+
+import httpx
+from tenacity import retry, stop_after_delay, wait_fixed
+
+from roles.app.artifact import read_artifact
+from roles.app.files import render_environment
+from roles.profile import Profile
+from session_cluster.commands.check.redis import local_redis
+from session_cluster.commands.check.settings import local_cluster
+from session_cluster.shared.cluster.peers import app_peers
+from tests.apps.local_app import local_app
+from tests.apps.local_slot import HERE, LOADER
+from tests.unit.doubles.environments import variables_in
+from tests.unit.doubles.examples import cluster
+
+OLD_ID, NEW_ID, SECRET = "0123456789", "abcdef0123", "5ec4e7"
+
+
+class LocalSwap:
+    def __init__(self, folder, jar, stack, options):
+        self.folder, self.jar, self.options = folder, jar, options
+        self.settings = cluster(app_jar=str(jar)).settings
+        self.redis = stack.enter_context(local_redis(self.settings, folder))
+        self.order, self._attempts = folder / "move", count()
+        for name in ("both", "sessions"):
+            (folder / name).mkdir()
+
+    @contextmanager
+    def running(self, profile, slot_id, jar=None):
+        """Start a slot, and return its URL."""
+        jar, runtime = jar or self.jar, self.folder / slot_id
+        runtime.mkdir(exist_ok=True)
+        local = local_cluster(self.settings, profile, self.redis.port)
+        peers = app_peers(local, self.redis.password if profile.in_redis else None, "")
+        text = render_environment(local.settings, HERE, peers, {}, read_artifact(jar))
+        variables = variables_in(text) | {
+            "JDK_JAVA_OPTIONS": f"{LOADER} -Djava.io.tmpdir={runtime}",
+            "SPRING_CONFIG_ADDITIONALLOCATION": "",
+            "SERVER_SERVLET_SESSION_COOKIE_SECURE": "false",
+            "SLOT_RUNTIME": str(runtime),
+            "SLOT_OWN_ID": slot_id,
+            "SLOT_MOVE": str(self.order),
+            "SLOT_SAVED": str(self.folder / "sessions/saved.ser"),
+            "SLOT_SHARED": str(self.folder / "both"),
+        }
+        if profile.saves_sessions:
+            variables |= {
+                "SLOT_ID": slot_id,
+                "SLOT_REPORT": str(runtime / "sessions"),
+                "SLOT_HANDOVER": str(self.folder / "handover"),
+                "SERVER_SERVLET_SESSION_STOREDIR": str(self.folder / "sessions"),
+            }
+        with local_app(runtime, jar, *self.options, environment=variables) as url:
+            yield url.replace("localhost", HERE.address)
+
+    def start_both(self, stack):
+        self.old = stack.enter_context(self.running(Profile.STICKY, OLD_ID))
+        self.new = stack.enter_context(self.running(Profile.CLUSTERED, NEW_ID))
+
+    def give(self, phase, slot_id=OLD_ID):
+        """Give an order, and return the answer's lines."""
+        attempt, port = f"{phase}-{next(self._attempts)}", httpx.URL(self.new).port
+        self.order.with_suffix(".new").write_text(f"{phase} {attempt} {slot_id} {port} {SECRET}\n")
+        self.order.with_suffix(".new").rename(self.order)
+        return [] if phase == "follow" else answer_to(attempt, self.folder / slot_id / "move")
+
+    def inspect(self):
+        question = f"{next(self._attempts)} redis"
+        (self.folder / f"{OLD_ID}.inspect").write_text(question)
+        return answer_to(question, self.folder / OLD_ID / "inspection")
+
+    def key_of(self, old_cookie):
+        digest = sha256(old_cookie.partition("=")[2].encode()).digest()
+        return f"spring:session:sessions:{UUID(bytes=digest[:16])}"
+
+    def is_in_redis(self, user):
+        return self.redis.ask("EXISTS", self.key_of(user.cookie)).strip() == "1"
+
+
+@retry(stop=stop_after_delay(60), wait=wait_fixed(0.05), reraise=True)
+def answer_to(question, file):
+    first, *lines = file.read_text().splitlines()
+    assert first == question
+    return lines
+
+
+@contextmanager
+def local_swap(folder, jar, *options):
+    with ExitStack() as stack:
+        yield LocalSwap(folder, jar, stack, options), stack

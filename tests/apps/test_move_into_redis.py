@@ -1,0 +1,216 @@
+"""Sessions move from Tomcat's memory into Redis, with real apps and the kit's Redis user."""
+
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from threading import Event
+from time import time
+
+import httpx
+import pytest
+from tenacity import retry, stop_after_delay, wait_fixed
+
+from lab.counting import counter_jar
+from roles.profile import Profile
+from tests.apps.local_swap import NEW_ID, OLD_ID, SECRET, local_swap
+from tests.apps.old_boot import notes
+
+pytestmark = pytest.mark.thorough
+INDEXED = "--spring.session.data.redis.repository-type=indexed"
+OWN_COOKIE = "--server.servlet.session.cookie.name=SHOP"
+ALL_MOVED = "staying 0"
+
+
+class Visitor:
+    """Sends only the cookie that it has been given."""
+
+    def __init__(self, url, name="", note="first"):
+        self.name, self.cookie = name, ""
+        first = (
+            ("/login", {"username": name, "password": "secret"})
+            if name
+            else ("/note", {"text": note})
+        )
+        self.cookie = cookie_in(httpx.post(url + first[0], data=first[1], timeout=60))
+
+    def ask(self, url, path="/", method="GET", **headers):
+        return httpx.request(
+            method, url + path, headers={"Cookie": self.cookie, **headers}, timeout=60
+        )
+
+    def is_logged_in(self, url):
+        return self.ask(url).text == f"Hello {self.name}"
+
+
+def cookie_in(response):
+    return response.headers.get_list("Set-Cookie")[-1].partition(";")[0]
+
+
+@contextmanager
+def both_slots(folder, boot, *options):
+    with local_swap(folder, counter_jar(boot), *options) as (swap, stack):
+        swap.start_both(stack)
+        yield swap
+
+
+@pytest.fixture(scope="module")
+def slots(tmp_path_factory):
+    with both_slots(tmp_path_factory.mktemp("swap"), "4", "--csrf=true") as swap:
+        yield swap
+
+
+@pytest.fixture
+def swap(slots):
+    """Provide an old slot that takes new visitors, and is empty again afterwards."""
+    yield slots
+    slots.redis.ask("CONFIG", "SET", "maxmemory", "0")
+    assert ALL_MOVED in slots.give("move")
+    slots.order.unlink()
+    test = {"Session-Cluster-Test": "1"}
+    eventually(
+        lambda: cookie_in(httpx.get(f"{slots.old}/note?text=a", headers=test)).endswith(OLD_ID)
+    )
+
+
+@retry(stop=stop_after_delay(30), wait=wait_fixed(0.1), reraise=True)
+def eventually(condition):
+    assert condition()
+
+
+def assert_login_and_token_move(swap):
+    visitor = Visitor(swap.old, "ada")
+    token = visitor.ask(swap.old, "/token").text
+    assert swap.give("try") == ["moved 0", ALL_MOVED] and not swap.is_in_redis(visitor)
+    assert swap.give("move")[1:] == [ALL_MOVED] and swap.is_in_redis(visitor)
+    for url in (swap.old, swap.new):
+        assert visitor.ask(url, "/note?text=put", "PUT").status_code == 403
+        assert visitor.ask(url, "/note?text=put", "PUT", **{"X-CSRF-TOKEN": token}).text == "put"
+    old_cookie, visitor.cookie = visitor.cookie, cookie_in(visitor.ask(swap.new))
+    assert visitor.cookie != old_cookie
+    assert visitor.is_logged_in(swap.new) and visitor.is_logged_in(swap.old)
+    visitor.ask(swap.new, "/logout", "POST")
+    visitor.cookie = old_cookie
+    swap.give("move")
+    assert not visitor.is_logged_in(swap.new) and not visitor.is_logged_in(swap.old)
+
+
+def test_login_and_token_move_and_a_logout_holds_for_both_cookies(swap):
+    assert_login_and_token_move(swap)
+
+
+@pytest.mark.parametrize(
+    ("boot", "options"),
+    [("2.7", ["--json=with-logins"]), ("4", [INDEXED, OWN_COOKIE])],
+    ids=["Boot 2.7 with JSON", "indexed, with one name for both cookies"],
+)
+def test_apps_own_repository_and_cookie_are_used(boot, options, tmp_path):
+    with both_slots(tmp_path, boot, "--csrf=true", *options) as swap:
+        assert_login_and_token_move(swap)
+
+
+def test_idle_time_goes_on(swap):
+    visitor, last_request = Visitor(swap.old), time()
+    eventually(lambda: time() > last_request + 2)
+    swap.give("move")
+    expiry = int(swap.redis.ask("PEXPIRETIME", swap.key_of(visitor.cookie))) / 1000
+    assert expiry == pytest.approx(last_request + swap.settings.session_timeout_seconds, abs=1)
+
+
+def test_no_update_is_lost_while_the_sessions_move(swap):
+    visitors, is_over = [Visitor(swap.old, f"user{number}") for number in range(6)], Event()
+
+    def count(visitor):
+        counts = []
+        while not is_over.is_set():
+            counts.append(int(visitor.ask(swap.old, "/count", "POST").text.split()[0]))
+        return counts
+
+    with ThreadPoolExecutor(len(visitors)) as pool:
+        results = pool.map(count, visitors)
+        try:
+            swap.give("move")
+            eventually(lambda: all(map(swap.is_in_redis, visitors)))
+        finally:
+            is_over.set()
+    for visitor, counts in zip(visitors, results, strict=True):
+        assert visitor.ask(swap.new, "/count", "POST").text.split()[0] == str(len(counts) + 1)
+
+
+def test_old_slot_that_is_active_again_forwards_only_those_who_have_moved(swap):
+    moved = Visitor(swap.old, "ada")
+    swap.give("move")
+    swap.give("follow")
+    eventually(lambda: Visitor(swap.old).cookie.endswith(OLD_ID))
+    assert moved.is_logged_in(swap.old)
+    moved.cookie = cookie_in(moved.ask(swap.old))
+    assert moved.cookie.startswith("SESSION=") and moved.is_logged_in(swap.old)
+
+
+def test_sessions_stay_in_memory_if_redis_is_full(swap):
+    visitor = Visitor(swap.old, "ada")
+    swap.redis.ask("CONFIG", "SET", "maxmemory", "1")
+    assert swap.give("move")[2].startswith("stays Redis is full")
+    assert visitor.is_logged_in(swap.old) and not swap.is_in_redis(visitor)
+
+
+def test_logout_holds_if_redis_has_saved_a_session_without_saying_so(swap):
+    visitor = Visitor(swap.old, "ada")
+    # The app's writes time out, and Redis carries them out later.
+    swap.redis.ask("CLIENT", "PAUSE", "60000", "WRITE")
+    try:
+        assert swap.give("move")[2].startswith("stays Redis has failed")
+        assert visitor.ask(swap.old, "/logout", "POST").status_code == 503
+    finally:
+        swap.redis.ask("CLIENT", "UNPAUSE")
+    eventually(lambda: visitor.is_logged_in(swap.old))
+    visitor.ask(swap.old, "/logout", "POST")
+    assert not visitor.is_logged_in(swap.new)
+
+
+def test_inspection_names_what_redis_cannot_keep_and_what_may_change_in_place(swap):
+    Visitor(swap.old, "ada").ask(swap.old, "/count", "POST")
+    assert swap.inspect()[-1] == "changeable tally"
+    unfit, fit = Visitor(swap.old, note="lock"), Visitor(swap.old)
+    reason = "the class java.lang.Object in the attribute note cannot be serialized. Make it"
+    assert any(line.startswith(f"unfit {reason}") for line in swap.inspect())
+    assert swap.give("move")[1] == "staying 1" and swap.is_in_redis(fit)
+    assert unfit.ask(swap.old, "/note").text.startswith("java.lang.Object")
+    unfit.ask(swap.old, "/note?text=plain")
+
+
+def test_only_the_other_slot_can_ask_for_a_move(swap):
+    swap.give("try")
+    for secret, answer in ((SECRET, "done"), ("guessed", None)):
+        response = httpx.post(swap.new, headers={"Session-Cluster-Move": f"{secret} PING"})
+        assert response.headers.get("Session-Cluster-Move") == answer
+
+
+def test_apps_own_serializer_is_tried_before_the_cutover(tmp_path):
+    with both_slots(tmp_path, "4", "--json=plain") as swap:
+        Visitor(swap.old)
+        assert swap.give("try") == ["moved 0", ALL_MOVED]
+        visitor = Visitor(swap.old, "ada")
+        reason = swap.give("try")[2]
+        assert "SecurityContextImpl in the attribute SPRING_SECURITY_CONTEXT" in reason
+        assert "JsonRedisSerializer" in reason
+        assert visitor.is_logged_in(swap.old)
+
+
+def test_copies_of_a_restart_in_place_count_only_once_it_is_accepted(tmp_path):
+    with local_swap(tmp_path, counter_jar("4")) as (swap, _):
+        with swap.running(Profile.STICKY, OLD_ID) as url:
+            visitor = Visitor(url, "ada")
+        (tmp_path / "sessions/SESSIONS.ser").rename(tmp_path / "sessions/saved.ser")
+        with swap.running(Profile.CLUSTERED, NEW_ID) as swap.new:
+            assert swap.give("load", NEW_ID) == ["moved 1", ALL_MOVED]
+            assert visitor.is_logged_in(swap.new)
+        with swap.running(Profile.CLUSTERED, "ffffffffff") as url:
+            assert not visitor.is_logged_in(url)
+
+
+def test_same_deploy_can_add_spring_session(tmp_path):
+    with local_swap(tmp_path, notes(tmp_path, "3.1", "redis")) as (swap, stack):
+        old = stack.enter_context(swap.running(Profile.STICKY, OLD_ID, notes(tmp_path, "3.1")))
+        swap.new = stack.enter_context(swap.running(Profile.CLUSTERED, NEW_ID))
+        cookie = cookie_in(httpx.post(old, data={"text": "from memory"}, timeout=60))
+        assert swap.give("move") == ["moved 1", ALL_MOVED]
+        assert "from memory" in httpx.get(swap.new, headers={"Cookie": cookie}, timeout=60).text
