@@ -99,8 +99,9 @@ migrations = "auto"
 # twice watch_seconds where these apply.
 linger: str | None = None
 
-# Whether sessions in memory may move between two running JVMs. With False, no command hands them
-# over: the old slot drains, and then restarts with its saved sessions, as it does with `linger`.
+# Whether sessions in memory may move between two running JVMs, or into Redis. With False, no
+# command moves them: the old slot drains, and then restarts with its saved sessions, as it does
+# with `linger`.
 handover = True
 
 # Whether an app server restarts a JVM that hangs. With False, it doesn't examine the JVM or send it

@@ -17,7 +17,9 @@ The swap. The JAR is the same in each profile; only its environment differs
 1. Each app server starts the new profile in its second slot, and checks it with a test visitor.
 2. nginx sends new visitors there. It tells the others by their cookie, and keeps them on the old
    slot (roles/lb/upstream.py).
-3. The old slot stops when its last session has ended.
+3. Towards `clustered`, the old JVM gives its sessions to the new one, which saves them in Redis
+   (roles/agent/slots/into_redis.py). Every server then finds them by their old cookies.
+4. The old slot stops when it has no session left. Towards `sticky`, that is when the last one ends.
 
 A profile therefore belongs to a slot, not to the site: during a swap, both are in use.
 

@@ -69,6 +69,13 @@ class SlotFacts:
     # Its JVM can take part in a handover; and why its own sessions would not work elsewhere.
     can_share: bool = flag()
     reason_to_stay: str = text("")
+    # Its JVM can give sessions to one that saves them in Redis, or take them.
+    can_give: bool = flag()
+    can_take: bool = flag()
+    # Known after an inspection for Redis: see RedisFit.
+    redis_obstacle: str = text("")
+    changeable: str = text("")
+    kilobytes: int = number(0)
     # A handover is under way: both slots serve all sessions.
     is_shared: bool = flag()
     # It should stop, but still has these sessions. Unless they are `unmovable`, they are just busy.
@@ -97,6 +104,9 @@ def _inspected(slot: SlotFacts, result: SlotFacts) -> SlotFacts:
         needs_inspection=False,
         unsaveable=result.unsaveable,
         unchecked=result.unchecked,
+        redis_obstacle=result.redis_obstacle,
+        changeable=result.changeable,
+        kilobytes=result.kilobytes,
         reason_to_stay=slot.reason_to_stay or result.reason_to_stay,
     )
 

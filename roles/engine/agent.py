@@ -7,7 +7,6 @@ services are installed on the hosts.
 import re
 from collections.abc import Callable, Iterable, Mapping
 from functools import cache
-from itertools import starmap
 from pathlib import Path
 from typing import Any, Concatenate, NamedTuple, ParamSpec
 
@@ -17,7 +16,7 @@ from roles.engine.templates import render
 # The distribution's own, isolated from the environment and from installed packages.
 PYTHON = "/usr/bin/python3 -I -S"
 PYTHON_PACKAGE = "python3"
-IMPORT = re.compile(r"^from (roles\.[\w.]+) import (\w*)", re.MULTILINE)
+IMPORT = re.compile(r"^from (roles\.[\w.]+) import (\w*(?:, \w+)*)", re.MULTILINE)
 FIELD = re.compile(r'^    (\w+): (?:str|int|bool|Profile)(?: = "")?$', re.MULTILINE)
 Inputs = ParamSpec("Inputs")
 
@@ -57,9 +56,11 @@ def _source(name: str) -> str:
     return module_file(name).read_text(encoding="utf-8")
 
 
-def _imported(origin: str, first_name: str) -> str:
-    """Return the module that an import needs; one from a package must name a single module."""
-    return origin if module_file(origin).exists() else f"{origin}.{first_name}"
+def _imported(origin: str, names: str) -> list[str]:
+    """Return the modules that an import needs; one from a package must fit on a line."""
+    if module_file(origin).exists():
+        return [origin]
+    return [f"{origin}.{name}" for name in names.split(", ")]
 
 
 def sources(entries: Iterable[str]) -> dict[str, str]:
@@ -70,7 +71,8 @@ def sources(entries: Iterable[str]) -> dict[str, str]:
         name = wanted.pop()
         if name not in found:
             found[name] = _source(name)
-            wanted += starmap(_imported, IMPORT.findall(found[name]))
+            for origin, names in IMPORT.findall(found[name]):
+                wanted += _imported(origin, names)
     return dict(sorted(found.items()))
 
 

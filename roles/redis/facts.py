@@ -130,6 +130,8 @@ class RedisFacts(SystemFacts):
     found_folder: str | None = text()
     found_settings: tuple[str, ...] = all_of()
     sessions_in_redis: int | None = number()
+    # What it can still take before it is full.
+    redis_room_kb: int | None = number()
     # The primary's address according to the host's Sentinel; "-" if it names none.
     sentinel_primary: str | None = text()
     sentinel_listens: int | None = number()

@@ -1,11 +1,13 @@
 """Puts the planner's output into words."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
+from roles.app.dependencies import boot_is_before
 from roles.app.jobs import unlocked_jobs
+from roles.app.spring import canonical
 from roles.engine.command import Command
 from session_cluster.rollout.absent_hosts import announced_departures, announced_left_behind
 from session_cluster.rollout.goals import reason_to_stay, rehearses
@@ -75,11 +77,13 @@ def _unrehearsed(site: Site, plan: Plan) -> Iterator[str]:
     """Name the restarts in which only the attempt shows whether a release can load the sessions."""
     has_choice = {server.name for server in site.servers if server.drawback}
     starts = (step for step in plan.steps if step.action == "start" and not step.is_optional)
+    swapping = keys_of(slot for slot in plan.slots("start") if slot.takes_saved)
     revisions = {slot.key: slot.revision for step in starts for slot in step.slots}
     slots = {
         slot.key: slot
         for slot in plan.held
         if slot.profile.saves_sessions and slot.sessions and slot.server not in has_choice
+        if slot.key not in swapping
         if revisions.get(slot.key, slot.revision) != slot.revision
     }
     if slots:
@@ -97,6 +101,33 @@ def _handovers(plan: Plan) -> Iterator[str]:
             f"Visitors of {listed(plan.standby)} move to the new release at the cutover, with "
             "their sessions. The previous release keeps running until the watch ends, for a "
             "rollback."
+        )
+
+
+def _moves_into_redis(plan: Plan) -> Iterator[str]:
+    if moving := plan.slots("move"):
+        when = "After the watch, moves" if plan.slots("watch") else "Moves"
+        yield (
+            f"{when} the sessions on {listed(moving)} into Redis, and stops the old JVM. Those "
+            "that can't move drain instead."
+        )
+    if restarting := [slot for slot in plan.slots("accept") if slot.takes_saved]:
+        yield (
+            f"Moves the sessions on {listed(restarting)} into Redis during that restart. They end "
+            "if the run then has to go back, as after a failed watch."
+        )
+
+
+def _changed_in_place(
+    names: Collection[str], configuration: Configuration, is_boot4: bool
+) -> Iterator[str]:
+    """Spring Session writes only the attributes that a request has set."""
+    save_mode = f"spring.session.{'data.redis' if is_boot4 else 'redis'}.save-mode"
+    if names and canonical(configuration.value(save_mode)) in ("", canonical("on_set_attribute")):
+        yield (
+            f"The app may change these attributes in place: {', '.join(sorted(names))}. Redis "
+            "keeps such a change only after setAttribute, or with "
+            f'"{save_mode}": "on_get_attribute" in spring_properties.'
         )
 
 
@@ -126,6 +157,7 @@ def _visitors(settings: Settings, site: Site, plan: Plan) -> Iterator[str]:
     yield from _restarts(plan)
     yield from _unrehearsed(site, plan)
     yield from _handovers(plan)
+    yield from _moves_into_redis(plan)
     yield from _draining(settings, plan)
     if plan.losses:
         yield f"Sessions that end: {_lost_sessions(plan)}."
@@ -175,6 +207,7 @@ class Announcer:
             *self._servers(site, plan),
             *self._database(plan),
             *_visitors(self.cluster.settings, site, plan),
+            *self._fit_for_redis(site, plan),
             *announced_departures(self.cluster, self.facts),
             *announced_left_behind(self.cluster),
         ]
@@ -226,6 +259,17 @@ class Announcer:
             yield "The last deploy of this release was interrupted."
         if plan.slots("watch"):
             yield _watch(settings, self.changes)
+
+    def _fit_for_redis(self, site: Site, plan: Plan) -> Iterator[str]:
+        artifact, settings = self.decision.artifact, self.cluster.settings
+        if not (artifact and self.decision.profile.in_redis and plan.slots("accept")):
+            return
+        for slot in site.slots:
+            if slot.redis_obstacle and slot.redis_obstacle != slot.reason_to_stay:
+                yield f"Sessions like those on {slot} fail in Redis: {slot.redis_obstacle}."
+        names = {name for slot in site.slots for name in slot.changeable}
+        configuration = Configuration(artifact, settings, self.decision.secrets)
+        yield from _changed_in_place(names, configuration, not boot_is_before(artifact, 4))
 
     def _database(self, plan: Plan) -> Iterator[str]:
         yield from planned(self.changes)

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
+from itertools import dropwhile
 from typing import Literal
 
 from roles.agent.slots.names import State
@@ -13,7 +14,7 @@ AFTER_LINGER = -1
 # No plan has "visit": it stands for the requests to the site that follow the cutover.
 Action = Literal[
     "route", "probe", "suspend", "start", "check", "accept", "recheck", "revert", "drain", "stop",
-    "watch", "share", "visit",
+    "watch", "share", "try_move", "move", "visit",
 ]  # fmt: skip
 # How a slot becomes the active one. One that is "running" has the revision already.
 Method = Literal["blue-green", "in place", "running", "first"]
@@ -44,6 +45,13 @@ class Slot:
     is_vacant: bool = False
     can_share: bool = False
     reason_to_stay: str = ""
+    can_give: bool = False
+    can_take: bool = False
+    redis_obstacle: str = ""
+    changeable: tuple[str, ...] = ()
+    kilobytes: int = 0
+    # It restarts in place for a swap, and its saved sessions move into Redis.
+    takes_saved: bool = False
     is_shared: bool = False
     staying: int = 0
     unmovable: int = 0
@@ -95,6 +103,7 @@ class Site:
     loaded: tuple[tuple[Backend, ...], ...]
     now: int
     sessions_in_redis: int | None = None
+    redis_room_kb: int | None = None
 
     @property
     def slots(self) -> list[Slot]:
@@ -184,14 +193,20 @@ class Plan:
     @property
     def standby(self) -> list[Slot]:
         """The slots that run without visitors until the watch ends."""
-        last = self.steps[-1].slots if self.steps and self.steps[-1].action == "stop" else ()
-        return [slot for slot in self.slots("drain") if slot.key in keys_of(last)]
+        after_watch = dropwhile(lambda step: step.action != "watch", self.steps)
+        stopped = keys_of(
+            slot for step in after_watch if step.action == "stop" for slot in step.slots
+        )
+        stopped -= keys_of(self.slots("move"))
+        return [slot for slot in self.slots("drain") if slot.key in stopped]
 
     @property
     def lingering(self) -> list[Slot]:
         """The slots that begin to drain, and keep their visitors."""
-        standby = self.standby
-        return [slot for slot in self.slots("drain") if slot not in standby and not slot.is_shared]
+        leaving = keys_of(self.standby + self.slots("move"))
+        return [
+            slot for slot in self.slots("drain") if slot.key not in leaving and not slot.is_shared
+        ]
 
     def slots(self, action: Action) -> list[Slot]:
         return [slot for step in self.steps if step.action == action for slot in step.slots]

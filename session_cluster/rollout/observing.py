@@ -32,7 +32,7 @@ class Observer:
     cluster: Cluster
     facts: FactsOf
     refresh: Callable[[Member], None]
-    inspect_sessions: Callable[[Iterable[Member]], None]
+    inspect_sessions: Callable[[Iterable[Member], Profile], None]
     decision: Decision
     command: Command
     is_recovery: bool = False
@@ -43,7 +43,7 @@ class Observer:
         Group().map(self.refresh, {*self.cluster.app, *self.cluster.lb})
 
     def inspect(self, servers: Iterable[str]) -> None:
-        self.inspect_sessions(map(self.cluster.member, servers))
+        self.inspect_sessions(map(self.cluster.member, servers), self.decision.profile)
 
     def learn(self, obstacles: Mapping[str, str]) -> bool:
         """Replace the expected obstacles by these; return False if `restarts` leaves no choice."""
@@ -65,8 +65,10 @@ class Observer:
         own_redis = () if cluster.settings.redis_address else cluster.redis
         counts = [self.facts(member).sessions_in_redis for member in own_redis]
         in_redis = max((count for count in counts if count is not None), default=None)
+        rooms = [self.facts(member).redis_room_kb for member in own_redis]
+        room = min((each for each in rooms if each is not None), default=None)
         servers = tuple(map(self._server, cluster.every_app))
-        return Site(servers, tuple(loaded), int(time()), in_redis)
+        return Site(servers, tuple(loaded), int(time()), in_redis, room)
 
     def _server(self, member: Member) -> Server:
         if member not in self.cluster.app:
@@ -137,6 +139,11 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         is_vacant=found.is_vacant,
         can_share=found.can_share,
         reason_to_stay=found.reason_to_stay,
+        can_give=found.can_give,
+        can_take=found.can_take,
+        redis_obstacle=found.redis_obstacle,
+        changeable=tuple(found.changeable.split()),
+        kilobytes=found.kilobytes,
         is_shared=found.is_shared,
         staying=found.staying,
         unmovable=found.unmovable,

@@ -11,6 +11,7 @@ After each step, and so wherever a run may die:
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from hashlib import sha256
+from math import ceil
 
 from roles.agent.hold.backends import STANDBY
 from roles.agent.slots.names import FAMILY_LENGTH, State, families_of, other_slot
@@ -29,6 +30,17 @@ from session_cluster.rollout.model import (
     Step,
     keys_of,
 )
+
+# Redis needs more memory for a session than its serialized attributes have.
+REDIS_OVERHEAD = 1.25
+WAY_THROUGH = (
+    "To swap without moving them, add `--data handover=false`: they then drain, or end if the "
+    "server restarts in place."
+)
+
+
+def unfit_for_redis(slot: Slot, reason: str) -> str:
+    return f"The sessions on {slot} can't move into Redis, because {reason}. {WAY_THROUGH}"
 
 
 def plan_rollout(site: Site, goal: Goal) -> Plan:
@@ -80,6 +92,7 @@ class Planner:
         for slot in filter(self._is_vacant, self._in_the_way()):
             self._note(replace(slot, sessions=0, can_share=False))
         self._share(filter(self._must_hand_over, self._in_the_way()))
+        self._move(slot for slot in self._in_the_way() if self._has_other_profile(slot))
         self._stop(list(filter(self._can_make_way, self._in_the_way())))
 
     def suspend_for_patch(self) -> None:
@@ -96,11 +109,13 @@ class Planner:
         if self.goal.migrates == "breaking":
             self._pause_previous()
         targets = [slot for server in self.site.servers if (slot := self._target(server))]
+        self._refuse_unfit_swap(targets)
         for number, batch in enumerate(self._batches(targets)):
             for slot in batch:
                 self._note_method(slot)
             self._start([slot for slot in batch if not self._runs_as(slot)])
             self._add("check", batch)
+            self._try_move(map(self._other, batch))
             for slot in batch:
                 if (other := self._other(slot)).state != "empty":
                     self._note(replace(other, state="draining", until=0))
@@ -130,6 +145,7 @@ class Planner:
         self._cut_over(stopping)
         if watched:
             self._watch(watched, standby)
+        self._empty_into_redis()
         if self._had_redis() and not any(slot.profile.in_redis for slot in self.slots.values()):
             self._count_loss(IN_REDIS, self.site.sessions_in_redis)
 
@@ -142,13 +158,18 @@ class Planner:
         slots = [self.slots[slot.key] for slot in server.slots]
         active, other = sorted(slots, key=lambda slot: slot.state != "active")
         in_place, blue_green = self._updated(active, other), self._updated(other, active)
+        in_place = replace(
+            in_place, takes_saved=self._will_give(active) and not active.redis_obstacle
+        )
         if self._runs_as(in_place):
             return None
         if self._runs_as(blue_green) and other.answers:
             return blue_green
         if server.obstacle or len(self.goal.ports) == 1 or active.state == "empty":
             return in_place
-        if active.key in self.paused and active.profile == in_place.profile:
+        if active.key in self.paused and (
+            active.profile == in_place.profile or in_place.takes_saved
+        ):
             return in_place
         cost_in_place = self._cost(active, in_place)
         prefers_one_jvm = bool(server.drawback) or not active.runs
@@ -170,6 +191,8 @@ class Planner:
         new = replace(
             new,
             can_share=profile.saves_sessions,
+            can_give=profile.saves_sessions,
+            can_take=profile.in_redis,
             reason_to_stay="",
             is_vacant=False,
             unwatched_since=0,
@@ -178,7 +201,8 @@ class Planner:
             return new
         # With a new ID, cookies of the slot's earlier sessions lead nowhere.
         identity = self._new_id(new, other)
-        return replace(new, id=identity, families=(), sessions=0, unsaveable=0, unchecked=0)
+        new = replace(new, id=identity, families=(), sessions=0, unsaveable=0, unchecked=0)
+        return replace(new, redis_obstacle="", changeable=(), kilobytes=0)
 
     def _new_id(self, slot: Slot, other: Slot) -> str:
         are_related = slot.profile.pins_visitors and other.profile.pins_visitors
@@ -254,7 +278,7 @@ class Planner:
         """Return the draining slots that restart with the active revision, and those that stop."""
         restarting, stopping = [], []
         for slot in self._having("draining"):
-            if self._stands_in(slot):
+            if self._stands_in(slot) or self._can_move(slot):
                 continue
             # A server has no active slot if its first deploy has ended just before that step.
             revision = (self._having("active", slot.server) or [slot])[0].revision
@@ -346,6 +370,72 @@ class Planner:
     def _has_other_profile(self, slot: Slot) -> bool:
         return slot.profile != self.goal.revisions[slot.server][1]
 
+    # The swap into Redis.
+
+    @property
+    def _moves_sessions(self) -> bool:
+        """With `linger`, a deploy leaves the visitors where they are."""
+        return self.goal.hands_over and not (self.goal.lingers and self.goal.draining == "keep")
+
+    def _will_give(self, slot: Slot) -> bool:
+        """Return whether an active slot's sessions are meant to move into Redis."""
+        if slot.state != "active" or slot.server not in self.goal.revisions:
+            return False
+        is_swap = self.goal.revisions[slot.server][1].in_redis and slot.profile.saves_sessions
+        return is_swap and slot.runs and slot.can_give and self._moves_sessions
+
+    def _refuse_unfit_swap(self, targets: Sequence[Slot]) -> None:
+        """A deploy stops if the app would not work with Redis. A rollback goes on, and drains."""
+        if self.goal.draining != "keep":
+            return
+        active = [slot for new in targets for slot in self._having("active", new.server)]
+        givers = list(filter(self._will_give, active))
+        needed, room = sum(slot.kilobytes for slot in givers), self.site.redis_room_kb
+        if room is not None and needed * REDIS_OVERHEAD > room:
+            self.plan.refusal = (
+                f"Redis has room for {room // 1024} MB, and the sessions need about "
+                f"{ceil(needed * REDIS_OVERHEAD / 1024)} MB. Raise redis_memory_percent. "
+                f"{WAY_THROUGH}"
+            )
+        for slot in givers:
+            if slot.redis_obstacle:
+                self.plan.refusal = unfit_for_redis(slot, slot.redis_obstacle)
+
+    def _try_move(self, slots: Iterable[Slot]) -> None:
+        """Only the new JVM knows the app's serializer, so a deploy asks it before the cutover."""
+        if self.goal.draining == "keep":
+            self._add(
+                "try_move", [s for s in slots if self._will_give(s) and s.key not in self.paused]
+            )
+
+    def _can_move(self, slot: Slot) -> bool:
+        """Return whether a draining slot can give its sessions to Redis, as far as is known."""
+        if not (self._moves_sessions and slot.can_give) or slot.redis_obstacle or slot.is_shared:
+            return False
+        pair = (slot, self._other(slot))
+        if pair[1].state != "active" or not all(
+            s.answers and s.key not in self.paused for s in pair
+        ):
+            return False
+        # Each server must find a moved session by its old cookie.
+        return all(each.profile.in_redis and each.can_take for each in self._having("active"))
+
+    def _move(self, slots: Iterable[Slot]) -> list[Slot]:
+        """Return the slots that have no sessions afterwards."""
+        able = [s for s in slots if self._can_move(s) and s.key not in self.goal.staying]
+        self._add("move", able)
+        for slot in able:
+            self._note(replace(slot, sessions=0, is_vacant=True))
+        return [self.slots[slot.key] for slot in able]
+
+    def _empty_into_redis(self) -> None:
+        """This comes last, because there is no way back from Redis into a JVM's memory."""
+        stopping = self._move(self._having("draining"))
+        if self.goal.draining == "stop":
+            stopping = list(filter(self._can_move, self._having("draining")))
+        if stopping:
+            self._stop(stopping, is_final=True)
+
     # Steps, with the reloads of nginx and the lost sessions that they bring.
 
     def _add(self, action: Action, slots: Iterable[Slot], is_optional: bool = False) -> None:
@@ -404,7 +494,7 @@ class Planner:
         ]
         self.plan.held += [slot for slot in waiting if slot.key not in self.paused]
         for old, new in zip(slots, next_states, strict=True):
-            self._count_loss(f"on {old}", self._loss(old, new.profile))
+            self._count_loss(f"on {old}", 0 if new.takes_saved else self._loss(old, new.profile))
         if self.goal.migrates == "compatible" and self.plan.slots("accept") and not is_routed:
             # The server that has migrated gets no visitors before the others do, and the watch.
             return
@@ -486,7 +576,10 @@ class Planner:
         counts = [each.sessions or 0 for each in pair]
         sessions = max(counts) if slot.is_shared else sum(counts)
         for each in pair:
-            self._note(replace(each, is_shared=True, families=families, sessions=sessions))
+            joined = replace(each, is_shared=True, families=families, sessions=sessions)
+            self._note(
+                replace(joined, redis_obstacle=pair[0].redis_obstacle or pair[1].redis_obstacle)
+            )
 
     def _note_stop(self, slot: Slot) -> Slot:
         """Note that a slot stops; return it as it is then."""

@@ -23,6 +23,8 @@ TITLES = {
     "recheck": "Run the journey on the previous release",
     "revert": "Return to the last checked state",
     "share": "Hand the sessions over",
+    "try_move": "Test whether Redis can keep the sessions",
+    "move": "Move the sessions into Redis",
     "drain": "Drain",
     "stop": "Stop",
     "watch": "Watch the release",
@@ -39,7 +41,7 @@ def step_title(step: Step) -> str:
 
 def phase_title(step: Step, plan: Plan) -> str:
     """Return the phase that a step belongs to; "" if it continues the current one."""
-    if step.action in ("suspend", "start", "check", "recheck", "revert", "watch"):
+    if step.action in ("suspend", "start", "check", "recheck", "revert", "watch", "move"):
         return f"{TITLES[step.action]}: {listed(step.slots)}"
     if step.action == "share" and step.slots[0].until:
         return f"{TITLES[step.action]}: {listed(step.slots)}"
@@ -67,7 +69,8 @@ def count_lost_sessions(
         record.lost_by_candidate.pop(slot.key, None)
         record.lost_sessions.append(lost)
     elif action == "accept":
-        record.lost_sessions.append(record.lost_by_candidate.pop(slot.key, 0))
+        at_start = record.lost_by_candidate.pop(slot.key, 0)
+        record.lost_sessions.append((lost or 0) if slot.takes_saved else at_start)
 
 
 def count_moved_sessions(record: Record, action: str, slot: Slot, output: Found) -> None:
@@ -77,7 +80,7 @@ def count_moved_sessions(record: Record, action: str, slot: Slot, output: Found)
     place = slot.key if slot.state == "draining" else slot.server
     if action == "start":
         record.moved_by_candidate[slot.key] = kept
-    elif action == "accept":
+    elif action == "accept" and not slot.takes_saved:
         kept = record.moved_by_candidate.pop(slot.key, 0)
     if kept and action in ("accept", "stop"):
         record.moved_sessions[place] = kept
@@ -114,9 +117,12 @@ class Progress:
 
     def action_ran(self, action: str, slot: Slot, output: Found) -> None:
         """Report what counts also if the action has failed."""
-        if action in ("suspend", "start", "revert", "stop", "share"):
+        if action in ("suspend", "start", "revert", "stop", "share", "move"):
             self.record.changed.add((slot.server, slot.name))
         self.record.started |= action == "start"
+        for count in output["moved"]:
+            self.record.moved_sessions[slot.server] = int(count)
+            self.say(slot.server, [f"{slot.name}: sessions moved into Redis: {count}"])
         self.warn(slot.server, (f"{slot.name}: {cause}." for cause in output["cause"]))
         for name, outcome in outcomes(output["migration"]).items():
             self.record.migrations[slot.server, name] = outcome

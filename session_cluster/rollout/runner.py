@@ -28,7 +28,7 @@ from session_cluster.rollout.model import (
 )
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.parallel import problems_of
-from session_cluster.rollout.planner import plan_rollout
+from session_cluster.rollout.planner import plan_rollout, unfit_for_redis
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.slots import SlotAction, Slots
 from session_cluster.rollout.start_page_check import StartPageCheck
@@ -93,7 +93,7 @@ class Runner:
             if not problems:
                 self._check_start_pages(step)
                 done += 1
-            elif step.action == "share":
+            elif step.action in ("share", "move"):
                 self._plan_without_handover(step, problems)
                 # The new plan has this step only for the servers where it has worked.
                 if len(problems) < len(step.slots):
@@ -125,11 +125,15 @@ class Runner:
             case "check":
                 return self._check(step)
             case "accept":
-                return self._act(Actions.accept, step.slots)
+                return self._accept(step)
             case "recheck":
                 return self._recheck(step)
             case "share":
                 return self._hand_over(step)
+            case "try_move":
+                return _as_unfit(step, self._act(Actions.try_move, step.slots))
+            case "move":
+                return self._act(Actions.move, step.slots)
             case "drain":
                 return self._act(Actions.drain, step.slots)
             case "watch":
@@ -190,6 +194,11 @@ class Runner:
         old = next(filter(self._still_answers, older), None)
         problems = self.checks.check(step.slots, keys_of(self.plan.held), rehearses, old)
         return problems or unreached.get()
+
+    def _accept(self, step: Step) -> list[Problem]:
+        # A recovery must end with a running revision, even if that costs the saved sessions.
+        declining = set() if self.is_recovery else keys_of(step.slots)
+        return _as_unfit(step, self._act(Actions.accept, step.slots, declining))
 
     def _recheck(self, step: Step) -> list[Problem]:
         errors = ((slot, self.checks.visitors.harm_by_migration(slot)) for slot in step.slots)
@@ -392,6 +401,17 @@ class Runner:
             return member in self.lbs.outdated(self.routing(step))
         is_question = step.action in ("probe", "recheck")
         return not is_question and any(slot.server == member.name for slot in step.slots)
+
+
+def _as_unfit(step: Step, problems: list[Problem]) -> list[Problem]:
+    """Add the way through to the refusals of sessions that can't move into Redis."""
+    slots = {slot.server: slot for slot in step.slots}
+    return [
+        Problem(each.host, unfit_for_redis(slots[each.host], each.reason))
+        if each.is_refusal
+        else each
+        for each in problems
+    ]
 
 
 def _would_end_sessions(step: Step, problem: Problem) -> StepError:

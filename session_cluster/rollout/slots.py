@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
-from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS
+from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS, MOVE_SECONDS
 from roles.agent.slots.candidate import NewRevision, RedisToday, file_lines
 from roles.agent.steps import slot as agent
 from roles.agent.steps.slot import Actions, SlotOrder
@@ -40,6 +40,8 @@ SlotAction = Callable[[Actions], None]
 How = Literal["deploy", "rollback", "restore"]
 # Runs a script under the deploy lock: the host, the script, its variables and its time limit.
 Change = Callable[[Member, str, Mapping[str, str], int], ScriptResult]
+# If one of these fails, the slots serve as before.
+REFUSABLE = (Actions.offer, Actions.share, Actions.try_move, Actions.move)
 # How often a JVM reads or writes all its sessions in an action.
 HANDOVER_PHASES: dict[SlotAction, int] = {
     Actions.offer: 3,
@@ -83,7 +85,7 @@ class Slots:
             staying = int(output["staying"][0])
             self.progress.stop_declined(slot, before, staying)
             return Problem(slot.server, failure, is_refusal=True, staying=staying)
-        if action in (Actions.offer, Actions.share):
+        if action in REFUSABLE or output["unfit"]:
             return Problem(slot.server, failure, is_refusal=True)
         if action is Actions.start:
             self.progress.start_failed(slot, output)
@@ -112,6 +114,7 @@ class Slots:
             until=slot.until,
             process=self._facts_of(slot).process,
             can_drain=can_drain,
+            takes_saved=slot.takes_saved,
             keep_releases=settings.keep_releases,
             seconds=seconds,
             migration_lines=LINES,
@@ -129,6 +132,8 @@ class Slots:
         stop = stop_seconds(*settings.given_properties)
         timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
         timeout += HANDOVER_SECONDS * HANDOVER_PHASES.get(action, 0)
+        if action in (Actions.try_move, Actions.move) or slot.takes_saved:
+            timeout += MOVE_SECONDS
         return self.change(member, *call, timeout)
 
     def _facts_of(self, slot: Slot) -> SlotFacts:

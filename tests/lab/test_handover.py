@@ -70,9 +70,10 @@ def test_releases_a_crash_rollbacks_and_swaps_lose_nothing(boot, servers, reques
                 assert_all_have_moved(rig, visitors, name)
 
             for profile in ("clustered", "sticky"):
-                swap = rig.deploy_well(*app, *edition("c"), f"session_profile={profile}")
+                # They drain, because Spring Session itself loses the updates of parallel requests.
+                data = (f"session_profile={profile}", "handover=false")
+                swap = rig.deploy_well(*app, *edition("c"), *data)
                 assert "0 sessions lost." in swap.output
-                # Spring Session itself loses the updates of parallel requests.
                 visitors.join(users=2, parallel=1)
         request.node.user_properties.append((SEEN, f"Boot {boot} on {servers}: {visitors}"))
         assert visitors.failures == at_crash

@@ -186,9 +186,11 @@ def test_guide_adds_a_second_server_and_swaps_to_redis(kit, rig):
     run(kit, "drain -y", "allow_session_loss=true")
     with regulars(rig, inventory=kit.folder / SITE):
         reader.follow("second-server#")
+        run(kit, "deploy -y", "release_label=lingering", "linger=1h")
+        reader.follow("release-and-undo#End the draining")
         verified = reader.follow("second-server#Swap the session profile")
     assert f"served by {rig.visible_address('app1')} and {rig.visible_address('app2')}" in verified
-    reader.follow("release-and-undo#End the draining")
+    assert [list(rig.slots(name)) for name in ("app1", "app2")] == [["active"], ["active"]]
 
 
 def test_guide_adds_a_third_vm_and_deploys_while_it_is_down(kit, rig):

@@ -1,5 +1,6 @@
 """Decides where a request goes."""
 
+import re
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
@@ -8,6 +9,7 @@ from roles.agent.hold.holds import Moment
 
 # The answer that leaves the choice to nginx.
 ANY = ""
+SLOT_ID = re.compile("[0-9a-f]{8,10}")
 
 
 class Question(NamedTuple):
@@ -25,7 +27,7 @@ def address_for(
     if own and own not in held and (not question.has_failed or moment.is_open(own.address)):
         return own.address
     active = [each for each in backends if each.state == "active"]
-    for choice in (_with_session(own, backends), active):
+    for choice in (_with_session(question, own, backends), active):
         for each in choice:
             if each not in held and each.state != "out" and moment.is_open(each.address):
                 return each.address
@@ -42,8 +44,12 @@ def _own(slot: str, backends: Sequence[Backend], now: int) -> Backend | None:
     return next(iter(exact + heirs), None)
 
 
-def _with_session(own: Backend | None, backends: Sequence[Backend]) -> list[Backend]:
-    if own and own.profile.in_redis:
+def _with_session(
+    question: Question, own: Backend | None, backends: Sequence[Backend]
+) -> list[Backend]:
+    # A slot that has restarted for a swap has another ID, and its sessions are in Redis.
+    has_swapped = own is None and bool(SLOT_ID.fullmatch(question.slot))
+    if has_swapped or (own and own.profile.in_redis):
         return [each for each in backends if each.profile.in_redis]
     if own is None:
         return []

@@ -25,6 +25,7 @@ from roles.agent.slots.environment import (
 from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
 from roles.agent.slots.handover import is_shared, staying
 from roles.agent.slots.installing import has_its_app_files
+from roles.agent.slots.into_redis import can_take
 from roles.agent.slots.kept_facts import Facts, release_facts, revision_facts
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.readiness import readiness_of
@@ -110,6 +111,8 @@ def _running(
         "needs_inspection": counts.needs_inspection,
         "is_vacant": is_vacant(machine, slot, counts),
         "can_share": counts.can_share,
+        "can_give": counts.can_give,
+        "can_take": can_take(files, slot),
         "unchecked": counts.unchecked,
         "reason_to_stay": left.reason or counts.reason_to_stay,
         "staying": left.sessions,

@@ -1,14 +1,28 @@
 """Prints the facts about the slots that only an inspection of their sessions can tell."""
 
+from typing import NamedTuple
+
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.inspection import inspect_sessions
+from roles.agent.slots.inspection import inspect_for_redis, inspect_sessions
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.slot import read_slots
+from roles.profile import Profile
 
 
-def main(machine: Machine, layout: Layout) -> None:
+class Destination(NamedTuple):
+    """The profile that the server is about to get."""
+
+    next_profile: Profile
+
+
+def main(machine: Machine, layout: Layout, destination: Destination) -> None:
     for slot in read_slots(machine.files, layout):
-        counts = inspect_sessions(machine, slot)
+        if destination.next_profile.in_redis:
+            counts, fit = inspect_for_redis(machine, slot)
+            for name, value in fit._asdict().items():
+                machine.say(f"{slot.name}_{name} {value}")
+        else:
+            counts = inspect_sessions(machine, slot)
         machine.say(f"{slot.name}_unsaveable {counts.unsaveable}")
         machine.say(f"{slot.name}_unchecked {counts.unchecked}")
         machine.say(f"{slot.name}_reason_to_stay {counts.reason_to_stay}")

@@ -10,7 +10,7 @@ The unit reads two marks (00-slot.conf): while `.unchecked` exists, it starts on
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import handover
+from roles.agent.slots import handover, into_redis
 from roles.agent.slots.environment import with_profile_of
 from roles.agent.slots.installing import install_slot
 from roles.agent.slots.readiness import Readiness, await_readiness
@@ -29,6 +29,8 @@ FIRST_TO_END = 1000
 def suspend(machine: Machine, slot: Slot, owner: str) -> None:
     """Stop a slot for a restart, and keep its sessions."""
     handover.conclude(machine, slot.layout)
+    # A revert loads the saved sessions again, so no candidate may give them away.
+    into_redis.pause(machine.files, slot)
     machine.files.write(slot.path("suspended"), f"{owner}\n")
     machine.files.remove(slot.path("saved"))
     if slot.state != "empty":
@@ -93,6 +95,7 @@ def accept(machine: Machine, slot: Slot) -> Slot:
 def activate(machine: Machine, slot: Slot) -> Slot:
     files, other = machine.files, read_other(machine.files, slot)
     handover.call_back(machine, slot)
+    into_redis.call_back(files, slot)
     if other.state != "empty":
         other = with_record(files, other, other.record._replace(until=0, is_past=False))
         install_slot(files, other._replace(state="draining"))
@@ -131,6 +134,7 @@ def empty(machine: Machine, slot: Slot) -> SessionCounts | None:
     machine.files.remove(slot.path("checked"), slot.path("saved"), slot.path(handover.REFUSED))
     machine.systemd.stop(slot.unit)
     machine.systemd.forget_failure(slot.unit)
+    into_redis.forget(machine.files, slot.layout)
     _end_suspension(machine.files, slot)
     machine.files.remove(slot.sessions_folder, slot.environment, slot.properties, slot.app_files)
     return handover.conclude(machine, slot.layout)

@@ -10,7 +10,7 @@ from roles.agent.machine.files import Files, as_text
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.slot import Slot
 
-MOST_BYTES = 1024
+MOST_BYTES = 2048
 NUMBER = "(0|[1-9][0-9]{0,9})"
 # A JVM that an earlier kit has started writes one line: loaded, live, expired, unsaveable among
 # the first OLD_SAMPLE, and whether Tomcat saves.
@@ -40,6 +40,8 @@ class Counts(NamedTuple):
     needs_inspection: bool = False
     # The sessions that were too busy or too large for the inspection, or have had none.
     unchecked: int = 0
+    # It can give its sessions to a slot that saves them in Redis (into_redis.py).
+    can_give: bool = False
 
     @property
     def real(self) -> int | None:
@@ -66,6 +68,7 @@ def count_sessions(machine: Machine, slot: Slot) -> Counts:
         reason_to_stay=reason_in(report),
         tests=found("tests", 0),
         needs_inspection=found("saves") == 1,
+        can_give=found("gives") == 1,
     )
     return counts if counts.needs_inspection else _unchecked(counts)
 
@@ -91,8 +94,13 @@ def is_vacant(machine: Machine, slot: Slot, counts: Counts) -> bool:
 
 
 def reason_in(report: str) -> str:
-    """Return why sessions can't move, up to the first character that a terminal might act on."""
-    found = re.search(r"^(?:stays|hidden) ([\w -~]+)", report, re.MULTILINE)
+    """Return why sessions can't move."""
+    return text_in(report, "stays|hidden")
+
+
+def text_in(report: str, keys: str) -> str:
+    """Return the value of a line, up to the first character that a terminal might act on."""
+    found = re.search(rf"^(?:{keys}) ([\w -~]+)", report, re.MULTILINE)
     return found[1] if found else ""
 
 

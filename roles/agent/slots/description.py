@@ -20,6 +20,8 @@ class Description(NamedTuple):
     sessions: str
     actuator: str
     locations: list[str]
+    # It can save moving sessions in Redis, and finds them by their old cookies.
+    takes_sessions: bool
 
 
 def read_description(files: Files, slot: Slot) -> Description | None:
@@ -35,4 +37,5 @@ def read_description(files: Files, slot: Slot) -> Description | None:
         found.get("sessions", "memory"),
         found.get("actuator", ""),
         [value for key, value in lines if key == "migrations"],
+        "takes" in found,
     )

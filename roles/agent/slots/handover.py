@@ -185,6 +185,8 @@ def _clear(files: Files, layout: Layout) -> None:
     files.remove(layout.handover_order)
     for name in files.names(layout.shared_sessions):
         path = f"{layout.shared_sessions}/{name}"
+        if path == layout.copies_in_redis:
+            continue
         # Renamed first: a JVM takes a file that is missing in its folder for a logout.
         with suppress(OSError):
             files.move(path, f"{path}-")

@@ -4,11 +4,38 @@ That runs the app's code, so it happens only right before the sessions might hav
 """
 
 import re
+from typing import NamedTuple
 
 from roles.agent.limits import INSPECTION_SECONDS
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.counts import Counts, count_sessions, numbers_in, read_report, reason_in
+from roles.agent.slots.counts import (
+    Counts,
+    count_sessions,
+    numbers_in,
+    read_report,
+    reason_in,
+    text_in,
+)
 from roles.agent.slots.slot import Slot
+
+
+class RedisFit(NamedTuple):
+    """Why Redis can't keep an attribute, those that the app may change in place, and their size."""
+
+    redis_obstacle: str = ""
+    changeable: str = ""
+    kilobytes: int = 0
+
+
+def inspect_for_redis(machine: Machine, slot: Slot) -> tuple[Counts, RedisFit]:
+    """Also find out whether the app would work with these sessions in Redis."""
+    counts = count_sessions(machine, slot)
+    if not counts.can_give:
+        return inspect_sessions(machine, slot), RedisFit()
+    answer = _ask(machine, slot, " redis")
+    size = numbers_in(answer).get("kilobytes", 0)
+    fit = RedisFit(text_in(answer, "unfit"), text_in(answer, "changeable"), size)
+    return _with_answer(counts, answer), fit
 
 
 def inspect_sessions(machine: Machine, slot: Slot) -> Counts:
@@ -16,7 +43,10 @@ def inspect_sessions(machine: Machine, slot: Slot) -> Counts:
     counts = count_sessions(machine, slot)
     if not counts.needs_inspection:
         return counts
-    answer = _ask(machine, slot)
+    return _with_answer(counts, _ask(machine, slot))
+
+
+def _with_answer(counts: Counts, answer: str) -> Counts:
     found, reason = numbers_in(answer), reason_in(answer)
     return counts._replace(
         needs_inspection=False,
@@ -26,7 +56,7 @@ def inspect_sessions(machine: Machine, slot: Slot) -> Counts:
     )
 
 
-def _ask(machine: Machine, slot: Slot) -> str:
+def _ask(machine: Machine, slot: Slot, topic: str = "") -> str:
     """Return the JVM's answer; "" if it gives none in time."""
     files, question = machine.files, slot.runtime(".inspect")
     asked_at = int(machine.clock.now() * 1000)
@@ -37,8 +67,8 @@ def _ask(machine: Machine, slot: Slot) -> str:
         answered = re.match("[0-9]+", text)
         return text if answered and int(answered[0]) >= asked_at else ""
 
-    files.write(question, f"{asked_at}\n", 0o644)
+    files.write(question, f"{asked_at}{topic}\n", 0o644)
     machine.clock.wait_for(answer, INSPECTION_SECONDS)
-    if files.line(question) == str(asked_at):
+    if files.line(question) == f"{asked_at}{topic}":
         files.remove(question)
     return answer()

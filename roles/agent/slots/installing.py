@@ -37,6 +37,10 @@ def install_variables(files: Files, slot: Slot, must_load: int = 0) -> None:
         JAVA_OPTIONS: f'"{options}"',
         "SERVER_PORT": record.port,
         "SLOT_RUNTIME": slot.runtime(""),
+        "SLOT_OWN_ID": record.id,
+        "SLOT_MOVE": layout.move_order,
+        "SLOT_SAVED": f"{slot.sessions_folder}/saved.ser",
+        "SLOT_SHARED": layout.shared_sessions,
         "SPRING_CONFIG_ADDITIONALLOCATION": f"{own_files}file:{slot.properties}",
     }
     if port := own_port(comment_in(environment, "Actuator"), environment, record.port):
@@ -47,7 +51,6 @@ def install_variables(files: Files, slot: Slot, must_load: int = 0) -> None:
             "SLOT_REPORT": slot.runtime("/sessions"),
             "SLOT_MUST_LOAD": must_load,
             "SLOT_HANDOVER": layout.handover_order,
-            "SLOT_SHARED": layout.shared_sessions,
             "SERVER_SERVLET_SESSION_STOREDIR": slot.sessions_folder,
         }
     lines = "".join(f"{name}={value}\n" for name, value in variables.items())

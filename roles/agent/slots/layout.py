@@ -44,3 +44,11 @@ class Layout(NamedTuple):
     @property
     def handover_order(self) -> str:
         return f"{self.slot_runtime}@both"
+
+    @property
+    def move_order(self) -> str:
+        return f"{self.configuration}/move"
+
+    @property
+    def copies_in_redis(self) -> str:
+        return f"{self.shared_sessions}/copies"

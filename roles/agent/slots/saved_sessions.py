@@ -59,8 +59,14 @@ def discard_saved(files: Files, slot: Slot) -> None:
     _delete(files, slot, "saved.ser", "next.ser")
 
 
+def saved_counts(files: Files, slot: Slot) -> tuple[int, int]:
+    """Return the number of saved sessions, and of damaged ones among them."""
+    saved, damaged = files.line(slot.path("saved")).split() or ("0", "0")
+    return int(saved), int(damaged)
+
+
 def saved_count(files: Files, slot: Slot) -> int:
-    return int(files.line(slot.path("saved")).partition(" ")[0] or 0)
+    return saved_counts(files, slot)[0]
 
 
 def outcome(machine: Machine, slot: Slot) -> SessionCounts | None:

@@ -9,7 +9,7 @@ from typing import NamedTuple, NoReturn
 from roles.agent.limits import LET_GO_SECONDS
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import changes, handover
+from roles.agent.slots import changes, handover, into_redis
 from roles.agent.slots.candidate import (
     NewRevision,
     RedisToday,
@@ -27,7 +27,7 @@ from roles.agent.slots.revisions import (
     remove_old,
     remove_unused_releases,
 )
-from roles.agent.slots.saved_sessions import outcome, saved_count
+from roles.agent.slots.saved_sessions import outcome, saved_count, saved_counts
 from roles.agent.slots.slot import Record, Slot, is_suspended, read_slot, with_record
 from roles.profile import Profile
 
@@ -60,6 +60,8 @@ class SlotOrder(NamedTuple):
     process: int
     # Rather than end sessions, a start or a stop fails.
     can_drain: bool
+    # It restarts in place, and the sessions that it has saved move into Redis.
+    takes_saved: bool
     keep_releases: int
     # How far the log goes back.
     seconds: int
@@ -131,7 +133,9 @@ class Actions:
         if has_candidate and order.how == "deploy" and order.desired_state == "active":
             # By now, the run knows where the app has them.
             write_migrations(machine.files, slot.path("candidate"), self._new)
-        if has_candidate:
+        if has_candidate and order.takes_saved:
+            slot = self._accept_with_saved_sessions()
+        elif has_candidate:
             slot = changes.accept(machine, slot)
         if order.desired_state != "active":
             return
@@ -166,6 +170,17 @@ class Actions:
         if reason := handover.share(self._machine, self._slot):
             raise FailedError(f"failure {reason}")
 
+    def try_move(self) -> None:
+        if reason := into_redis.try_sample(self._machine, self._slot):
+            raise FailedError(f"failure {reason}")
+
+    def move(self) -> None:
+        moved = into_redis.move(self._machine, self._slot)
+        self._machine.say(f"moved {moved.sessions}")
+        if moved.staying or moved.reason:
+            self._supervise()
+            raise FailedError(f"failure {moved.reason or HAVE_OPEN_REQUESTS}")
+
     def stop(self) -> None:
         machine, slot = self._machine, self._slot
         counts, is_shared = count_sessions(machine, slot), handover.is_shared(machine.files, slot)
@@ -184,6 +199,24 @@ class Actions:
         since = int(self._began) - self._order.seconds
         for line in self._machine.systemd.log(self._slot.unit, since)[-MOST_LOG_LINES:]:
             self._machine.say(f"log {line}")
+
+    def _accept_with_saved_sessions(self) -> Slot:
+        """In one step, because a revert would leave each session both in memory and in Redis."""
+        machine, slot = self._machine, self._slot
+        moved = into_redis.load(
+            machine, read_slot(machine.files, slot.layout, slot.name, "candidate")
+        )
+        if moved.reason and self._order.can_drain:
+            machine.say("unfit yes")
+            raise FailedError(f"failure {moved.reason}")
+        saved, damaged = saved_counts(machine.files, slot)
+        slot = changes.accept(machine, slot)
+        if moved.reason:
+            machine.say(f"sessions 0 {saved}")
+        else:
+            into_redis.keep_copies(machine.files, slot.layout)
+            machine.say(f"sessions {max(moved.sessions - damaged, 0)} {damaged}")
+        return slot
 
     def _let_go(self) -> None:
         """Fail if the slot still has sessions. The supervisor stops it when it has none."""
@@ -232,7 +265,8 @@ class Actions:
             machine.say(f"store {app.sessions}")
             for location in app.locations:
                 machine.say(f"location {location}")
-        self._say_sessions()
+        if not self._order.takes_saved:
+            self._say_sessions()
 
     def _say_obstacles(self) -> None:
         """Say why another way to release might work."""

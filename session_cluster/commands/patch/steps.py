@@ -12,6 +12,7 @@ from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.once import Once, once
 from roles.engine.steps.run import PLAN
+from roles.profile import Profile
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.commands.patch.host_patch import HostPatch, find_updates
 from session_cluster.commands.patch.left import notes, obstacles, undone
@@ -41,7 +42,9 @@ def _plan(run: Run) -> dict[Member, Updates]:
     finding = {each: Once(partial(find_updates, run, each)) for each in run.members}
     updates = {each: job.get() for each, job in finding.items()}
     refuse_unhealthy(run, [each for each in run.members if not updates[each].unfinished])
-    run.inspect_sessions(each for each in cluster.app if updates[each].interrupts("app"))
+    run.inspect_sessions(
+        [each for each in cluster.app if updates[each].interrupts("app")], Profile.NONE
+    )
     all_facts = {each: run.facts(each) for each in run.members}
     order, lines = patch_order(cluster, all_facts, updates), list[str]()
     for each in order:

@@ -14,6 +14,7 @@ from roles.engine.facts import facts_in
 from roles.engine.member import InventoryHost, Member
 from roles.engine.pyinfra_internals import are_readers_replaced
 from roles.engine.steps.run import Hosts
+from roles.profile import Profile
 from roles.system.preflight import not_root
 from session_cluster.shared.cluster.cluster import Cluster, build_cluster
 from session_cluster.shared.cluster.facts import HostFacts
@@ -88,15 +89,16 @@ class ClusterHosts(Hosts):
         if isinstance(job.get(), HostFacts):
             self._facts.setdefault(self.stage, {})[member.name] = job
 
-    def inspect_sessions(self, servers: Iterable[Member]) -> None:
-        """Add to the facts of app servers whether their sessions in memory can move."""
+    def inspect_sessions(self, servers: Iterable[Member], profile: Profile) -> None:
+        """Add to the facts of app servers whether their sessions can move to a profile."""
         for server in servers:
             facts = self.facts(server)
             if any(slot.needs_inspection for slot in facts.slots):
-                self._facts[self.stage][server.name] = spawn(self._inspect, server, facts)
+                self._facts[self.stage][server.name] = spawn(self._inspect, server, facts, profile)
 
-    def _inspect(self, server: Member, facts: HostFacts) -> HostFacts:
-        result = self.ask(server, *call_of(inspect_slots.main, self.paths.layout), FACTS_TIMEOUT)
+    def _inspect(self, server: Member, facts: HostFacts, profile: Profile) -> HostFacts:
+        call = call_of(inspect_slots.main, self.paths.layout, inspect_slots.Destination(profile))
+        result = self.ask(server, *call, FACTS_TIMEOUT)
         return facts.with_inspection(facts_in(result.lines))
 
     def used_redis(self) -> set[str]:

@@ -123,6 +123,7 @@ def _variables(root):
             "how": "deploy",
             "lock_id": "",
             "process": 0,
+            "takes_saved": "",
             "until": 0,
         },
     }
@@ -199,10 +200,13 @@ class AppMachine:
         assert self._call("queries.app_facts", {})
         return read_facts(AppFacts, facts_in(self.said))
 
-    def inspected_facts(self):
+    def inspected_facts(self, next_profile="clustered"):
         facts, said = self.facts(), []
         machine = self.machine._replace(files=self.files, say=said.append)
-        assert call("queries.inspect_slots", machine, self._variables) == 0
+        assert (
+            call("queries.inspect_slots", machine, self._variables | {"next_profile": next_profile})
+            == 0
+        )
         return facts.with_inspection(facts_in(said))
 
     def reboot(self):

@@ -49,7 +49,12 @@ class Balancer:
         heirs = [each.id for each in in_memory if slot_id and slot_id.startswith(each.families)]
         if own or heirs:
             return (own + heirs)[:1]
-        if slot_id == "" and in_redis and balancing_of(self.backends, "cookie") != "round_robin":
+        # Both the new cookie and that of a slot that is gone lead to Redis.
+        if (
+            slot_id is not None
+            and in_redis
+            and balancing_of(self.backends, "cookie") != "round_robin"
+        ):
             return in_redis
         first = min(self._servers, key=lambda each: (not each.in_rotation, not each.held_by))
         return [first.id if first.held_by else "any"]

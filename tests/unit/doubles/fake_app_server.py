@@ -85,6 +85,7 @@ class FakeAppServer:
                 ("redis_password", "redis_place", "can_drain", "migrations", "file_lines"), ""
             ),
             "locations": "",
+            "takes_saved": "",
             "journey": "",
             "name": "blue",
             "desired_state": "active",

@@ -11,7 +11,7 @@ from roles.agent.limits import SILENCE_SECONDS, STOP_SECONDS
 from roles.agent.slots.handover import read_order
 from tests.unit.doubles.app_machine import CHECKS, AppMachine, SteppingClock
 from tests.unit.doubles.balancer import HELD, Balancer
-from tests.unit.doubles.tomcat import Session, sessions_in
+from tests.unit.doubles.tomcat import Redis, Session, copies_in, sessions_in
 
 LONGEST_LEAP = 600
 
@@ -22,7 +22,7 @@ class RunningSite:
         self.lbs = [Balancer(CHECKS.readiness_timeout) for _ in range(lbs)]
         self.numbers, self.live_run, self._silence = count(1), "", 0
         # Each visitor's load balancer, by session.
-        self.visitors, self.in_redis, self._alive, self._ended = {}, set(), set(), set()
+        self.visitors, self.redis, self._alive, self._ended = {}, Redis(), set(), set()
         # The places of the losses in the plans since the last complete run.
         self.doomed = set()
         # Those among them that dead runs have announced; such sessions may still be in a file.
@@ -37,7 +37,19 @@ class RunningSite:
 
     def add_host(self, name):
         self.hosts[name] = AppMachine(self.clock)
+        self.hosts[name].systemd.redis = self.redis
         self.inventory.append(name)
+
+    @property
+    def in_redis(self):
+        return self.redis.sessions
+
+    def _served_from_redis(self):
+        """Leave out the copies of a restart in place that has not been accepted."""
+        copies = (
+            copies_in(host.files, host.layout.copies_in_redis) for host in self.hosts.values()
+        )
+        return self.in_redis.difference(*copies)
 
     def units(self):
         return [(n, unit) for n, host in self.hosts.items() for unit in host.systemd.slots.values()]
@@ -97,7 +109,7 @@ class RunningSite:
         # Tomcat's own file isn't loaded, unless the agent has taken it over.
         gone = self._alive - self.in_memory(without="SESSIONS.ser").keys()
         # An offer has current copies, which the receiver serves if the run goes on.
-        self._ended |= gone - self.hosts[name].shared_sessions(("rehearse",))
+        self._ended |= gone - self.hosts[name].shared_sessions(("rehearse",)) - self.in_redis
         self._alive -= gone
 
     def expire_sessions(self, jvm):
@@ -135,6 +147,8 @@ class RunningSite:
                     for each in lb.backends
                 ):
                     continue
+                if jvm.is_leaving:
+                    continue
                 # Another known limit: an attribute that can't be serialized appears in a handover.
                 session = Session(next(self.numbers), jvm.id, is_saveable or jvm.is_sharing)
                 (jvm.begin if jvm.profile == "sticky" else self.in_redis.add)(session)
@@ -144,8 +158,12 @@ class RunningSite:
 
     def check(self):
         places = self.in_memory()
-        assert not places.keys() & self._ended, "a session has returned"
-        gone, self._alive = self._alive - places.keys(), set(places)
+        assert not (places.keys() | self._served_from_redis()) & self._ended, (
+            "a session has returned"
+        )
+        in_jvms = {each for _, unit in self.units() if unit.jvm for each in unit.jvm.sessions}
+        assert not in_jvms & self._served_from_redis(), "a session is in memory and in Redis"
+        gone, self._alive = self._alive - places.keys() - self.in_redis, set(places)
         self._ended |= gone
         # If the only JVM has crashed, it is luck that the folder of a handover is still there.
         gone -= self._orphans
@@ -185,8 +203,8 @@ class RunningSite:
         return None if addresses == {HELD} else jvms
 
     def _check_session(self, session, jvms, place):
-        if session in self.in_redis:
-            if all(jvm.profile == "clustered" for jvm in jvms):
+        if session in self.in_redis and not place and session not in self._ended:
+            if all(jvm.profile == "clustered" or jvm.forwards_to_redis for jvm in jvms):
                 return
             assert "in Redis" in self.doomed or self.recovering, "a session in Redis is lost"
             self.in_redis.remove(session)

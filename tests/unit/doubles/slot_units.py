@@ -8,7 +8,7 @@ from itertools import count
 from roles.agent.slots.fingerprint import sum_of
 from roles.agent.slots.names import SLOTS
 from roles.engine.templates import render
-from tests.unit.doubles.tomcat import START_SECONDS, App, Jvm
+from tests.unit.doubles.tomcat import START_SECONDS, App, Jvm, Redis
 
 RESTART_SECONDS = 5
 
@@ -86,7 +86,9 @@ class SlotUnit:
         environment = dict(re.findall(r'^(\w+)="?(.*?)"?$', text, re.MULTILINE))
         release = re.search(r"-jar \S+/(\S+)/app.jar", unit)[1]
         app = systemd.apps.get(release, systemd.usual_app)
-        self.jvm = Jvm(files, next(systemd.processes), release, app, environment, self._say)
+        self.jvm = Jvm(
+            files, next(systemd.processes), release, app, environment, self._say, systemd
+        )
         self.due = systemd.clock.now() + START_SECONDS
 
     def _prepare_sessions(self, command):
@@ -108,7 +110,7 @@ class SlotUnits:
     def __init__(self, clock, files, layout):
         self.clock, self.files, self.layout = clock, files, layout
         self.apps, self.processes, self.running = {}, count(100), set()
-        self.usual_app, self.busy = App(), set()
+        self.usual_app, self.busy, self.redis = App(), set(), Redis()
         self.slots = {name: SlotUnit(self, name) for name in SLOTS}
         self._units = {each.unit: each for each in self.slots.values()}
 

@@ -17,6 +17,7 @@ from roles.engine.steps import changes as trial
 from roles.engine.steps import transfers
 from roles.lb import static_files
 from roles.monitoring import steps as monitoring
+from roles.profile import Profile
 from roles.system.steps import mark_format
 from roles.virtual_ip import steps as virtual_ip
 from roles.virtual_ip.moving import move_address
@@ -74,7 +75,7 @@ def start_a_slot(hosts: AnsweringHosts) -> None:
         (command,) = step._inner(run, server)
         command.function(run.inventory.state, run.host(server), *command.args)
     slots_of(run).act(Actions.start, Slot(server.name, "blue"))
-    run.ask(server, "inspect_slots")
+    run._inspect(server, run.facts(server), Profile.STICKY)
     reading._stored(run, server)
     pyinfra_internals._inventory_files[run.inventory] = INVENTORY
     (record,) = record_site._inner(run, server)

@@ -6,6 +6,7 @@ from typing import NamedTuple
 START_SECONDS = 2
 UNSERIALIZABLE = "stays the class shop.Cart cannot be serialized\n"
 NOT_LOADED = "not all saved sessions are back, because the release cannot load the class shop.Cart"
+UNFIT = "the shop.Cart in the attribute cart would not come back whole from Redis"
 UNLOADABLE = "java.lang.IllegalStateException: This release cannot load the saved sessions"
 
 
@@ -33,6 +34,24 @@ class App(NamedTuple):
     keeps_tokens: bool = False
     answers_questions: bool = True
     knows_handover: bool = True
+    # With its sessions in Redis: it has Spring Session, and its serializer can keep them.
+    takes_sessions: bool = True
+    suits_redis: bool = True
+
+
+class Redis:
+    """It has room for this many more moving sessions; one that `is_lost` deletes none either."""
+
+    def __init__(self):
+        self.sessions, self.room, self.is_lost = set(), float("inf"), False
+
+    def save(self, sessions):
+        """Return those that fit."""
+        sessions = sorted(sessions)
+        saved = set(sessions[: min(self.room, len(sessions))])
+        self.room -= len(saved)
+        self.sessions |= saved
+        return saved
 
 
 def sessions_in(files, path):
@@ -40,9 +59,14 @@ def sessions_in(files, path):
     return {Session(*each) for each in json.loads(content)} if content[:1] == b"[" else set()
 
 
+def copies_in(files, path):
+    return {Session(*each) for each in json.loads(files.line(path).partition(" ")[2] or "[]")}
+
+
 class Jvm:
-    def __init__(self, files, process, release, app, environment, log):
-        self._files, self._log = files, log
+    def __init__(self, files, process, release, app, environment, log, systemd):
+        self._files, self._log, self._systemd = files, log, systemd
+        self._redis, self._attempt = systemd.redis, None
         self.process, self.release, self.app, self.environment = process, release, app, environment
         self.port = int(environment["SERVER_PORT"])
         self.profile = "sticky" if "SPRING_AUTOCONFIGURE_EXCLUDE" in environment else "clustered"
@@ -71,6 +95,7 @@ class Jvm:
             self._log(f"Web server failed to start. Port {self.port} was already in use.")
         elif self.app.starts:
             self._report()
+            self._describe()
             self.listens = True
             self.follow_handover()
         return self.listens
@@ -121,16 +146,90 @@ class Jvm:
             answers = f"{self._variables['SLOT_REPORT']}.handover"
             self._files.write(answers, f"{phase} {name}\n{answer}")
 
+    @property
+    def _takes_sessions(self):
+        return self.profile == "clustered" and self.app.takes_sessions
+
+    @property
+    def _copies(self):
+        return f"{self._variables['SLOT_SHARED']}/copies"
+
+    def _describe(self):
+        if not (folder := self._variables.get("SLOT_RUNTIME")):
+            return
+        lines = "ready 1\nserver Tomcat\nsessions memory\n"
+        self._files.write(f"{folder}/app", lines + ("takes 1\n" if self._takes_sessions else ""))
+        owner = self._files.line(f"{self._copies}").partition(" ")[0]
+        if self._takes_sessions and owner not in ("", self._variables["SLOT_OWN_ID"]):
+            self._delete_copies()
+
+    def _delete_copies(self):
+        if not self._redis.is_lost:
+            self._redis.sessions -= copies_in(self._files, self._copies)
+            self._files.remove(self._copies)
+
+    def _move_order(self):
+        """Return the phase, the attempt and the receiver of an order for this JVM."""
+        words = self._files.line(self._variables.get("SLOT_MOVE", "/none")).split()
+        if not (self.listens and words and words[2] == self._variables["SLOT_OWN_ID"]):
+            return None, None, None
+        return words[0], words[1], self._systemd.at(int(words[3]))
+
+    @property
+    def forwards_to_redis(self):
+        phase, _, receiver = self._move_order()
+        return bool(phase) and (receiver is None or receiver.profile == "clustered")
+
+    @property
+    def is_leaving(self):
+        return self._move_order()[0] == "move"
+
+    def follow_move(self):
+        phase, attempt, receiver = self._move_order()
+        if phase in (None, "follow") or (attempt == self._attempt and phase != "move"):
+            return
+        self._attempt, moved, reason = attempt, set(), ""
+        if phase == "load":
+            saved = sessions_in(self._files, self._variables["SLOT_SAVED"])
+            moved, reason = self._load(saved)
+        elif self.sessions and not (receiver and receiver._takes_sessions):
+            reason = "the new slot does not answer"
+        elif self.sessions and not receiver.app.suits_redis:
+            reason = UNFIT
+        elif phase == "move":
+            moved = self._redis.save(each for each in self.sessions if each.is_saveable)
+            self._expired += len(moved)
+            self._set(self.sessions - moved)
+            reason = "Redis is full" if self.sessions else ""
+        staying = len(self.sessions) if phase == "move" else 0
+        answer = f"{attempt}\nmoved {len(moved)}\nstaying {staying}\nstays {reason}\n"
+        path = f"{self._variables['SLOT_RUNTIME']}/move"
+        if moved or not self._files.text(path).startswith(f"{attempt}\n"):
+            self._files.write(path, answer)
+
+    def _load(self, saved):
+        if not self.app.suits_redis:
+            return set(), UNFIT
+        owner = self._variables["SLOT_OWN_ID"]
+        self._files.write(self._copies, f"{owner} {json.dumps(list(saved))}")
+        if self._redis.save(saved) == saved:
+            return saved, ""
+        self._delete_copies()
+        return set(), "Redis is full"
+
     def answer_question(self):
         folder = self._variables.get("SLOT_RUNTIME")
         if (question := self._files.line(f"{folder}.inspect")) and self.app.answers_questions:
             self.inspections += 1
             count = len(self._unsaveable())
             result = f"unsaveable {count}\nunchecked 0\n{UNSERIALIZABLE if count else ''}"
+            if count and question.endswith(" redis"):
+                result += UNSERIALIZABLE.replace("stays", "unfit")
             self._files.write(f"{folder}/inspection", f"{question}\n{result}")
 
     def tick(self):
         self.follow_handover()
+        self.follow_move()
         # The library does that for any number, but the report's time matters only for none.
         if self.listens and not self.sessions:
             self._report()
@@ -167,7 +266,7 @@ class Jvm:
         elif app.saves_sessions:
             report += f"saves 1\nvisitors {len(self.sessions)}\n"
             if app.knows_handover:
-                report += "stays of its state\n" if app.keeps_tokens else "handover 2\n"
+                report += "stays of its state\n" if app.keeps_tokens else "handover 2\ngives 1\n"
         if path := self._variables.get("SLOT_REPORT"):
             self._files.remove(path)
             self._files.write(path, report)

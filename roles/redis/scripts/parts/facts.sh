@@ -18,6 +18,9 @@ print_sessions() {
     *PONG*) echo "redis_answers yes" ;;
     *) return 0 ;;
     esac
+    ask_redis_for "$redis_admin_password_file" info memory | awk -F: '{ bytes[$1] = $2 + 0 }
+        END { if (bytes["maxmemory"]) printf "redis_room_kb %d\n",
+            (bytes["maxmemory"] > bytes["used_memory"] ? bytes["maxmemory"] - bytes["used_memory"] : 0) / 1024 }'
     listed=$(ask_redis_for "$redis_admin_password_file" \
         --scan --pattern "$session_namespace:sessions:*") || return 0
     echo "$listed" | awk '/:sessions:[^:]*$/ && !/:expirations$/ { sessions++ }

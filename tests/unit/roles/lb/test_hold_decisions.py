@@ -138,3 +138,10 @@ def test_old_worker_that_asks_for_a_stopped_slot_gets_the_one_with_its_sessions(
     backends = [backend("other"), backend("abc2")._replace(families=("abc",))]
     moment = Moment(0, lambda _: True, lambda _: False)
     assert address_for(Question("abc1", has_failed=True), backends, (), moment) == "abc2"
+
+
+def test_held_visitor_of_a_slot_that_has_swapped_in_place_goes_to_redis():
+    backends = [backend("in memory"), backend("swapped", "clustered")]
+    moment = Moment(0, lambda address: True, lambda run: True)
+    assert address_for(Question("0123456789"), backends, [], moment) == "swapped"
+    assert address_for(Question("any"), backends, [], moment) == "in memory"

@@ -37,6 +37,8 @@ class Model(RunningSite):
         self.fuse = None
         # An event in the next watch, which gets the watched slot.
         self.in_watch = None
+        # Sessions couldn't move into Redis in this run.
+        self.has_refused = False
         for name in servers:
             self.add_host(name)
 
@@ -109,18 +111,20 @@ class Model(RunningSite):
         self.spare += lost
         self.doomed |= losses.keys()
 
-    def _share(self, slots):
+    def _give_away(self, step):
         """Return the slots that keep their sessions."""
         staying = set()
-        for slot in slots:
-            is_offered = self._act("offer", slot)
-            self._changed()
-            if not (is_offered and self._act("share", slot)):
-                staying.add(str(slot))
-            self._changed()
+        for slot in step.slots:
+            for action in ("offer", "share") if step.action == "share" else ("move",):
+                has_worked = self._act(action, slot)
+                self._changed()
+                if not has_worked:
+                    staying.add(str(slot))
+                    break
+        self.has_refused |= bool(staying) and step.action == "move"
         return staying
 
-    def _carry_out(self, goal, fails_on=()):
+    def _carry_out(self, goal, fails_on=(), is_recovery=False):
         def timed(each):
             return replace(each, until=linger_ends) if each.until == AFTER_LINGER else each
 
@@ -133,12 +137,15 @@ class Model(RunningSite):
             not (self.fuse or self.in_watch or self.recovering),
             "watch" if goal.watches else "check",
         )
+        if plan.refusal.startswith("The sessions"):
+            self.has_refused = True
+            return False
         self.spare, done = 0, 0
         self._allow(plan.losses, goal)
         while done < len(plan.steps):
             step, done = plan.steps[done], done + 1
-            if step.action == "share":
-                if staying := self._share(step.slots):
+            if step.action in ("share", "move"):
+                if staying := self._give_away(step):
                     goal = replace(goal, staying=goal.staying | staying)
                     before, plan = plan, plan_rollout(site, goal)
                     assert plan.steps[: done - 1] == before.steps[: done - 1]
@@ -159,10 +166,13 @@ class Model(RunningSite):
                 assert running <= {s.revision for s in step.slots}, "the previous release runs"
             for slot in step.slots:
                 can_drain = may_decline(step, slot, site, plan, goal)
+                if step.action == "accept":
+                    can_drain = not is_recovery
                 works = self._act(step.action, timed(slot), can_drain)
                 self._changed()
                 if step.action == "stop" and step.is_optional:
                     continue
+                self.has_refused |= not works and (step.action == "try_move" or slot.takes_saved)
                 if not works or (step.action == failing and slot.server in fails_on):
                     return False
         assert not self.spare or not is_exact, "the plan has counted too many"
@@ -176,7 +186,7 @@ class Model(RunningSite):
         return {s.server: (s.revision, s.profile) for s in self.slots() if s.state == "active"}
 
     def _run(self, goal, fails_on):
-        before = self._active()
+        before, self.has_refused = self._active(), False
         is_disturbed = any(
             (self.fuse, self.in_watch, self.recovering, fails_on, not goal.revisions)
         )
@@ -187,12 +197,15 @@ class Model(RunningSite):
             # A rollback would try a handover again, and the run has yet to note its end.
             again = self.plan(replace(goal, draining="keep", watches=False))
             routes = {_present(step.backends) for step in again.steps}
+            is_disturbed |= self.has_refused
             assert is_disturbed or routes == {_present(self.lbs[0].backends)}
             return True
-        assert is_disturbed, "the run does not complete"
+        assert is_disturbed or self.has_refused, "the run does not complete"
         active = self._active()
         back = {name: old for name, old in before.items() if old != active.get(name)}
-        self._carry_out(recovery_goal(replace(goal, suspends="", resumes=""), back))
+        self._carry_out(
+            recovery_goal(replace(goal, suspends="", resumes=""), back), is_recovery=True
+        )
         return False
 
     def run(self, revision=None, fails_on=(), then=None, **options):

@@ -85,3 +85,13 @@ def test_watch_promises_a_rollback_only_if_it_would_make_one(plan, step, goes_ba
 def test_restart_that_cannot_be_avoided_may_end_sessions(plan, restarts):
     said = plan("sticky", "sticky", ["blue_sessions 3", "blue_unsaveable 0"], restarts=restarts)
     assert (f"If the release can't load the sessions on {BOTH}" in said) == (restarts == "in_place")
+
+
+@pytest.mark.parametrize("save_mode", ["", "on-get-attribute"])
+def test_swap_names_attributes_that_change_in_place_unless_redis_saves_them(plan, hosts, save_mode):
+    hosts.answers["inspect_slots"] = ["blue_unsaveable 0", "blue_changeable cart"]
+    properties = {f"spring.session.{name}.save-mode": save_mode for name in ("redis", "data.redis")}
+    facts = ["blue_can_give yes", "blue_needs_inspection yes"]
+    text = plan("sticky", "clustered", facts, spring_properties=properties if save_mode else {})
+    assert f"After the watch, moves the sessions on {BOTH} into Redis" in text
+    assert ("these attributes in place: cart." in text) == (not save_mode)

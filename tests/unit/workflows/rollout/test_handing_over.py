@@ -134,7 +134,7 @@ def test_linger_keeps_visitors_on_their_release_until_drain():
 
 @pytest.mark.parametrize("stores", [("clustered", "sticky"), ("sticky", "clustered")])
 def test_restart_in_place_after_a_swap_leaves_the_draining_slot(stores):
-    planned = plan(site_after(*stores), stores[1], (8080,))
+    planned = plan(site_after(*stores, lingers=True), stores[1], (8080,))
     assert not planned.losses and not planned.slots("stop")
     assert [slot.port for slot in planned.methods["in place"]] == [18080]
 

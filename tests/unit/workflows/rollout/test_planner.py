@@ -33,7 +33,7 @@ def plan(site, store, ports=(8080, 18080), **options):
         ("clustered sticky", "clustered", {}, "blue-green", True, {}),
         ("sticky", "sticky", {"drawback": "log"}, "in place", True, {}),
         ("sticky", "clustered", {"drawback": "log"}, "blue-green", False, {}),
-        ("sticky", "clustered", {"obstacle": "files"}, "in place", True, {"on app1 (blue)": 1}),
+        ("sticky", "clustered", {"obstacle": "files"}, "in place", True, {}),
         ("clustered", "sticky", {"obstacle": "files"}, "in place", True, {"in Redis": 1}),
     ],
 )

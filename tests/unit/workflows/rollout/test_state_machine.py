@@ -71,6 +71,17 @@ class Rollouts(RuleBasedStateMachine):
         self.site.deploy("sticky", watches=True)
         self.site.in_watch = None
 
+    @rule(room=st.integers(0, 3), is_lost=st.booleans(), watches=st.booleans())
+    def swap_while_redis_fails(self, room, is_lost, watches):
+        redis = self.site.redis
+        redis.room, redis.is_lost = room, is_lost
+        self.site.deploy("clustered", watches=watches)
+        redis.room, redis.is_lost = float("inf"), False
+
+    @rule(flaw=st.sampled_from(["takes_sessions", "suits_redis"]))
+    def swap_to_a_release_that_cannot_take_the_sessions(self, flaw):
+        self.site.deploy("clustered", **{flaw: False})
+
     @rule()
     def rollback(self):
         self.site.rollback()

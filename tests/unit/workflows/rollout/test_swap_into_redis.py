@@ -1,0 +1,93 @@
+"""The swap moves sessions into Redis after the watch, or says beforehand why it can't."""
+
+from dataclasses import replace
+
+import pytest
+
+from roles.profile import Profile
+from session_cluster.rollout.model import Goal
+from session_cluster.rollout.planner import plan_rollout
+from tests.unit.workflows.rollout.model import PORTS
+from tests.unit.workflows.rollout.test_planner import plan, site_after
+
+
+def actions(planned):
+    return " ".join(step.action for step in planned.steps)
+
+
+def jvms(site):
+    return [unit.jvm for _, unit in site.units() if unit.jvm]
+
+
+def test_sessions_move_only_after_the_watch():
+    planned = plan(site_after("sticky"), "clustered", watches=True)
+    assert actions(planned) == "start check try_move accept route drain watch move route stop"
+    assert not (planned.losses or planned.held or planned.lingering or planned.standby)
+
+
+@pytest.mark.parametrize("host", [{}, {"obstacle": "files"}], ids=["blue-green", "in place"])
+def test_visitors_with_only_their_old_cookie_survive_the_swap_and_the_way_back(host):
+    site = site_after("sticky", servers=2, **host)
+    visitors = set(site.visitors)
+    site.deploy("clustered", watches=True)
+    assert visitors <= site.in_redis and [jvm.profile for jvm in jvms(site)] == ["clustered"] * 2
+    if not host:
+        site.rollback()
+    site.check()
+    assert visitors <= site.visitors.keys()
+
+
+@pytest.mark.parametrize("options", [{"hands_over": False}, {"lingers": True}])
+def test_user_can_let_the_sessions_drain(options):
+    goal = Goal("run", PORTS, {"app1": ("new", Profile.CLUSTERED)}, **options)
+    planned = site_after("sticky").plan(goal)
+    assert not planned.slots("move") and planned.lingering
+
+
+@pytest.mark.parametrize(("draining", "is_refused"), [("keep", True), ("move", False)])
+def test_unfit_attribute_stops_a_deploy_but_no_rollback(draining, is_refused):
+    site = site_after("sticky")
+    site.arrive(is_saveable=False)
+    planned = plan(site, "clustered", draining=draining)
+    assert ("shop.Cart" in planned.refusal and "handover=false" in planned.refusal) == is_refused
+
+
+@pytest.mark.parametrize(("room_mb", "is_refused"), [(10, True), (20, False)])
+def test_sessions_must_fit_into_redis(room_mb, is_refused):
+    found = site_after("sticky").site()
+    (server,) = found.servers
+    slots = tuple(replace(slot, kilobytes=10 * 1024) for slot in server.slots)
+    site = replace(found, servers=(replace(server, slots=slots),), redis_room_kb=room_mb * 1024)
+    planned = plan_rollout(site, Goal("run", PORTS, {"app1": ("new", Profile.CLUSTERED)}))
+    assert ("need about 13 MB" in planned.refusal) == is_refused
+
+
+def test_next_deploy_moves_what_a_full_redis_has_left():
+    site = site_after("sticky")
+    site.arrive()
+    visitors, site.redis.room = set(site.visitors), 1
+    site.deploy("clustered")
+    assert len(visitors & site.in_redis) == 1 and len(jvms(site)) == 2
+    site.redis.room = 9
+    site.run(site.history[-1])
+    assert visitors <= site.in_redis and len(jvms(site)) == 1
+
+
+def test_rollback_in_the_middle_of_a_move_keeps_both_halves():
+    site = site_after("sticky")
+    site.arrive()
+    visitors, site.redis.room = set(site.visitors), 1
+    site.deploy("clustered")
+    site.rollback()
+    site.arrive()
+    site.check()
+    assert visitors < site.visitors.keys()
+
+
+def test_release_after_a_swap_in_place_keeps_the_moved_sessions():
+    site = site_after("sticky", obstacle="files")
+    visitors = set(site.visitors)
+    site.deploy("clustered")
+    site.objections["app1"] = {}
+    site.deploy("clustered")
+    assert visitors <= site.in_redis
