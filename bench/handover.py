@@ -47,7 +47,7 @@ def _longest_wait(kit: Kit, address: str) -> Round:
     return Round(max(visitors.waits), start)
 
 
-def _add_sessions(address: str, count: int) -> None:
+def add_sessions(address: str, count: int) -> None:
     def add(share: int) -> None:
         # A connection for each session would use up this machine's ports.
         with closing(HTTPConnection(address, timeout=60)) as connection:
@@ -71,7 +71,7 @@ def handover_figures(phases: Phases) -> list[Figure]:
         moves = []
         for total, added in ((MANY, MANY), (10 * MANY, 9 * MANY)):
             with phases.phase(f"Add {added:,} sessions"):
-                _add_sessions(address, added)
+                add_sessions(address, added)
             moves.append(repeat(phases, "Release", ROUNDS, partial(_release, kit, total)))
     growth = [Round(more.value, few.value) for few, more in zip(*moves, strict=True)]
     return [

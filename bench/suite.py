@@ -20,6 +20,7 @@ from bench.rehearsal import rehearsal_figures
 from bench.repeating import repeat, round_title
 from bench.site import Site, bare_site
 from bench.slots import slot_figures
+from bench.swap import swap_figures
 from bench.verifying import verification_figures
 from bench.watch import watch_figures
 from lab.phases import Phases
@@ -120,6 +121,7 @@ PARTS: Mapping[str, Callable[[Phases], list[Figure]]] = {
     "rehearsal": rehearsal_figures,
     "slots": slot_figures,
     "handover": handover_figures,
+    "into-redis": swap_figures,
     "library": library_figures,
     "services": service_figures,
     "watch": watch_figures,

@@ -1,16 +1,16 @@
-"""Start a lab, deploy a session cluster and verify it: python -m lab.demo [SET_UP_SECONDS]."""
+"""Start a lab, swap a site to clustered, and verify it: python -m lab.demo [SET_UP_SECONDS]."""
 
 import sys
 
 from rich.console import Console
 from rich.panel import Panel
 
-from lab.commands import BIN, LAB_INVENTORY, lab_environment, printed_changes
+from lab.commands import BIN, LAB_INVENTORY, lab_environment
 from lab.errors import LabError
 from lab.lab import Lab
 from lab.lifecycle import bring_up
 from lab.phases import Phases
-from lab.story import fields, forget, listing, upload_through_the_lb
+from lab.story import Visitor, fields, listing, server_of
 from lab.topology import Topology, read_topology
 
 # The demo uses the kit's default settings.
@@ -35,37 +35,48 @@ def _demo(topology: Topology, phases: Phases) -> None:
     phases.run("Build the sample app", ["setup/sample-app.sh", "package", "boot4"], environment)
     with phases.phase(f"Start the lab of {len(topology.hosts)} bare hosts"):
         bring_up(topology)
+    lab = Lab(topology)
     deploy = [str(BIN / "pyinfra"), "-y", str(LAB_INVENTORY), "deploy.py"]
-    changes = printed_changes(phases.run("Deploy clustered over SSH", deploy, environment))
+    phases.run("Deploy sticky over SSH", [*deploy, "--data=session_profile=sticky"], environment)
+    visitor = Visitor(lab)
+    visitor.upload()
+    server = server_of(lab, visitor)
+    phases.run("Change the flag to clustered", deploy, environment)
+    story = _after_the_swap(lab, visitor, server)
     verify = [str(BIN / "pytest"), "-q", "tests/verify", "--inventory", str(LAB_INVENTORY)]
     evidence = phases.run("Verify", verify, environment)
-    lab = Lab(topology)
+    with phases.phase(f"Kill the JVM on {server}"):
+        # A request that reaches the JVM while it dies would fail.
+        lab.run(server, "jvm=$(pgrep -o java); kill -9 $jvm; tail --pid=$jvm -s 0.1 -f /dev/null")
+        _require_picture(visitor, f"the kill of the JVM on {server}")
+    story.append(f"The JVM on {server} was killed, and the visitor still has the same picture.")
     console.print(Panel(evidence[evidence.index("===") :].strip(), title="Verification"))
-    _show_a_session(console, lab)
+    console.print(Panel("\n".join(story), title="A session moves into Redis"))
     console.print(phases.table())
-    console.print(
-        "The deploy changed nothing: the hosts were already up to date."
-        if changes == 0
-        else f"The deploy made {changes} changes. Another deploy now would change nothing."
-    )
     console.print(f"The site: [bold]{lab.url}/image[/]    To remove the lab: make lab-down")
 
 
-def _show_a_session(console: Console, lab: Lab) -> None:
-    before = listing(lab, NAMESPACE)
-    key = f"{NAMESPACE}:sessions:{upload_through_the_lb(lab)}"
-    lines = [
-        "Keys in Redis before a visitor uploads a picture:",
-        before,
+def _after_the_swap(lab: Lab, visitor: Visitor, server: str) -> list[str]:
+    # Before the visitor's next request, which could not have made the key.
+    keys = listing(lab, NAMESPACE)
+    _require_picture(visitor, "the swap")
+    key = f"{NAMESPACE}:sessions:{visitor.id_in_redis}"
+    if key not in keys:
+        raise LabError(f"After the swap, Redis lacks {key}. It has: {keys}")
+    return [
+        f"In sticky, a visitor has uploaded a picture into the memory of {server}.",
         "",
-        "Keys after an upload through the load balancer:",
-        listing(lab, NAMESPACE),
-        "",
-        "Fields of the session's hash:",
+        "After the swap to clustered, Redis has that visitor's session:",
+        key,
         fields(lab, key),
+        "",
     ]
-    forget(lab, key)
-    console.print(Panel("\n".join(lines), title="A session in Redis"))
+
+
+def _require_picture(visitor: Visitor, event: str) -> None:
+    # Twice, because the servers take turns.
+    if found := visitor.missing_picture() or visitor.missing_picture():
+        raise LabError(f"After {event}, the visitor gets {found} instead of the picture.")
 
 
 if __name__ == "__main__":

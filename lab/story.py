@@ -10,6 +10,7 @@ from lab.lab import Lab
 from session_cluster.shared.cluster.paths import Paths
 
 MOST_KEYS = 10_000
+STATE = "/var/lib/session-cluster"
 
 
 def listing(lab: Lab, namespace: str) -> str:
@@ -17,15 +18,40 @@ def listing(lab: Lab, namespace: str) -> str:
     return ask_redis(lab, f"SCAN 0 MATCH '{namespace}:*' COUNT {MOST_KEYS}")
 
 
-def upload_through_the_lb(lab: Lab) -> str:
-    """Upload a picture as a visitor does, and return the session's UUID."""
-    stream = BytesIO()
-    Image.linear_gradient("L").save(stream, "PNG")
-    files = {"image": ("gradient.png", stream.getvalue(), "image/png")}
-    with httpx.Client(base_url=lab.url, follow_redirects=True) as visitor:
-        visitor.get("/image").raise_for_status()
-        visitor.post("/image", files=files).raise_for_status()
-        return b64decode(visitor.cookies["SESSION"]).decode()
+class Visitor:
+    """Somebody who uploads a picture, and keeps their cookies like a browser."""
+
+    def __init__(self, lab: Lab) -> None:
+        self._client = httpx.Client(base_url=lab.url, follow_redirects=True, timeout=60)
+        stream = BytesIO()
+        Image.linear_gradient("L").save(stream, "PNG")
+        self._picture = stream.getvalue()
+
+    def upload(self) -> None:
+        self._client.get("/image").raise_for_status()
+        files = {"image": ("gradient.png", self._picture, "image/png")}
+        self._client.post("/image", files=files).raise_for_status()
+
+    def missing_picture(self) -> str | None:
+        """Describe the response that the visitor gets instead of the picture; None if it comes."""
+        response = self._client.get("/image/raw")
+        return None if response.content == self._picture else f"status {response.status_code}"
+
+    @property
+    def cookie_in_memory(self) -> str:
+        return self._client.cookies["JSESSIONID"]
+
+    @property
+    def id_in_redis(self) -> str:
+        return b64decode(self._client.cookies["SESSION"]).decode()
+
+
+def server_of(lab: Lab, visitor: Visitor) -> str:
+    """Return the app server that has a visitor's session in memory."""
+    slot_id = visitor.cookie_in_memory.rpartition(".")[2]
+    search = f"grep -rsx slot_id={slot_id} {STATE}/*/slots/*/checked/record || true"
+    servers = (host.name for host in lab.topology.hosts if host.group == "app")
+    return next(name for name in servers if lab.run(name, search))
 
 
 def fields(lab: Lab, key: str) -> str:
@@ -33,13 +59,11 @@ def fields(lab: Lab, key: str) -> str:
     return ask_redis(lab, f"HKEYS {key}")
 
 
-def forget(lab: Lab, key: str) -> None:
-    """Delete a session."""
-    ask_redis(lab, f"DEL {key}")
-
-
 def ask_redis(lab: Lab, command: str) -> str:
     """Run a command as Redis's administrator and return the reply, as redis-cli prints it."""
     # Only the administrator may list all keys: an app's user can access only its own.
     password = f"$(cat {Paths.redis_admin_password_file})"
-    return lab.run("redis1", f'REDISCLI_AUTH="{password}" redis-cli --no-raw {command}').strip()
+    names = [host.name for host in lab.topology.hosts]
+    # In a lab of one host, that has all roles.
+    host = "redis1" if "redis1" in names else names[0]
+    return lab.run(host, f'REDISCLI_AUTH="{password}" redis-cli --no-raw {command}').strip()
