@@ -30,7 +30,7 @@ from enum import Enum
 
 
 class Profile(str, Enum):
-    """Where a slot keeps its sessions. Settings, JSON and the hosts' files have the value."""
+    """A slot's way of keeping sessions. Its value is the name in settings, JSON and files."""
 
     CLUSTERED = "clustered"
     STICKY = "sticky"
@@ -40,12 +40,12 @@ class Profile(str, Enum):
 
     @property
     def pins_visitors(self) -> bool:
-        """Whether nginx sends a visitor back to the slot that has their session."""
+        """True if nginx sends a visitor back to the slot that has their session."""
         return self is Profile.STICKY
 
     @property
     def saves_sessions(self) -> bool:
-        """Whether the JVM has the only copy of its sessions, and the kit keeps them safe.
+        """True if the JVM has the only copy of its sessions, and the kit keeps them safe.
 
         The library (library/README.md) then counts them, saves them for a restart, and hands them
         over to the other slot.
@@ -54,7 +54,7 @@ class Profile(str, Enum):
 
     @property
     def in_redis(self) -> bool:
-        """Whether Spring Session keeps the sessions in Redis, so that any slot can serve them."""
+        """True if Spring Session keeps the sessions in Redis, where any slot finds them."""
         return self is Profile.CLUSTERED
 
     @classmethod

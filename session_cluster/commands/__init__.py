@@ -1,1 +1,1 @@
-"""What the commands do: a folder for each large one, and a file for each small one."""
+"""The commands. A large one has a folder here, and a small one has a file."""

@@ -1,1 +1,1 @@
-"""What commands, the rollout and the adoption share: the cluster, a run, and test visitors."""
+"""Code for all workflows: the cluster, a run, test visitors, output and reports."""

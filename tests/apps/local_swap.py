@@ -64,7 +64,7 @@ class LocalSwap:
         self.new = stack.enter_context(self.running(Profile.CLUSTERED, NEW_ID))
 
     def give(self, phase, slot_id=OLD_ID):
-        """Give an order, and return the answer's lines."""
+        """Write the order for a phase, and return the lines that the JVM answers."""
         attempt, port = f"{phase}-{next(self._attempts)}", httpx.URL(self.new).port
         self.order.with_suffix(".new").write_text(f"{phase} {attempt} {slot_id} {port} {SECRET}\n")
         self.order.with_suffix(".new").rename(self.order)
