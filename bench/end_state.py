@@ -18,6 +18,7 @@ NOT_COMPARED = {
     "/etc/.pwd.lock": "created by the first change to the users",
     "/etc/ssl/certs/java/cacerts": "contains its creation time",
     "/opt/*/app.jsa": "class data archives are not reproducible",
+    "/opt/*/releases/*/version": "for the kit's plan and status",
     "/etc/logrotate.d/session-cluster-*": "rotates the kit's deploy log",
 }
 SCRIPT = r"""

@@ -12,6 +12,7 @@ from roles.app.built_jars import BY_PRODUCT, matching_jars
 from roles.app.classes import RedisCode, read_code
 from roles.app.documents import Document, read_documents
 from roles.app.limits import CLASS_SIZE, JAR_SIZE, MB, UNPACKED_SIZE, LimitError
+from roles.app.versions import read_version
 from roles.engine.errors import RefusedError
 from roles.engine.short_messages import shortened
 
@@ -30,7 +31,7 @@ class Artifact:
     """A JAR or a WAR that can be deployed.
 
     `java` is the version that its classes need, if known; `documents` are its Spring properties;
-    `libraries` are the names of the JARs in it.
+    `libraries` are the names of the JARs in it; `version` is the one from its build, if any.
     `sets_up_redis` is true if Spring Session sets up Redis whatever its properties are.
     """
 
@@ -43,6 +44,7 @@ class Artifact:
     sets_up_redis: bool = False
     libraries: frozenset[str] = frozenset()
     redis_code: RedisCode = field(default_factory=RedisCode)
+    version: str = ""
 
     def release(self, label: str) -> str:
         """Return the identifier of this JAR's release; each label makes a different one."""
@@ -101,7 +103,8 @@ def _read(path: Path) -> Artifact:
     _check_size("the JAR", size, JAR_SIZE)
     with open_archive(path) as archive, path.open("rb") as stream:
         _check_entries(archive)
-        main_class = _main_class(read_entry(archive, MANIFEST, CLASS_SIZE))
+        manifest = _main_section(read_entry(archive, MANIFEST, CLASS_SIZE))
+        main_class = _main_class(manifest)
         if main_class is None:
             raise RefusedError(
                 f"app_jar is {str(path)!r}: the JAR has no Main-Class. {_advice(path)}"
@@ -118,6 +121,7 @@ def _read(path: Path) -> Artifact:
             documents=documents,
             sets_up_redis=code.sets_up_redis,
             redis_code=code.redis,
+            version=read_version(archive, manifest),
             libraries=frozenset(name.rpartition("/")[2] for name in names if name.endswith(".jar")),
         )
 
@@ -147,8 +151,12 @@ def _advice(path: Path) -> str:
     )
 
 
-def _main_class(manifest: bytes) -> str | None:
-    # The main section ends at the first empty line; attribute names are case-insensitive.
+def _main_section(manifest: bytes) -> bytes:
     text = b"\n" + manifest.replace(b"\r\n", b"\n").replace(b"\r", b"\n")
-    found = re.search(rb"(?i)\nmain-class: *([^ \n]+)", text.partition(b"\n\n")[0])
+    return text.partition(b"\n\n")[0]
+
+
+def _main_class(manifest: bytes) -> str | None:
+    # Attribute names are case-insensitive.
+    found = re.search(rb"(?i)\nmain-class: *([^ \n]+)", manifest)
     return found[1].decode(errors="replace") if found else None

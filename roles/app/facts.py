@@ -129,6 +129,8 @@ class AppFacts(SystemFacts):
 
     release: str | None = text()
     installed: tuple[str, ...] = all_of()
+    # The version of each installed release whose JAR has one.
+    versions: dict[str, str] = by_name()
     # The releases whose files are complete.
     whole: tuple[str, ...] = all_of()
     # The checksums of the running release's libraries, unless the desired one is installed.

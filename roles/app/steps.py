@@ -81,6 +81,7 @@ def install_release(run: AppRun, member: Member, artifact: Artifact) -> Commands
         "jar": artifact.name,
         "incoming": incoming,
         "sha256": artifact.sha256,
+        "version": artifact.version,
         "pieces": parts.pieces,
     }
     yield script_step(run, "release", variables)

@@ -8,114 +8,40 @@ from roles.app.configuration import Configuration
 from roles.app.dependencies import boot_is_before
 from roles.app.jobs import unlocked_jobs
 from roles.app.spring import canonical
+from roles.app.versions import with_version
 from roles.engine.command import Command
 from session_cluster.rollout.absent_hosts import announced_departures, announced_left_behind
-from session_cluster.rollout.goals import reason_to_stay, rehearses
+from session_cluster.rollout.goals import reason_to_stay
 from session_cluster.rollout.load_balancers import longest_linger
 from session_cluster.rollout.migrations.comparison import Changes
 from session_cluster.rollout.migrations.wording import names, planned
 from session_cluster.rollout.model import Method, Plan, Site, Slot, keys_of, listed
-from session_cluster.rollout.runner import rehearsed_slots
+from session_cluster.rollout.visitor_plan import sessions, waits
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.facts import FactsOf
 from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.output.plan import Section, Topic
 from session_cluster.shared.run.decision import Decision
 
 MOST_NAMES = 3
-METHODS = {
-    "blue-green": "blue-green, next to what runs there",
-    "running": "without a restart, because it still runs",
-    "in place": "in place",
-}
+METHODS = {"blue-green": "blue-green", "running": "already running", "in place": "in place"}
 
 
 def _names(servers: list[str]) -> str:
     return " and ".join(servers)
 
 
-def _lost_sessions(plan: Plan) -> str:
-    counts = (f"{count or 'an unknown number'} {where}" for where, count in plan.losses.items())
-    return ", ".join(counts) or "0"
-
-
-def _watch(settings: Settings, changes: Changes) -> str:
-    watches = f"Watches the release for {settings.watch_seconds} s"
+def _watch(settings: Settings, changes: Changes, plan: Plan) -> Iterator[str]:
+    if not (watched := plan.slots("watch")):
+        return
+    standby = ", while the previous release keeps running" if plan.standby else ""
+    result = "If the new release is worse, the run goes back."
     if reason := reason_to_stay(settings, changes):
-        return f"{watches}. If it is worse, the run fails, but the release stays: {reason}."
-    return f"{watches}, and goes back if it is worse."
-
-
-def _restarts(plan: Plan) -> Iterator[str]:
-    if unfinished := plan.slots("revert"):
-        yield f"First reverts the unfinished restart of {listed(unfinished)}."
-    moving = [slot for slot in plan.slots("start") if slot.state == "draining"]
-    if moving:
-        yield f"Restarts {listed(moving)} with the active release, for the visitors there."
-    starts = sum(step.action == "start" for step in plan.steps)
-    if plan.slots("suspend") and starts > 1:
-        yield f"Requests for {listed(plan.held)} wait once, for up to {starts} starts in a row."
-    elif plan.held:
-        yield f"Requests for {listed(plan.held)} wait for one restart, or two if it fails."
-    for slot in {slot.key: slot for slot in plan.held}.values():
-        if slot.reason_to_stay:
-            yield f"Sessions on {slot} may not survive that, because {slot.reason_to_stay}."
-        if slot.unchecked:
-            yield (
-                f"{slot.unchecked} of the sessions on {slot} could not be inspected. They may lose "
-                "attributes in the restart."
-            )
-    for slot in plan.cut_off:
-        because = f", because {slot.reason_to_stay}" if slot.unmovable else ""
-        yield (
-            f"Stops {slot}, and {slot.staying} visitors wait for that. Their sessions are still "
-            f"there{because}."
-        )
-
-
-def _unrehearsed(site: Site, plan: Plan) -> Iterator[str]:
-    """Name the restarts in which only the attempt shows whether a release can load the sessions."""
-    has_choice = {server.name for server in site.servers if server.drawback}
-    starts = (step for step in plan.steps if step.action == "start" and not step.is_optional)
-    swapping = keys_of(slot for slot in plan.slots("start") if slot.takes_saved)
-    revisions = {slot.key: slot.revision for step in starts for slot in step.slots}
-    slots = {
-        slot.key: slot
-        for slot in plan.held
-        if slot.profile.saves_sessions and slot.sessions and slot.server not in has_choice
-        if slot.key not in swapping
-        if revisions.get(slot.key, slot.revision) != slot.revision
-    }
-    if slots:
-        yield f"If the release can't load the sessions on {listed(slots.values())}, they end."
-
-
-def _handovers(plan: Plan) -> Iterator[str]:
-    if sharing := plan.slots("share"):
-        yield (
-            f"Hands the sessions on {listed(sharing)} over to the other slot, without a restart. "
-            "If they would not work there, they stay on their release."
-        )
-    if plan.standby:
-        yield (
-            f"Visitors of {listed(plan.standby)} move to the new release at the cutover, with "
-            "their sessions. The previous release keeps running until the watch ends, for a "
-            "rollback."
-        )
-
-
-def _moves_into_redis(plan: Plan) -> Iterator[str]:
-    if moving := plan.slots("move"):
-        when = "After the watch, moves" if plan.slots("watch") else "Moves"
-        yield (
-            f"{when} the sessions on {listed(moving)} into Redis, and stops the old JVM. Those "
-            "that can't move drain instead."
-        )
-    if restarting := [slot for slot in plan.slots("accept") if slot.takes_saved]:
-        yield (
-            f"Moves the sessions on {listed(restarting)} into Redis during that restart. They end "
-            "if the run then has to go back, as after a failed watch."
-        )
+        result = f"If the new release is worse, the run fails, but the release stays: {reason}."
+    yield f"{settings.watch_seconds} s{standby}. {result}"
+    if any(slot.unwatched_since for slot in watched):
+        yield "The last deploy of this release was interrupted."
 
 
 def _changed_in_place(
@@ -129,40 +55,6 @@ def _changed_in_place(
             "keeps such a change only after setAttribute, or with "
             f'"{save_mode}": "on_get_attribute" in spring_properties.'
         )
-
-
-def _draining(settings: Settings, plan: Plan) -> Iterator[str]:
-    restarted = keys_of(plan.slots("start"))
-    slots = {slot.key: slot for slot in (*plan.lingering, *plan.unmoved)}
-    draining = [slot for name, slot in slots.items() if name not in restarted]
-    for slot in draining:
-        if slot.reason_to_stay:
-            yield f"{slot} drains, because {slot.reason_to_stay}."
-    unsaved = [
-        slot
-        for slot in draining
-        if slot.unsaveable != 0 or slot.reason_to_stay or slot.key in keys_of(plan.unmoved)
-    ]
-    if saved := [slot for slot in draining if slot not in unsaved]:
-        linger = longest_linger(settings, plan)
-        yield (
-            f"Visitors with a session on {listed(saved)} keep their release for up to {linger}, "
-            "then wait for one restart with the active one."
-        )
-    if unsaved:
-        yield f"Sessions on {listed(unsaved)} can't move, and keep their release until they end."
-
-
-def _visitors(settings: Settings, site: Site, plan: Plan) -> Iterator[str]:
-    yield from _restarts(plan)
-    yield from _unrehearsed(site, plan)
-    yield from _handovers(plan)
-    yield from _moves_into_redis(plan)
-    yield from _draining(settings, plan)
-    if plan.losses:
-        yield f"Sessions that end: {_lost_sessions(plan)}."
-    elif not any(slot.unchecked for slot in plan.held):
-        yield "0 sessions lost."
 
 
 def _overlap(settings: Settings, plan: Plan) -> str:
@@ -202,63 +94,75 @@ class Announcer:
     command: Command
     changes: Changes
 
-    def sentences(self, site: Site, plan: Plan) -> list[str]:
+    def sections(self, site: Site, plan: Plan) -> list[Section]:
+        settings = self.cluster.settings
         return [
-            *self._servers(site, plan),
-            *self._database(plan),
-            *_visitors(self.cluster.settings, site, plan),
-            *self._fit_for_redis(site, plan),
-            *announced_departures(self.cluster, self.facts),
-            *announced_left_behind(self.cluster),
+            (Topic.RELEASE, self._release(site, plan)),
+            (Topic.SETTINGS, self._settings(plan)),
+            (Topic.DATABASE, self._database(plan)),
+            (Topic.VISITORS, waits(plan)),
+            (Topic.SESSIONS, self._sessions(site, plan)),
+            (Topic.WATCH, _watch(settings, self.changes, plan)),
+            (Topic.JOBS, self._jobs(plan)),
+            (Topic.HOSTS, announced_departures(self.cluster, self.facts)),
+            (Topic.HOSTS, announced_left_behind(self.cluster)),
         ]
 
-    def _change(self, method: Method, slots: list[Slot]) -> str:
-        names, release = ", ".join(slot.server for slot in slots), self.decision.release
-        if method == "first":
-            return f"Starts {names} with release {release}."
-        how, facts = METHODS[method], [self.facts(self.cluster.member(s.server)) for s in slots]
-        if self.command.renews_passwords:
-            return f"Restarts {names} with a new Redis password, {how}."
-        if self.command.goes_back:
-            left = _names(sorted({str(each.revision) for each in facts}))
-            revision = f"{self.decision.revision} (release and settings)"
-            return f"Rolls {names} back from {left} to {revision}, {how}."
-        if (before := sorted({str(each.release) for each in facts})) == [release]:
-            return f"Restarts {names} with new settings, {how} (release {release})."
-        return f"Rolls {names} from {_names(before)} to {release}, {how}."
-
-    def _servers(self, site: Site, plan: Plan) -> Iterator[str]:
-        settings, profile = self.cluster.settings, self.decision.profile
-        yield from (self._change(method, slots) for method, slots in plan.methods.items())
+    def _release(self, site: Site, plan: Plan) -> Iterator[str]:
+        if unfinished := plan.slots("revert"):
+            yield f"First reverts the unfinished restart of {listed(unfinished)}."
+        for method, slots in plan.methods.items():
+            yield f"{self.cluster.settings.app_name} {self._change(method, slots)}"
         if not plan.slots("accept"):
             yield "No app server is restarted."
         in_place = [slot.server for slot in plan.methods.get("in place", [])]
         for server in site.servers:
             if server.name in in_place and (reason := server.obstacle or server.drawback):
                 yield f"{server.name} restarts in place: {reason}."
-        facts = {each.name: self.facts(each) for each in self.cluster.app}
-        moved = [
-            s
-            for slots in plan.methods.values()
-            for s in slots
-            if facts[s.server].port not in (None, s.port)
-        ]
-        for port in sorted({slot.port for slot in moved}):
-            names = _names([slot.server for slot in moved if slot.port == port])
-            yield f"New port of the app on {names}: {port}."
-        if left := {each.profile or profile for each in facts.values()} - {profile}:
+        if moving := [slot for slot in plan.slots("start") if slot.state == "draining"]:
+            yield f"Restarts {listed(moving)} with the active release, for the visitors there."
+
+    def _change(self, method: Method, slots: list[Slot]) -> str:
+        servers, release = ", ".join(slot.server for slot in slots), self.decision.release
+        new = with_version(release, self._versions)
+        if method == "first":
+            return f"{new} starts on {servers}"
+        facts = {slot: self.facts(self.cluster.member(slot.server)) for slot in slots}
+        ports = sorted({str(s.port) for s in slots if facts[s].port not in (None, s.port)})
+        how = f"{METHODS[method]} on {servers}{f', port {_names(ports)}' if ports else ''}"
+        before = sorted({str(each.release) for each in facts.values()})
+        if self.command.renews_passwords:
+            return f"{new} gets a new Redis password, {how}"
+        if before == [release]:
+            return f"{new} gets {'earlier' if self.command.goes_back else 'new'} settings, {how}"
+        old = _names([with_version(each, self._versions) for each in before])
+        return f"{old} → {new}{' with its settings' if self.command.goes_back else ''}, {how}"
+
+    @property
+    def _versions(self) -> dict[str, str]:
+        versions: dict[str, str] = {}
+        for server in self.cluster.app:
+            versions |= self.facts(server).versions
+        if artifact := self.decision.artifact:
+            versions[self.decision.release] = artifact.version
+        return versions
+
+    def _settings(self, plan: Plan) -> Iterator[str]:
+        settings, profile = self.cluster.settings, self.decision.profile
+        if left := {self.facts(each).profile or profile for each in self.cluster.app} - {profile}:
             yield f"The session profile changes from {_names(sorted(left))} to {profile}."
         is_in_maintenance = any(self.facts(lb).maintenance for lb in self.cluster.lb)
         if settings.maintenance != is_in_maintenance:
             change, order = ("starts", "before") if settings.maintenance else ("ends", "after")
-            yield f"Maintenance mode {change}{f' {order} that' if plan.slots('accept') else ''}."
-        if rehearses(settings, self.command) and rehearsed_slots(site, plan):
-            most = settings.rehearsal_sessions
-            yield f"Rehearses with copies of up to {most} live sessions first."
-        if any(slot.unwatched_since for slot in plan.slots("watch")):
-            yield "The last deploy of this release was interrupted."
-        if plan.slots("watch"):
-            yield _watch(settings, self.changes)
+            when = f" {order} the release" if plan.slots("accept") else ""
+            yield f"Maintenance mode {change}{when}."
+
+    def _sessions(self, site: Site, plan: Plan) -> Iterator[str]:
+        all_facts = map(self.facts, self.cluster.app)
+        has_run = any(site.loaded) or any(each.release or each.old_apps for each in all_facts)
+        if has_run or plan.losses:
+            yield from sessions(self.cluster.settings, self.command, site, plan)
+        yield from self._fit_for_redis(site, plan)
 
     def _fit_for_redis(self, site: Site, plan: Plan) -> Iterator[str]:
         artifact, settings = self.decision.artifact, self.cluster.settings
@@ -275,4 +179,7 @@ class Announcer:
         yield from planned(self.changes)
         if (artifact := self.decision.artifact) and plan.slots("start"):
             yield from ddl_warnings(artifact, self.cluster.settings)
+
+    def _jobs(self, plan: Plan) -> Iterator[str]:
+        if (artifact := self.decision.artifact) and plan.slots("start"):
             yield from announced_jobs(self.cluster.settings, artifact, self.decision.secrets, plan)

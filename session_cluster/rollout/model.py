@@ -191,6 +191,11 @@ class Plan:
         return {slot.server for step in changing for slot in step.slots}
 
     @property
+    def cutover(self) -> Step | None:
+        """The reload that sends visitors to the final slots; later ones only tidy up."""
+        return next((step for step in self.steps if step.is_final), None)
+
+    @property
     def standby(self) -> list[Slot]:
         """The slots that run without visitors until the watch ends."""
         after_watch = dropwhile(lambda step: step.action != "watch", self.steps)

@@ -33,21 +33,22 @@ TITLES = {
 STEP = "- "
 
 
-def step_title(step: Step) -> str:
+def step_title(step: Step, plan: Plan) -> str:
     if step.action == "route":
-        return f"{STEP}{'Cut over' if step.is_final else 'Route requests'}"
+        return f"{STEP}{'Cut over' if step is plan.cutover else 'Route requests'}"
     return f"{STEP}{TITLES[step.action]}: {listed(step.slots)}"
 
 
 def phase_title(step: Step, plan: Plan) -> str:
     """Return the phase that a step belongs to; "" if it continues the current one."""
-    if step.action in ("suspend", "start", "check", "recheck", "revert", "watch", "move"):
+    if step.action in ("suspend", "start", "check", "recheck", "revert", "watch", "share", "move"):
         return f"{TITLES[step.action]}: {listed(step.slots)}"
-    if step.action == "share" and step.slots[0].until:
-        return f"{TITLES[step.action]}: {listed(step.slots)}"
-    if step.action == "accept":
-        return f"Cut over: {listed(step.slots)}"
-    return "Update nginx and the slots" if step.is_final and not plan.slots("accept") else ""
+    if step.action == "accept" and any(slot.takes_saved for slot in step.slots):
+        return f"{TITLES['move']}: {listed(step.slots)}"
+    if step is not plan.cutover:
+        return ""
+    active = [slot for slot in plan.slots("accept") if slot.state == "active"]
+    return f"Cut over: {listed(active)}" if active else "Update nginx and the slots"
 
 
 def count_lost_sessions(
@@ -104,7 +105,7 @@ class Progress:
     def step_begins(self, step: Step, plan: Plan) -> None:
         phase = phase_title(step, plan)
         self.record.begin_phase(phase)
-        logger.info(step_title(step), extra={PHASE: phase})
+        logger.info(step_title(step, plan), extra={PHASE: phase})
 
     def phase_begins(self, title: str) -> None:
         """Begin a phase that is no step of the plan."""

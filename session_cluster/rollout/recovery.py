@@ -11,7 +11,7 @@ from session_cluster.rollout.migrations.wording import names
 from session_cluster.rollout.model import Goal, StepError
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.runner import Runner
-from session_cluster.shared.cluster.journey import proves_sessions
+from session_cluster.shared.cluster.journey import REFUSED_USER, proves_sessions
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.reports.record import Record
 
@@ -64,7 +64,7 @@ class Recovery:
                 yield self._restore(failed, goes_back, stays)
             if self._has_migrated:
                 yield from _migrations(self.record.migrations)
-                yield from self._try_releases(failed)
+                yield from self._try_releases(failed, error)
             elif self.changes.left:
                 yield (
                     f"That release may fail because of {names(self.changes.left)}, which the "
@@ -107,7 +107,7 @@ class Recovery:
         active = (f"{name}: {each or 'none'}" for name, each in self.observer.releases().items())
         return f"Active releases: {', '.join(active)}."
 
-    def _try_releases(self, failed: Goal) -> Iterator[str]:
+    def _try_releases(self, failed: Goal, cause: StepError) -> Iterator[str]:
         """Run the journey on each server; those that fail leave the rotation if others pass."""
         self.observer.read_again()
         runner, releases = self.runner_for(recovery_goal(failed, {})), self.observer.releases()
@@ -128,5 +128,5 @@ class Recovery:
                 f"Visitors get errors. Deploy a release that works with this database{unchanged}, "
                 "or restore the database from your backup."
             )
-        else:
+        elif not any(REFUSED_USER in each.reason for each in cause.problems):
             yield f"Fix the release and deploy it{unchanged}."

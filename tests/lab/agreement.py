@@ -12,6 +12,8 @@ SUMMARY = re.compile(
     r"Requests: \d+ served, (?P<failed>\d+) failed.*?, longest wait (?P<wait>[\d.]+) s"
     r"(?P<gaps>, unknown .*?)?\. Sessions: .*, (?P<lost>.*?) ended\."
 )
+# How the plan says that it knows of no session that ends.
+NO_LOSS = " will end."
 # A run reads the hosts before it counts, and its report has whole seconds.
 START_SECONDS, END_SECONDS = 10, 3
 # A visitor's wait includes redirects, and its own share of the busy processors.
@@ -69,6 +71,6 @@ def _assert_agrees(run, requests, lost):
         assert wait <= WAIT_FACTOR * float(said["wait"]) + WAIT_SECONDS, seen
     # Earlier visitors may have sessions there too.
     assert not said["lost"].isdigit() or int(said["lost"]) >= lost, seen
-    if run.has_succeeded and not most and "0 sessions lost." in run.output:
+    if run.has_succeeded and not most and NO_LOSS in run.output:
         assert not lost or re.search("Sessions that end|, lost: [1-9]", run.output), seen
         assert wait < NOTICED_SECONDS or re.search(r"(?<!longest) wait\b", run.output), seen

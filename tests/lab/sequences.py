@@ -1,6 +1,7 @@
 """Play sequences of the state machine's events on a lab and in its model, and compare the slots."""
 
 from tests.lab import releases
+from tests.lab.agreement import NO_LOSS
 from tests.lab.regulars import regulars
 from tests.lab.rig import wait_until
 from tests.unit.doubles.tomcat import App
@@ -41,7 +42,7 @@ def play(event, model, rig, store, folder):
     else:
         label = model.deploy(event)
         ended = rig.deploy_well(f"session_profile={event}", f"release_label={label}", PATIENT)
-        assert "0 sessions lost." in ended.output
+        assert NO_LOSS in ended.output
 
 
 def label_of(revision):

@@ -7,6 +7,7 @@ import pytest
 from lab.light import JAVA, JOURNEY, light_jar
 from lab.topology import Topology
 from tests.lab import releases
+from tests.lab.agreement import NO_LOSS
 from tests.lab.by_hand import HOME, start_app, start_nginx
 from tests.lab.moving import APP, Move
 from tests.lab.rig import WORKER, Rig, wait_until
@@ -81,7 +82,7 @@ def test_old_site_comes_back_if_the_host_reboots_during_the_trial(move, unchange
 def test_app_that_the_kit_cannot_stop_is_replaced_in_nginx_only(move, unchanged):
     with move.requesting("/note") as statuses:
         output = move.run("deploy", "adopt_apps=[]", "firewall=off")
-        assert "an unknown number in the old app" in output and "0 sessions lost" not in output
+        assert "an unknown number in the old app" in output and NO_LOSS not in output
         assert all(map(move.runs_old_app, SERVERS)) and all(map(move.runs_slots, SERVERS))
         move.run("rollback", "release=original", "adopt_apps=[]")
     assert set(statuses) == {200}
@@ -91,7 +92,7 @@ def test_sessions_in_memory_drain_through_further_releases_and_the_switch(move):
     rig, answers = move.rig, move.answers()
     with move.visitors() as visitors:
         output = move.run("deploy")
-        assert "0 sessions lost." in output and "New firewall on " in output
+        assert NO_LOSS in output and "New firewall on " in output
         assert move.answers() == answers
         visitors.join()
         assert "adopted" in move.run("status")

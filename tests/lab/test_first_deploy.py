@@ -62,7 +62,7 @@ def test_installed_kit_deploys_to_bare_hosts_and_second_deploy_changes_nothing(
         with polling(cloud.url) as pages, only_apt_downloads(cloud):
             output = kit.run("deploy", "-y", "production.py")
         report = kit.run("verify", "production.py", "--junitxml=report.xml")
-    assert "0 sessions lost" in output
+    assert " starts on app1, app2" in output
     assert output.endswith(f"--> The site answers with status 302: {cloud.url}/\n")
     # Its package would have started nginx with a welcome page.
     assert pages and not any("Welcome to nginx" in page for page in pages), pages

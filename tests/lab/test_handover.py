@@ -5,6 +5,7 @@ import json
 import pytest
 
 from lab.counting import User, counter_data
+from tests.lab.agreement import NO_LOSS
 from tests.lab.conftest import SEEN
 from tests.lab.counters import counting
 from tests.lab.rig import WORKER, Rig
@@ -73,7 +74,7 @@ def test_releases_a_crash_rollbacks_and_swaps_lose_nothing(boot, servers, reques
                 # They drain, because Spring Session itself loses the updates of parallel requests.
                 data = (f"session_profile={profile}", "handover=false")
                 swap = rig.deploy_well(*app, *edition("c"), *data)
-                assert "0 sessions lost." in swap.output
+                assert NO_LOSS in swap.output
                 visitors.join(users=2, parallel=1)
         request.node.user_properties.append((SEEN, f"Boot {boot} on {servers}: {visitors}"))
         assert visitors.failures == at_crash

@@ -6,6 +6,7 @@ import pytest
 
 from lab.counting import User, counter_data, counter_jar
 from tests.lab import releases
+from tests.lab.agreement import NO_LOSS
 from tests.lab.counters import counting
 from tests.lab.interrupting import killed_at
 from tests.lab.rig import WORKER, Rig, wait_until
@@ -96,11 +97,11 @@ def test_swaps_after_a_release_with_linger_and_a_restart_in_place_end_no_session
     with counting(idle.address, users=4) as visitors:
         for more in (edition("d"), ["session_profile=clustered"], edition("d")):
             output = rig.deploy_well(*app, *more).output
-            assert "0 sessions lost." in output and ", 0 ended." in output, output
+            assert NO_LOSS in output and ", 0 ended." in output, output
             assert "draining" in rig.slots()
             visitors.join(users=2, parallel=1)
         in_place = (*app, *edition("e"), "restarts=in_place")
-        assert "0 sessions lost." in rig.deploy_well(*in_place).output
+        assert NO_LOSS in rig.deploy_well(*in_place).output
         rig.verify_well(*in_place, only="firewall")
     assert_unharmed(visitors)
     assert_next_login_displaces(idle)

@@ -12,6 +12,7 @@ from lab.ledger.totals import Totals
 from lab.ledger.traffic import Traffic
 from session_cluster.verify.target import Target
 from tests.lab import releases
+from tests.lab.agreement import NO_LOSS
 from tests.lab.rig import VISITORS, Rig, Seen
 from tests.lab.test_unnoticed import assert_nothing_lost
 
@@ -77,8 +78,8 @@ def test_restarts_in_place_go_unnoticed_in_clustered(
     with traffic:
         outcome = cluster.deploy_well(releases.light(tmp_path / "next.jar"))
     assert_nothing_lost(traffic.totals)
-    assert "in place." in outcome.output
-    assert "0 sessions lost." in outcome.output
+    assert "in place on app1" in outcome.output
+    assert NO_LOSS in outcome.output
 
 
 @pytest.mark.in_place

@@ -77,7 +77,7 @@ def test_empty_secret_stops_the_deploy_before_any_change(kit, rig):
     assert "--data allow_empty=MAIL" in deploy(kit, secret="", exit_code=1)
     assert rig.run("app1", STATE) == before
     assert "The secret MAIL is empty." in deploy(kit, SITE, "--data=allow_empty=MAIL", secret="")
-    assert "Variables: changes MAIL." in kit.run("rollback", "-y", SITE)
+    assert "Variables: ~ MAIL\n" in kit.run("rollback", "-y", SITE)
 
 
 def test_copied_inventory_replaces_the_site_only_if_asked_to(kit, rig):
@@ -99,9 +99,9 @@ def test_renamed_inventory_deploys_and_its_plan_names_the_edits(kit):
     output = deploy(
         kit, "live.py", "--data=tls=self_signed", "--data=read_timeout=90", secret="next"
     )
-    assert "Variables: changes MAIL; adds SERVER_SERVLET_SESSION_COOKIE_SECURE (true)." in output
+    assert "Variables: ~ MAIL   + SERVER_SERVLET_SESSION_COOKIE_SECURE (true)" in output
     assert "HTTPS is switched on." in output
-    assert "nginx: changes read_timeout; adds the certificate." in output
+    assert "nginx: ~ read_timeout   + the certificate" in output
     assert "HTTPS is switched off." in deploy(kit, "live.py", "--dry")
 
 

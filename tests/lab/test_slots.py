@@ -44,7 +44,7 @@ def test_release_and_rollback_next_to_the_running_one_go_unnoticed(
         new = cluster.releases()["app1"]
         cluster.verify_well(only="ports or releases")
         cluster.deploy_well(script="rollback.py")
-    assert "blue-green, next to what runs there" in outcome.output
+    assert "blue-green on app1" in outcome.output
     assert_nothing_lost(traffic.totals)
     assert cluster.releases() == before
     assert ports(cluster) == port
@@ -118,7 +118,7 @@ def test_rollback_returns_at_once_to_a_release_that_still_runs(
         sticky.deploy_well(releases.light(tmp_path / "regretted.jar"), STICKY)
         outcome = sticky.deploy_well(STICKY, script="rollback.py")
     seen("release and rollback, sticky", traffic)
-    assert "without a restart, because it still runs" in outcome.output
+    assert "already running on app1" in outcome.output
     assert_nothing_lost(traffic.totals)
     assert sticky.started() == before
     assert sticky.deploy_well(STICKY).changed == {}
@@ -131,7 +131,7 @@ def test_rollback_to_a_release_that_still_runs_needs_its_journey(sticky, tmp_pat
     # Without one of its own, as after an earlier kit's deploy, a revision gets today's.
     sticky.run("app1", "find /var/lib/session-cluster -name journey -delete")
     outcome = sticky.deploy(STICKY, 'journey=[{"get": "/missing"}]', script="rollback.py")
-    assert "because it still runs" in outcome.output
+    assert "already running on" in outcome.output
     assert outcome.exit_code == 1 and "health check failed: smoke" in outcome.output
     assert sticky.started() == before
     sticky.serves()

@@ -8,6 +8,7 @@ import pytest
 from lab.counting import User, counter_data
 from lab.story import ask_redis
 from lab.topology import Topology
+from tests.lab.agreement import NO_LOSS
 from tests.lab.conftest import SEEN
 from tests.lab.counters import counting
 from tests.lab.rig import WORKER, Rig, wait_until
@@ -66,7 +67,7 @@ def test_forty_visitors_go_through_the_swap_and_a_kill_of_each_jvm(
         with counting(address, users=20, parallel=1) as busy:
             output = rig.deploy_well(*app, CLUSTERED, "watch_seconds=3").output
         request.node.user_properties.append((SEEN, f"{request.node.callspec.id}: {busy}"))
-        assert "0 sessions lost." in output and ", 0 ended." in output
+        assert NO_LOSS in output and ", 0 ended." in output
         assert "may change these attributes in place: tally." in output
         assert not busy.failures and (busy.lost_sessions, busy.lost_updates) == (0, 0), str(busy)
         assert_one_jvm_per_server(rig)

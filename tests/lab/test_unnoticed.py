@@ -12,6 +12,7 @@ from lab.ledger.totals import Totals
 from lab.ledger.traffic import Traffic
 from session_cluster.verify.target import Target
 from tests.lab import releases
+from tests.lab.agreement import NO_LOSS
 from tests.lab.rig import VISITORS, Rig, Seen
 
 STICKY = "session_profile=sticky"
@@ -33,7 +34,7 @@ def test_restarts_in_place_go_unnoticed_in_sticky(
     with sticky_traffic:
         outcome = sticky.deploy_well(STICKY, releases.release(tmp_path / "next.jar"))
     assert_nothing_lost(sticky_traffic.totals)
-    assert "0 sessions lost." in outcome.output
+    assert NO_LOSS in outcome.output
 
 
 BAD = [

@@ -72,7 +72,7 @@ def test_jar_that_does_not_start_is_unpacked_without_archive(cluster: Rig, tmp_p
     (installed,) = set(cluster.run("app1", f"ls {HOME}/releases").split()) - earlier
     assert cluster.releases()["app1"] == before
     files = cluster.run("app1", f"ls {HOME}/releases/{installed}").split()
-    assert files == ["SHA256SUMS", "app.jar", "java.options", "lib"]
+    assert files == ["SHA256SUMS", "app.jar", "java.options", "lib", "version"]
 
 
 def test_release_is_unpacked_in_sandbox_and_unreadable_for_others(

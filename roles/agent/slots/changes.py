@@ -65,7 +65,9 @@ def start(machine: Machine, slot: Slot, checks: Readiness, must_load: int = 0) -
     files.remove(slot.runtime(".start"))
     if has_started:
         return ""
-    return f"start: systemd did not start {slot.unit} within {checks.start_timeout} s"
+    return (
+        f"start: systemd did not start {slot.unit} within {checks.start_timeout} s (start_timeout)"
+    )
 
 
 def set_oom_score(machine: Machine, slot: Slot, score: int) -> None:

@@ -54,6 +54,8 @@ def release_facts(machine: Machine, layout: Layout, desired: str) -> Facts:
     installed = [name for name in names if files.exists(f"{layout.releases}/{name}/SHA256SUMS")]
     for name in installed:
         yield "installed", name
+        if version := files.line(f"{layout.releases}/{name}/version"):
+            yield "versions", f"{name} {version}"
         if name in (running, desired) and is_whole(machine, f"{layout.releases}/{name}"):
             yield "whole", name
     if desired not in installed:

@@ -61,7 +61,8 @@ def await_readiness(machine: Machine, slot: Slot, checks: Readiness) -> str:
                 "s. Raise readiness_timeout; if one never ends, set readiness_path to a page."
             )
         if not final and now >= deadline:
-            return f"readiness: {_describe(url, answer)} for {checks.readiness_timeout} s"
+            limit = f"{checks.readiness_timeout} s (readiness_timeout)"
+            return f"readiness: {_describe(url, answer)} for {limit}"
         machine.clock.rest(asked)
     return "start: the app did not stay up"
 

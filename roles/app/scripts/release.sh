@@ -54,6 +54,8 @@ if [ "$jar" = app.jar ] &&
 fi
 rm -rf "$layers" "$scratch"
 : >"$unpacked/java.options"
+rm -rf "$unpacked/version"
+[ -z "$version" ] || echo "$version" >"$unpacked/version"
 chmod -R u=rwX,go=rX "$unpacked"
 (cd "$unpacked" && find . -name '*.[jw]ar' -exec sha256sum {} + >"$unpacked.sums")
 find "$unpacked" "$unpacked.sums" -type f -exec sync {} +

@@ -3,9 +3,11 @@
 import logging
 import sys
 from collections.abc import Callable, Iterable
+from functools import partial
 
 from pyinfra import logger
 from pyinfra.api import Host, Inventory
+from pyinfra.api.exceptions import PyinfraError
 from pyinfra.api.state import BaseStateCallback, State
 
 from roles.engine.errors import RefusedError
@@ -13,6 +15,7 @@ from roles.engine.pyinfra_internals import (
     before_connecting,
     keep_failed_hosts,
     on_failed_hosts,
+    replace_failing,
     set_default_ssh_configuration,
 )
 from roles.engine.ssh.advice import (
@@ -100,8 +103,22 @@ def stop_run(state: State) -> bool:
         raise RefusedError(
             f"{_advice(unreached)} To deploy without unreachable hosts, add --data without={names}."
         )
-    names = ", ".join(host.name for host in failed)
-    raise RefusedError(f"The run stopped at {names}, for the reason above.")
+    raise _stopped(state)
+
+
+def _stopped(state: State) -> RefusedError:
+    names = ", ".join(sorted(host.name for host in state.failed_hosts))
+    return RefusedError(f"The run stopped at {names}, for the reason above.")
+
+
+def _name_last_hosts(state: State, fail_hosts: Callable[[], None]) -> None:
+    """If all hosts have failed, pyinfra says only "No hosts remaining!"."""
+    try:
+        fail_hosts()
+    except PyinfraError:
+        if state.active_hosts:
+            raise
+        raise _stopped(state) from None
 
 
 def stop_at_failures(state: State, validate: Validate | None = None) -> None:
@@ -112,6 +129,7 @@ def stop_at_failures(state: State, validate: Validate | None = None) -> None:
     """
     on_failed_hosts(state, stop_run)
     if not state.initialised:
+        replace_failing(state, partial(_name_last_hosts, state))
         _watch_connections(state, validate, NoHostReached())
     elif state.failed_hosts:
         stop_run(state)

@@ -76,7 +76,7 @@ wait_for_workers() {
     limit=$(($(now) + drain_timeout))
     while [ "$drain_timeout" -gt 0 ] && leaving_workers; do
         if [ "$(now)" -ge "$limit" ]; then
-            say "gave up waiting for requests under way in nginx after $drain_timeout s"
+            say "gave up waiting for requests under way in nginx after $drain_timeout s (drain_timeout)"
             return
         fi
         rest

@@ -32,5 +32,5 @@ systemctl stop keepalived
 sleep 4
 # The old workers close idle connections.
 systemctl reload nginx
-await "$drain_timeout" is_idle || say "cut $(connections) connections that were open after $drain_timeout s"
+await "$drain_timeout" is_idle || say "cut $(connections) connections that were open after $drain_timeout s (drain_timeout)"
 say "has given up the virtual address"

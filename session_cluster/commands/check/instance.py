@@ -134,7 +134,11 @@ class LocalApp:
         wait_until(lambda: connects() or self._process.poll() is not None, seconds)
         if not connects():
             is_slow = self._process.poll() is None
-            what = f"is not ready after {seconds} s" if is_slow else "does not start"
+            what = (
+                f"is not ready after {seconds} s (readiness_timeout)"
+                if is_slow
+                else "does not start"
+            )
             raise AppError(f"the app {what}: {self.last_error() or 'its log has no exception'}")
         self._probe = self._stack.enter_context(self._listener.accept()[0])
         self._probe.settimeout(REPLY_SECONDS)

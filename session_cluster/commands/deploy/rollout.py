@@ -41,18 +41,19 @@ from session_cluster.rollout.start_page_check import record_start_pages
 from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.comparison.steps import announced_changes
 from session_cluster.shared.hooks.steps import announced_command
+from session_cluster.shared.output.plan import Section, Topic, plan_lines
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.in_redis import fresh_caches
 
 ROLLOUT_STEP = "Update the slots and nginx"
 
 
-def _other_plans(run: Run) -> list[str]:
-    """Return the sentences of the plan that aren't about the rollout."""
+def _other_sections(run: Run) -> list[Section]:
+    """Return the parts of the plan that aren't about the rollout."""
     if run.command is DRAIN:
-        return announced_edits(run)
+        return [(Topic.WARNING, announced_edits(run))]
     is_deploy = run.command.installs_jar
-    return [
+    warnings = [
         *announced_doubts(run),
         *announced_surroundings(run),
         *announced_warnings(run.cluster, run.facts),
@@ -62,6 +63,8 @@ def _other_plans(run: Run) -> list[str]:
             else []
         ),
         *announced_edits(run),
+    ]
+    hosts = [
         *(announced_restart(run.redis) if is_deploy else []),
         *announced_versions(run.redis),
         *replaced_at_once(run.cluster, {each: run.facts(each) for each in run.members}),
@@ -69,6 +72,7 @@ def _other_plans(run: Run) -> list[str]:
         *(announced_firewall(run) if is_deploy else []),
         *announced_command(run),
     ]
+    return [(Topic.WARNING, warnings), (Topic.HOSTS, hosts)]
 
 
 @cache
@@ -87,23 +91,21 @@ def announce(run: Run) -> None:
     runner, _ = _planned(run, run.stage).get()
     if runner.plan.refusal:
         raise RefusedError(runner.plan.refusal)
-    routing = runner.routing(next(step for step in runner.plan.steps if step.is_final))
-    others = [*announced_changes(run, routing), *_other_plans(run)]
+    assert runner.plan.cutover is not None
+    routing = runner.routing(runner.plan.cutover)
+    others = [(Topic.SETTINGS, announced_changes(run, routing)), *_other_sections(run)]
     show_differences(run, routing)
     _print_plan(run, runner, others)
 
 
-def _print_plan(run: Run, runner: Runner, others: Sequence[str] = ()) -> None:
+def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> None:
     if isinstance(runner, AdoptingRunner):
         old_site = announced_adoption(run.settings, runner.old_site)
     else:
         old_site = announced_old_apps(run)
-    for sentence in [
-        *announcer_of(run).sentences(runner.site, runner.plan),
-        *old_site,
-        *others,
-    ]:
-        logger.info(f"    {sentence}", extra={PLAN: True})
+    sections = announcer_of(run).sections(runner.site, runner.plan)
+    for line in plan_lines([*sections, (Topic.OLD_SITE, old_site), *others]):
+        logger.info(f"    {line}", extra={PLAN: True})
 
 
 @step("Print the new plan, if the run has waited for the lock")

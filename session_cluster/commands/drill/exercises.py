@@ -49,7 +49,8 @@ def exercises(run: Run) -> list[Exercise]:
 
 def _recover(run: Run) -> None:
     if found := lasting_problems(run, run.members):
-        raise RefusedError(f"The site has not recovered: {'; '.join(found)}.")
+        limit = f"{run.settings.readiness_timeout} s (readiness_timeout)"
+        raise RefusedError(f"The site has not recovered within {limit}: {'; '.join(found)}.")
 
 
 def _kill_server(run: Run, visitors: Sequence[Visitor]) -> str:

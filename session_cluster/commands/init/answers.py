@@ -201,11 +201,7 @@ def ask_journey(answers: Answers, places: Mapping[str, str]) -> list[dict[str, o
     site = places.get(CONTEXT_PATH, "").removesuffix("/")
     page = answers.ask("page", "A page that differs after the login", f"{site}/", _valid_path)
     shown = answers.ask("shows", "Text that this page shows only after a login", user)
-    return [
-        {"get": f"{site}/login"},
-        {"post": f"{site}/login", "login": [user, f"{{env:{variable}}}"]},
-        {"get": page, "shows": shown},
-    ]
+    return [{"get": page, "login": [user, f"{{env:{variable}}}"]}, {"get": page, "shows": shown}]
 
 
 def _valid_path(path: str) -> None:

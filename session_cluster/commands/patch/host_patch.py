@@ -123,7 +123,10 @@ class HostPatch:
 
     def _require_health(self, members: Collection[Member], otherwise: str) -> None:
         if found := lasting_problems(self.run, members):
-            raise RefusedError(f"{self.member.name} {otherwise} ({'; '.join(found)}).")
+            raise RefusedError(
+                f"{self.member.name} {otherwise} ({'; '.join(found)}). The run has waited "
+                f"{self.run.settings.readiness_timeout} s (readiness_timeout)."
+            )
 
     def _leave(self, roles: Iterable[str]) -> None:
         """Let other hosts take over."""

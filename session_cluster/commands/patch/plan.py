@@ -73,7 +73,8 @@ def _cost(cluster: Cluster, facts: HostFacts, role: str) -> str | None:
         return "requests with a session fail until Redis is back; no session is lost"
     in_memory = [slot for slot in facts.slots if slot.profile.saves_sessions]
     if role == "app" and (in_memory or len(cluster.app) == 1):
-        wait = f"its requests wait, and get 503 after {cluster.settings.readiness_timeout} s"
+        seconds = cluster.settings.readiness_timeout
+        wait = f"its requests wait, and get 503 after {seconds} s (readiness_timeout)"
         lost = [slot.sessions if slot.unsaveable is None else slot.unsaveable for slot in in_memory]
         is_unknown = None in lost or any(slot.unchecked for slot in in_memory)
         count = "an unknown number" if is_unknown else sum(filter(None, lost))

@@ -1,7 +1,7 @@
 """Builds the rows of the status from the facts of all hosts."""
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from functools import partial
 
@@ -22,7 +22,10 @@ from session_cluster.shared.cluster.facts import HostFacts
 
 @dataclass(frozen=True)
 class SlotRow:
-    """A slot of an app server; `sessions_lost` have ended while no run could report it."""
+    """A slot of an app server; `sessions_lost` have ended while no run could report it.
+
+    While it `is_shared` in a handover, both slots count the same sessions.
+    """
 
     name: str
     state: str
@@ -31,13 +34,16 @@ class SlotRow:
     port: int | None
     sessions: int | None
     sessions_lost: str | None
+    is_shared: bool = False
 
 
 def _slot_row(slot: SlotFacts) -> SlotRow:
     state = "candidate" if slot.candidate else slot.state
     release = slot.candidate or slot.release or None
     profile, port = slot.profile or None, slot.port or None
-    return SlotRow(slot.name, state, release, profile, port, slot.sessions, slot.lost)
+    return SlotRow(
+        slot.name, state, release, profile, port, slot.sessions, slot.lost, slot.is_shared
+    )
 
 
 @dataclass(frozen=True)
@@ -69,6 +75,8 @@ class StatusRow:
     # For monitoring (states.py): "ok", "warning" or "critical", and why.
     state: str = "ok"
     problems: Sequence[str] = ()
+    # The version of each installed release whose JAR has one.
+    versions: Mapping[str, str] = field(default_factory=dict)
 
 
 def status_rows(cluster: Cluster, found: Mapping[str, HostFacts | RefusedError]) -> list[StatusRow]:
@@ -190,6 +198,7 @@ def _app_row(member: Member, facts: HostFacts, lbs: Sequence[HostFacts]) -> Stat
         drift,
         previous_until=datetime.fromtimestamp(until, UTC).isoformat() if until else None,
         previous_sessions=draining.sessions,
+        versions=facts.versions,
         slots=[
             *map(_slot_row, facts.slots),
             *(

@@ -14,6 +14,7 @@ from pyinfra_cli.exceptions import CliError
 from rich.console import Console
 from rich.table import Table
 
+from roles.app.versions import with_version
 from roles.engine.errors import RefusedError
 from roles.engine.steps.lock import read_lock
 from roles.engine.version import VERSION
@@ -132,16 +133,25 @@ def _table(rows: Sequence[StatusRow]) -> Table:
         table.add_row(
             row.host,
             row.role,
-            row.release or "",
-            "\n".join(others),
+            with_version(row.release or "", row.versions),
+            "\n".join(with_version(release, row.versions) for release in others),
             row.profile or "",
             _health(row),
             rotation,
-            "" if row.sessions is None else str(row.sessions),
+            _sessions(row),
             "" if row.drift is None else "\n".join(row.drift) or "none",
             style="red" if row.drift is None or row.drift or rotation == "no" else None,
         )
     return table
+
+
+def _sessions(row: StatusRow) -> str:
+    """Return the number of sessions; for each slot, if one drains with sessions of its own."""
+    for slot in row.slots:
+        if slot.state == "draining" and slot.sessions and not slot.is_shared:
+            active = [] if row.sessions is None else [f"{row.sessions} active"]
+            return "\n".join([*active, f"{slot.sessions} draining"])
+    return "" if row.sessions is None else str(row.sessions)
 
 
 def _health(row: StatusRow) -> str:
@@ -155,9 +165,7 @@ def _health(row: StatusRow) -> str:
         lines.append(f"certificate: {days}")
     for slot in row.slots:
         if slot.release:
-            lines.append(f"{slot.name}: {slot.state}, {slot.release}")
-        if slot.state == "draining" and slot.sessions is not None:
-            lines.append(f"  sessions: {slot.sessions}")
+            lines.append(f"{slot.name}: {slot.state}, {with_version(slot.release, row.versions)}")
         if slot.state == "draining" and row.previous_until:
             lines.append(f"  linger until {row.previous_until[11:16]} UTC")
         if slot.sessions_lost:

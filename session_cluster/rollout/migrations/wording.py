@@ -12,8 +12,7 @@ MARKS = {
 }
 METHODS = {
     "compatible": (
-        "One server starts first and migrates. The running release then keeps its visitors only "
-        "if it still passes the journey."
+        "The running release keeps its visitors, if it still passes the journey afterwards."
     ),
     "breaking": (
         "Holds all requests, and stops the running release everywhere before the new one migrates."

@@ -89,7 +89,7 @@ class Judge:
                 f"Too little traffic to compare errors ({requests} requests): the journey decides."
             )
         else:
-            line = f"{_rate(self.new)} failed; with the previous release, {_rate(self.old)}."
+            line = f"In the watch, {_rate(self.new)} failed; before the release, {_rate(self.old)}."
         return [line, *self._failed_pages()]
 
 

@@ -24,6 +24,8 @@ METHODS = ("get", "post", "put", "patch", "delete")
 UNIQUE = "{unique}"
 # A placeholder in a step's texts. Other braces are literal.
 TOKEN = re.compile(r"\{(env:)?([A-Za-z_][A-Za-z0-9_]*)\}")
+# In the error of a journey whose login has failed.
+REFUSED_USER = "the app has refused the test user"
 FIELDS = "form, login, file, json, headers, status, shows, gives, attribute and takes"
 # Replaces pydantic's messages with regular expressions and Python errors.
 ACCEPTED = {
@@ -95,7 +97,7 @@ class Step(BaseModel):
     @model_validator(mode="after")
     def _check_body(self) -> Self:
         has_form, has_json = bool(self.form or self.login or self.file), self.json_body is not None
-        if (has_form or has_json) and self.method == "GET":
+        if self.method == "GET" and (self.file or has_json or (self.form and not self.login)):
             raise ValueError("no form, file or json in a get: use post")
         if has_form and has_json:
             raise ValueError("either json, or form and file")
@@ -104,6 +106,11 @@ class Step(BaseModel):
     @property
     def request(self) -> str:
         return f"{self.method} {self.path}"
+
+    @property
+    def finds_login(self) -> bool:
+        """Return whether it looks for the login page, and then posts that page's form."""
+        return self.method == "GET" and bool(self.login)
 
     @property
     def follows(self) -> bool:
@@ -195,6 +202,8 @@ def _check(steps: list[Step]) -> list[Step]:
         known |= {f"{{{name}}}" for name in step.takes}
     if steps[-1].method != "GET":
         raise ValueError("a get as its last step, because every server repeats it")
+    if steps[-1].login:
+        raise ValueError("a step after the login, which shows that the visitor is logged in")
     return steps
 
 

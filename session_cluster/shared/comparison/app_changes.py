@@ -28,19 +28,15 @@ def listed_changes(
     after: Mapping[str, object],
     detail: Callable[[str], str] = lambda name: "",
 ) -> Iterator[str]:
-    """Yield a sentence with the names that differ, if any do."""
+    """Yield a line with the names that change (~), are added (+) and are removed (-), if any."""
     names = {
-        "changes": [name for name in after if name in before and before[name] != after[name]],
-        "adds": [name for name in after if name not in before],
-        "removes": [name for name in before if name not in after],
+        "~": [name for name in after if name in before and before[name] != after[name]],
+        "+": [name for name in after if name not in before],
+        "-": [name for name in before if name not in after],
     }
-    parts = [
-        f"{verb} {', '.join(name + detail(name) for name in sorted(found))}"
-        for verb, found in names.items()
-        if found
-    ]
+    parts = [f"{sign} {name}{detail(name)}" for sign in names for name in sorted(names[sign])]
     if parts:
-        yield f"{title}: {'; '.join(parts)}."
+        yield f"{title}: {'   '.join(parts)}"
 
 
 @dataclass(frozen=True)
@@ -77,10 +73,10 @@ class AppChange:
             each.variables[name] for each in (self.before, self.after) if name in each.variables
         ]
         is_shown = canonical(name) in self.plain_names and max(map(len, values)) <= LONGEST_VALUE
-        return f" ({' to '.join(value or 'none' for value in values)})" if is_shown else ""
+        return f" ({' → '.join(value or 'none' for value in values)})" if is_shown else ""
 
     def _service_values(self, name: str) -> str:
-        return f" ({self.before.service[name] or 'none'} to {self.after.service[name] or 'none'})"
+        return f" ({self.before.service[name] or 'none'} → {self.after.service[name] or 'none'})"
 
     def _operators_variables(self, setup: AppSetup) -> dict[str, str]:
         return {

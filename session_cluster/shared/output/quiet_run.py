@@ -26,7 +26,7 @@ MACHINERY = (f"{PACKAGES}/pyinfra/api/", f"{PACKAGES}/pyinfra_cli/")
 PREPARED = ("--> Detected changes:", "--> Skipping change detection")
 # Errors that name no cause: after each failed step, and at the end.
 STEP_ERROR = re.compile(r"Error: .*executed \d+ commands")
-LAST_ERROR = re.compile(r"No hosts remaining!|for the reason above\.$")
+LAST_ERROR = re.compile(r"for the reason above\.$")
 
 
 def is_for_people(record: logging.LogRecord) -> bool:
@@ -69,7 +69,7 @@ class QuietRun(logging.Filter):
             if self.plan is None:
                 # The hosts have changed, so this is a new plan.
                 return True
-            self.plan.append(message.strip())
+            self.plan.append(message.removeprefix("    "))
         elif message in PREPARED:
             self._show_plan()
         elif record.levelno >= logging.ERROR:

@@ -15,7 +15,7 @@ import httpx
 from roles.agent.machine.network import Answer
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import transport_of
-from session_cluster.shared.cluster.journey import StartPage, Step, may_have_session
+from session_cluster.shared.cluster.journey import REFUSED_USER, StartPage, Step, may_have_session
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
@@ -36,6 +36,11 @@ AS_FAST = 0.9
 OLD_SESSION = "a session of the previous release can't be read"
 OTHER_JOURNEY = (
     "This is today's journey, which may not fit that release: `--data journey=…` sets one that does"
+)
+CHECK_THE_USER = "Check that the user exists, and its password"
+NO_USER_YET = (
+    "If the database is new, deploy once with `--data 'journey=[]'`, create the user on the site, "
+    "and run `session-cluster verify`"
 )
 
 
@@ -186,7 +191,13 @@ class Visits:
         probe.move_to(self.visitor(self.port, seconds))
         began = monotonic()
         check = f"{SESSIONS}: {OLD_SESSION}"
-        tried = keep_trying(check, seconds, self._look_again, before_retry=self._clear_caches)
+        tried = keep_trying(
+            check,
+            seconds,
+            "session_gate_timeout",
+            self._look_again,
+            before_retry=self._clear_caches,
+        )
         record_of(self.run).note_check(self.member.name, SESSIONS, began, not tried.failed)
         self.said += tried.said
         return tried.failed
@@ -214,6 +225,9 @@ class Visits:
             return visitor, None
         refused = refused_sessions(self.run, monotonic() - self._since)
         failed = f"{tried.failed}; {refused}" if refused else tried.failed
+        if REFUSED_USER in str(failed) and not refused:
+            is_new = not any(self.run.facts(server).healthy for server in self.run.cluster.app)
+            failed = f"{failed}. {CHECK_THE_USER}{f'. {NO_USER_YET}' if is_new else ''}"
         is_in_doubt = journeys_of(self.run).is_in_doubt(self.member, self.revision)
         if self.run.command.goes_back and is_in_doubt:
             return None, f"{failed}. {OTHER_JOURNEY}"
@@ -231,7 +245,9 @@ class Visits:
         # Unlike Actuator, a page answers before the app's start-up tasks have ended.
         page = self.settings.readiness_path
         is_starting = bool(page) and not re.search("/health|/readyz", page)
-        tried = keep_trying(SMOKE, seconds, arrive, is_starting, self._clear_caches)
+        tried = keep_trying(
+            SMOKE, seconds, "smoke_timeout", arrive, is_starting, self._clear_caches
+        )
         return passed[0] if passed else None, tried
 
     def failed_journey(self) -> str | None:

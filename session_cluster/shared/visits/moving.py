@@ -60,7 +60,7 @@ def _failed_last_step(visitor: Visitor, new: Visits) -> str | None:
             raise StepFailedError(number, step, "the same session", "a new one", is_passing=False)
 
     def keep_looking() -> Tried:
-        return keep_trying(MOVED, new.settings.session_gate_timeout, look)
+        return keep_trying(MOVED, new.settings.session_gate_timeout, "session_gate_timeout", look)
 
     tried = keep_looking()
     if tried.failed and not tried.has_timed_out:
@@ -76,7 +76,7 @@ def _failed_last_step(visitor: Visitor, new: Visits) -> str | None:
 def _server_error(visitor: Visitor, seconds: int) -> str | None:
     """Repeat the other pages. They may differ now, as a login page does after the login."""
     for number, step in enumerate(visitor.journey[:-1], 1):
-        if step.method == "GET" and visitor.walk.can_take(step):
+        if step.method == "GET" and not step.login and visitor.walk.can_take(step):
             try:
                 within(seconds, partial(visitor.repeat, number))
             except StepFailedError as error:

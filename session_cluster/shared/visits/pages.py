@@ -94,8 +94,8 @@ class LoginForm(NamedTuple):
     password: str = "password"
 
 
-def login_form(response: httpx.Response, path: str) -> LoginForm:
-    """Return the page's form for a user and a password, or else Spring's at `path`."""
+def login_form(response: httpx.Response, path: str = "") -> LoginForm | None:
+    """Return the page's form for a user and a password; one that posts to `path` comes first."""
     for form in _posted_forms(response, path):
         fields = form.select("input[name]")
         kinds = [str(field.get("type") or "text").lower() for field in fields]
@@ -104,7 +104,14 @@ def login_form(response: httpx.Response, path: str) -> LoginForm:
         if len(users) == kinds.count("password") == 1:
             password = fields[kinds.index("password")]
             return LoginForm(_action(form, response), str(users[0]["name"]), str(password["name"]))
-    return LoginForm(path)
+    return None
+
+
+def links(response: httpx.Response) -> list[tuple[str, str]]:
+    """Return the target and the text of each link."""
+    page = _read(response)
+    found = page.select("a[href]") if page else []
+    return [(str(link["href"]), _one_line(link.get_text())) for link in found]
 
 
 def _posted_forms(response: httpx.Response, path: str) -> list[Tag]:

@@ -35,6 +35,7 @@ class Tried:
 def keep_trying(
     check: str,
     seconds: int,
+    setting: str,
     attempt: Callable[[], None],
     is_starting: bool = False,
     before_retry: Callable[[], None] = lambda: None,
@@ -42,7 +43,8 @@ def keep_trying(
     """Repeat a check until it passes or the time is up, as long as its error may be temporary.
 
     The first requests after a start may be too slow: the app connects to Redis, and its code isn't
-    compiled yet. Other errors are final, unless the app may still be starting.
+    compiled yet. Other errors are final, unless the app may still be starting. `setting` is the
+    name of the time limit.
     """
     errors: list[str] = []
 
@@ -68,7 +70,8 @@ def keep_trying(
     try:
         trying(within, seconds, attempt)
     except StepFailedError as error:
-        times = f"; tried {len(errors) + 1} times in {monotonic() - began:.0f} s" if errors else ""
+        tried = f"tried {len(errors) + 1} times in {monotonic() - began:.0f} s"
+        times = f"; {tried} ({setting} is {seconds} s)" if errors else ""
         return Tried(f"{check}: {error}{times}", has_timed_out=error.is_passing)
     if not errors:
         return Tried()

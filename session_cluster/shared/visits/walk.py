@@ -13,7 +13,20 @@ import httpx
 from PIL import Image
 
 from roles.app.log import MISSING_PAGE
-from session_cluster.shared.cluster.journey import TOKEN, UNIQUE, StartPage, Step, substitute
+from session_cluster.shared.cluster.journey import (
+    REFUSED_USER,
+    TOKEN,
+    UNIQUE,
+    StartPage,
+    Step,
+    substitute,
+)
+from session_cluster.shared.visits.logins import (
+    MOST_REDIRECTS,
+    LoginSearch,
+    is_same_site,
+    sign_of_refusal,
+)
 from session_cluster.shared.visits.pages import (
     LoginForm,
     contains_text,
@@ -26,12 +39,13 @@ from session_cluster.shared.visits.pages import (
 SIDE = 16
 # Yields each request, and receives its response, with the body read.
 Steps = Generator[httpx.Request, httpx.Response, None]
-MOST_REDIRECTS = 10
 SERVER_FAULT = 500
 # Spring's names for the CSRF token of scripts (CookieCsrfTokenRepository).
 CSRF_COOKIE, CSRF_HEADER = "XSRF-TOKEN", "X-XSRF-TOKEN"
 # A form's own token is encoded differently, and Spring would ignore it if the header were set.
 CSRF_FIELD = "_csrf"
+NO_FORM = "no page has a login form"
+NAME_THE_LOGIN = "Give this step the login page's path, or see docs/journey.md for other logins"
 
 
 def new_picture(size: int = 0) -> bytes:
@@ -66,6 +80,13 @@ class StepFailedError(Exception):
         self.expected, self.found, self.is_passing = expected, found, is_passing
 
 
+def _refusal(number: int, step: Step, answers: Sequence[httpx.Response]) -> StepFailedError | None:
+    if not (sign := sign_of_refusal(answers)):
+        return None
+    found = f"{sign}: {REFUSED_USER} {step.login[0]}"
+    return StepFailedError(number, step, "a login", found, False, answers[-1].status_code)
+
+
 def _in_headers(pattern: str, answer: httpx.Response) -> re.Match[str] | None:
     lines = "\n".join(f"{name}: {value}" for name, value in answer.headers.multi_items())
     return re.search(pattern, lines, re.IGNORECASE)
@@ -73,8 +94,7 @@ def _in_headers(pattern: str, answer: httpx.Response) -> re.Match[str] | None:
 
 def _leaves_site(answer: httpx.Response) -> bool:
     assert answer.next_request is not None
-    here, there = answer.request.url, answer.next_request.url
-    return (there.scheme, there.netloc) != (here.scheme, here.netloc)
+    return not is_same_site(answer.request.url, answer.next_request.url)
 
 
 @dataclass
@@ -95,11 +115,16 @@ class Walk:
     _taken: dict[str, str] = field(default_factory=dict)
     _page: httpx.Response | None = None
     _redirected: bool = False
+    # The login looks refused. That counts only if a step then fails.
+    _refusal: StepFailedError | None = None
+    # What to add to the error of a later step, if the login may have missed its form.
+    _login_doubt: str = ""
 
     def arrive(self) -> Steps:
         """Send all requests."""
         for number in range(1, len(self.journey) + 1):
             yield from self._take(number)
+        self._refusal, self._login_doubt = None, ""
 
     def look(self) -> Steps:
         """Repeat the last request, which proves that the session still exists."""
@@ -159,18 +184,19 @@ class Walk:
         step = self.journey[number - 1]
         self._redirected = False
         try:
-            answer = yield self._request(step)
-            redirects = 0
+            request = (yield from self._login(number)) if step.finds_login else self._request(step)
+            answers = [answer := (yield request)]
             while step.follows and answer.next_request is not None:
                 if isinstance(step, StartPage) and _leaves_site(answer):
                     break
-                redirects += 1
-                self._check_redirect(number, answer, redirects)
+                self._check_redirect(number, answer, len(answers))
                 self._redirected = True
-                answer = yield answer.next_request
+                answers.append(answer := (yield answer.next_request))
         except httpx.HTTPError as error:
             found = f"{type(error).__name__} {error}".strip()
             raise StepFailedError(number, step, "a response", found, is_passing=True) from None
+        if step.login:
+            self._refusal = _refusal(number, step, answers)
         self._check(number, answer)
         for name, pattern in step.takes.items():
             match = re.search(pattern, answer.text) or _in_headers(pattern, answer)
@@ -181,12 +207,30 @@ class Walk:
         if step.shows is not None and answer.status_code == httpx.codes.OK:
             self._shown[number] = answer
 
-    def _request(self, step: Step) -> httpx.Request:
+    def _login(self, number: int) -> Generator[httpx.Request, httpx.Response, httpx.Request]:
+        """Find the login page, and return the request that logs in."""
+        step = self.journey[number - 1]
+        search = LoginSearch(self.client, self._request(step).url)
+        self._page = yield from search.page_with_form()
+        posting = step.model_copy(update={"method": "POST"})
+        if self._page:
+            return self._request(posting)
+        if url := search.page_without_form():
+            self._page = search.seen[url]
+            self._login_doubt = f"; {NO_FORM}, so the login was posted to {url.path}"
+            return self._request(posting, url.raw_path.decode())
+        status = search.seen[search.start].status_code
+        if status >= SERVER_FAULT:
+            self._fail(number, search.seen[search.start], "a page", f"status {status}")
+        found = f"none on the {len(search.seen)} pages tried. {NAME_THE_LOGIN}"
+        raise StepFailedError(number, step, "a login form", found, False, status)
+
+    def _request(self, step: Step, path: str = "") -> httpx.Request:
         values = self._values
         content: dict[str, Any] = {}
-        path, form = substitute(step.path, values), substitute(step.form, values)
-        if step.login:
-            path, *names = login_form(self._page, path) if self._page else LoginForm(path)
+        path, form = path or substitute(step.path, values), substitute(step.form, values)
+        if step.login and not step.finds_login:
+            path, *names = (self._page and login_form(self._page, path)) or LoginForm(path)
             form |= zip(names, substitute(step.login, values), strict=True)
         if step.json_body is not None:
             content["json"] = substitute(step.json_body, values)
@@ -236,6 +280,8 @@ class Walk:
                 self._fail(number, answer, f"{step.gives}, {len(wanted):,} bytes", found)
 
     def _fail(self, number: int, answer: httpx.Response, expected: str, found: str) -> Never:
+        if self._refusal and answer.status_code < SERVER_FAULT:
+            raise self._refusal
         page = title(answer)
         where = f' on the page "{page}"' if page else ""
         # Only after a redirect, because the step's own path may contain a secret.
@@ -243,4 +289,5 @@ class Walk:
         step = self.journey[number - 1]
         status = answer.status_code
         is_passing = status >= SERVER_FAULT
-        raise StepFailedError(number, step, expected, f"{found}{via}{where}", is_passing, status)
+        found = f"{found}{via}{where}{self._login_doubt}"
+        raise StepFailedError(number, step, expected, found, is_passing, status)

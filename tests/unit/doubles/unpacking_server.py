@@ -54,7 +54,7 @@ class UnpackingServer:
         self.folder, self.releases = folder, folder / "releases"
         self.secret = folder / "secret"
         self.secret.write_text("5e55ion")
-        self.release = self.releases / RELEASE
+        self.release, self.version = self.releases / RELEASE, ""
         for made in ("bin", "releases", "state"):
             (folder / made).mkdir()
         self._write("systemd-run", SYSTEMD_RUN.format(folder=folder))
@@ -88,6 +88,7 @@ class UnpackingServer:
             "incoming": str(incoming),
             "sha256": sha256(whole).hexdigest(),
             "pieces": pieces,
+            "version": self.version,
             "current": str(self.folder / "current"),
             "release_folder": str(self.release),
             "app_name": getuser(),

@@ -5,7 +5,7 @@ import pytest
 from tests.lab import agreement
 
 OUTPUT = (
-    "0 sessions lost.\nRequests: 9 served, {failed} failed, longest wait {wait} s{gap}. "
+    "None will end.\nRequests: 9 served, {failed} failed, longest wait {wait} s{gap}. "
     "Sessions: 1 in Redis, {lost} ended."
 )
 

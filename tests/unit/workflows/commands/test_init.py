@@ -57,7 +57,10 @@ def test_site_without_questions_can_be_deployed(folder: Path) -> None:
     settings = cluster.settings
     assert (settings.app_name, settings.server_names) == ("shop", ["shop.example"])
     assert settings.jar == folder / APP["jar"]
-    assert [step.request for step in settings.journey] == ["GET /login", "POST /login", "GET /"]
+    assert [(step.request, step.finds_login) for step in settings.journey] == [
+        ("GET /", True),
+        ("GET /", False),
+    ]
     assert "SMOKE_PASSWORD" in (folder / "group_data/production.py").read_text()
 
 

@@ -54,17 +54,17 @@ def deploy(tmp_path, monkeypatch):
         ({"session_profile": "sticky"}, ""),
         (
             {"exported": "new", "env": "NEW="},
-            "Variables: changes MAIL; adds NEW; removes PAY, QUEUE.",
+            "Variables: ~ MAIL   + NEW   - PAY   - QUEUE",
         ),
-        ({"app_environment": {"BANNER": ""}}, "Variables: changes BANNER; removes API_KEY."),
-        ({"spring_properties": {"db.password": "hunter8", "a": 1}}, "Properties: adds a."),
+        ({"app_environment": {"BANNER": ""}}, "Variables: ~ BANNER   - API_KEY"),
+        ({"spring_properties": {"db.password": "hunter8", "a": 1}}, "Properties: + a"),
         (
             {"files": {"application.yml": "shop.token: new"}},
-            "Properties: changes shop.token. Files: changes application.yml; removes key.p12.",
+            "Properties: ~ shop.token Files: ~ application.yml   - key.p12",
         ),
-        ({"spring_profiles": "eu"}, "Variables: changes SPRING_PROFILES_ACTIVE (prod to eu)."),
-        ({"app_java_opts": "-Dkey=new"}, "Variables: changes JAVA_OPTS."),
-        ({"app_heap_percent": 40}, "Service: changes app_heap_percent (50 to 40)."),
+        ({"spring_profiles": "eu"}, "Variables: ~ SPRING_PROFILES_ACTIVE (prod → eu)"),
+        ({"app_java_opts": "-Dkey=new"}, "Variables: ~ JAVA_OPTS"),
+        ({"app_heap_percent": 40}, "Service: ~ app_heap_percent (50 → 40)"),
     ],
 )
 def test_ordinary_edit_is_named_and_allowed(deploy, changes, plan):

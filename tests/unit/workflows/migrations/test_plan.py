@@ -18,6 +18,7 @@ from session_cluster.rollout.migrations.locations import desired_migrations
 from session_cluster.rollout.migrations.stored import render_list
 from session_cluster.rollout.migrations.wording import planned
 from session_cluster.rollout.slots import surprises
+from session_cluster.shared.output.plan import plan_lines
 from tests.unit.doubles.examples import KEPT_REVISIONS, RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
@@ -109,7 +110,7 @@ def test_plan_warns_of_a_release_that_drops_its_tables(run_with):
     run = run_with(CREATE, CREATE, "spring.jpa.hibernate.ddl-auto: create-drop")
     runner = runner_of(run, goal_of(run))
     assert "Hibernate drops the app's tables" in " ".join(
-        announcer_of(run).sentences(runner.site, runner.plan)
+        plan_lines(announcer_of(run).sections(runner.site, runner.plan))
     )
 
 

@@ -1,19 +1,22 @@
 """The plan says what happens to visitors, with the default watch and without it."""
 
+import re
+
 import pytest
 
 from roles.app.jobs import Job
 from session_cluster.commands.deploy.wiring import announcer_of, goal_of, runner_of
 from session_cluster.rollout import announcement
+from session_cluster.shared.output.plan import plan_lines
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
 
 BOTH = "app1 (blue), app2 (blue)"
-MOVE = f"Visitors of {BOTH} move to the new release at the cutover, with their sessions."
-STANDBY = "The previous release keeps running until the watch ends, for a rollback."
+MOVE = "will stay in Redis."
+STANDBY = "while the previous release keeps running"
 KEEP = f"Visitors with a session on {BOTH} keep their release for up to"
-WATCH = "Watches the release for 60 s"
+WATCH = "Watch     60 s"
 
 
 @pytest.fixture
@@ -35,15 +38,28 @@ def plan(hosts, tmp_path, monkeypatch):
         jar = write_app(tmp_path / "app.jar")
         run = hosts.run(app_jar=str(jar), session_profile=after, **data)
         runner = runner_of(run, goal_of(run))
-        return " ".join(announcer_of(run).sentences(runner.site, runner.plan))
+        return "\n".join(plan_lines(announcer_of(run).sections(runner.site, runner.plan)))
 
     return text
+
+
+def test_ordinary_release_names_each_topic_once(plan, monkeypatch):
+    monkeypatch.setattr(announcement, "unlocked_jobs", lambda *_: [])
+    facts = ["blue_sessions 3", "blue_unsaveable 0", "blue_can_share yes", "versions 0ld 1.4.0"]
+    release, *others = plan("sticky", "sticky", facts).splitlines()
+    assert re.fullmatch(
+        r"Release   \S+ 1.4.0 \(0ld\) → \w{12}, blue-green on app1, app2, port 18080", release
+    )
+    assert others == [
+        "Sessions  6 will move to the new release, unless one would not work there. None will end.",
+        f"{WATCH}, {STANDBY}. If the new release is worse, the run goes back.",
+    ]
 
 
 def test_watched_release_in_clustered_moves_everybody_at_the_cutover(plan):
     said = plan("clustered", "clustered")
     assert "keep their release" not in said and "30m" not in said
-    assert f"{MOVE} {STANDBY}" in said and f"{WATCH}, and goes back" in said
+    assert MOVE in said and f"{WATCH}, {STANDBY}." in said and "the run goes back" in said
     assert "from the first start until 60 s after the cutover." in said
 
 
@@ -70,9 +86,11 @@ def test_visitors_of_a_draining_slot_keep_their_release(plan, profiles, data, li
 
 
 def test_maintenance_mode_starts_before_a_release_and_ends_after_it(plan, hosts):
-    assert "Maintenance mode starts before that." in plan("sticky", "sticky", maintenance=True)
+    assert "Maintenance mode starts before the release." in plan(
+        "sticky", "sticky", maintenance=True
+    )
     hosts.all_facts["192.0.2.1"] = ["maintenance yes", *FRESH_HOST.splitlines()]
-    assert "Maintenance mode ends after that." in plan("sticky", "sticky")
+    assert "Maintenance mode ends after the release." in plan("sticky", "sticky")
 
 
 @pytest.mark.parametrize(("step", "goes_back"), [({}, False), ({"shows": "Cart"}, True)])
@@ -93,5 +111,5 @@ def test_swap_names_attributes_that_change_in_place_unless_redis_saves_them(plan
     properties = {f"spring.session.{name}.save-mode": save_mode for name in ("redis", "data.redis")}
     facts = ["blue_can_give yes", "blue_needs_inspection yes"]
     text = plan("sticky", "clustered", facts, spring_properties=properties if save_mode else {})
-    assert f"After the watch, moves the sessions on {BOTH} into Redis" in text
+    assert "will move into Redis after the watch." in text
     assert ("these attributes in place: cart." in text) == (not save_mode)

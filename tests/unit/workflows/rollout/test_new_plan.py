@@ -74,19 +74,21 @@ def test_new_plan_matches_the_current_state_of_the_hosts(
 ) -> None:
     run = site.run(lock_wait=20, session_profile="sticky", firewall="off", restarts="in_place")
     site.take_lock(run, SERVING)
-    assert f"Starts app1, app2 with release {run.decision.release}." in printed(caplog)
+    app, release = run.settings.app_name, run.decision.release
+    assert f"Release   {app} {release} starts on app1, app2" in printed(caplog)
     caplog.clear()
     assert site.run_step(run) == []
-    *rollout, variables, service = printed(caplog)
-    assert variables.startswith("Variables: adds") and service.startswith("Service: changes")
-    assert rollout == [
+    lines = printed(caplog)
+    variables, service = lines[3:5]
+    assert variables.startswith("Settings  Variables: +") and service.startswith("Service: ~")
+    assert lines[:3] + lines[5:] == [
         NEW_PLAN,
-        f"Starts app2 with release {run.decision.release}.",
-        f"Rolls app1 from 0ld to {run.decision.release}, in place.",
-        "Watches the release for 60 s, and goes back if it is worse.",
-        "Requests for app1 (blue) wait for one restart, or two if it fails.",
-        "If the release can't load the sessions on app1 (blue), they end.",
-        "0 sessions lost.",
+        f"Release   {app} {release} starts on app2",
+        f"{app} 0ld → {release}, in place on app1",
+        "Visitors  Requests for app1 (blue) wait for one restart, or two if it fails.",
+        "Sessions  If the release can't load the sessions on app1 (blue), they end.",
+        "No others will end.",
+        "Watch     60 s. If the new release is worse, the run goes back.",
     ]
 
 

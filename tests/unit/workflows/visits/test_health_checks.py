@@ -131,7 +131,7 @@ def test_first_requests_that_use_up_the_timeout_are_repeated(monkeypatch):
             clock[0] += 10
             raise StepFailedError(1, step, "a response", "ReadTimeout", is_passing=True)
 
-    tried = keep_trying("smoke", 10, attempt)
+    tried = keep_trying("smoke", 10, "smoke_timeout", attempt)
     assert not tried.failed and tried.said[0].startswith("passed on attempt 3")
 
 

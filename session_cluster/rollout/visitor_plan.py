@@ -1,0 +1,150 @@
+"""What the plan says about visitors: who waits, and what becomes of their sessions."""
+
+from collections.abc import Collection, Iterator
+
+from roles.engine.command import Command
+from session_cluster.rollout.goals import rehearses
+from session_cluster.rollout.load_balancers import longest_linger
+from session_cluster.rollout.model import Plan, Site, Slot, keys_of, listed
+from session_cluster.rollout.runner import rehearsed_slots
+from session_cluster.shared.cluster.settings import Settings
+
+NONE_ENDS = "None will end."
+
+
+def waits(plan: Plan) -> Iterator[str]:
+    starts = sum(step.action == "start" for step in plan.steps)
+    if plan.slots("suspend") and starts > 1:
+        yield f"Requests for {listed(plan.held)} wait once, for up to {starts} starts in a row."
+    elif plan.held:
+        yield f"Requests for {listed(plan.held)} wait for one restart, or two if it fails."
+    for slot in plan.cut_off:
+        because = f", because {slot.reason_to_stay}" if slot.unmovable else ""
+        yield (
+            f"Stops {slot}, and {slot.staying} visitors wait for that. Their sessions are still "
+            f"there{because}."
+        )
+
+
+def sessions(settings: Settings, command: Command, site: Site, plan: Plan) -> list[str]:
+    risks = list(_in_restarts(site, plan))
+    lines = [
+        *_in_redis(settings, command, site, plan),
+        *_handovers(command, site, plan),
+        *_moves_into_redis(site, plan),
+        *risks,
+        *_draining(settings, plan),
+    ]
+    if plan.losses:
+        counts = (f"{count or 'an unknown number'} {where}" for where, count in plan.losses.items())
+        return [*lines, f"Sessions that end: {', '.join(counts)}."]
+    if any(slot.unchecked for slot in plan.held):
+        return lines
+    if risks or any(slot.takes_saved for slot in plan.slots("accept")):
+        return [*lines, "No others will end."]
+    return [*lines, NONE_ENDS] if lines[1:] else [" ".join([*lines, NONE_ENDS])]
+
+
+def _counted(count: int | None, place: str = "") -> str:
+    """Return the subject of a sentence about some sessions."""
+    if count == 0:
+        return f"There are none{place} now. New ones"
+    if count is None:
+        return f"Those{place}" if place else "They"
+    return f"{count}{place}"
+
+
+def _of_slots(site: Site, slots: Collection[Slot]) -> str:
+    """Count as the slots are now. They are named only if other slots have visitors too."""
+    running = [slot for slot in site.slots if slot.runs]
+    given = [slot for slot in running if slot.key in keys_of(slots)]
+    counts = [slot.sessions for slot in given]
+    others = [slot for slot in running if slot not in given and slot.sessions != 0]
+    place = f" on {listed(given)}" if given and others else ""
+    return _counted(None if None in counts or not given else sum(filter(None, counts)), place)
+
+
+def _in_redis(settings: Settings, command: Command, site: Site, plan: Plan) -> Iterator[str]:
+    before, after = (
+        any(slot.state == "active" and slot.profile.in_redis for slot in slots)
+        for slots in (site.slots, plan.slots("accept"))
+    )
+    if before and after:
+        rehearsal = ""
+        if rehearses(settings, command) and rehearsed_slots(site, plan):
+            rehearsal = f" A rehearsal tries copies of up to {settings.rehearsal_sessions} first."
+        yield f"{_counted(site.sessions_in_redis)} will stay in Redis.{rehearsal}"
+
+
+def _handovers(command: Command, site: Site, plan: Plan) -> Iterator[str]:
+    if sharing := plan.slots("share"):
+        release = "restored" if command.goes_back else "new" if plan.methods else "active"
+        yield (
+            f"{_of_slots(site, sharing)} will move to the {release} release, unless one would not "
+            "work there."
+        )
+
+
+def _moves_into_redis(site: Site, plan: Plan) -> Iterator[str]:
+    if moving := plan.slots("move"):
+        when = " after the watch" if plan.slots("watch") else ""
+        yield (
+            f"{_of_slots(site, moving)} will move into Redis{when}. Any that can't will stay with "
+            "the old JVM."
+        )
+    if restarting := [slot for slot in plan.slots("accept") if slot.takes_saved]:
+        yield (
+            f"{_of_slots(site, restarting)} will move into Redis during the restart. They end if "
+            "the run then has to go back, as after a failed watch."
+        )
+
+
+def _in_restarts(site: Site, plan: Plan) -> Iterator[str]:
+    for slot in {slot.key: slot for slot in plan.held}.values():
+        if slot.reason_to_stay:
+            yield f"Sessions on {slot} may not survive the restart, because {slot.reason_to_stay}."
+        if slot.unchecked:
+            yield (
+                f"{slot.unchecked} of the sessions on {slot} could not be inspected. They may lose "
+                "attributes in the restart."
+            )
+    if slots := _unrehearsed(site, plan):
+        yield f"If the release can't load the sessions on {listed(slots)}, they end."
+
+
+def _unrehearsed(site: Site, plan: Plan) -> list[Slot]:
+    """Return the slots where only the attempt shows whether a release can load the sessions."""
+    has_choice = {server.name for server in site.servers if server.drawback}
+    starts = (step for step in plan.steps if step.action == "start" and not step.is_optional)
+    swapping = keys_of(slot for slot in plan.slots("start") if slot.takes_saved)
+    revisions = {slot.key: slot.revision for step in starts for slot in step.slots}
+    slots = {
+        slot.key: slot
+        for slot in plan.held
+        if slot.profile.saves_sessions and slot.sessions and slot.server not in has_choice
+        if slot.key not in swapping
+        if revisions.get(slot.key, slot.revision) != slot.revision
+    }
+    return list(slots.values())
+
+
+def _draining(settings: Settings, plan: Plan) -> Iterator[str]:
+    restarted = keys_of(plan.slots("start"))
+    slots = {slot.key: slot for slot in (*plan.lingering, *plan.unmoved)}
+    draining = [slot for name, slot in slots.items() if name not in restarted]
+    for slot in draining:
+        if slot.reason_to_stay:
+            yield f"{slot} drains, because {slot.reason_to_stay}."
+    unsaved = [
+        slot
+        for slot in draining
+        if slot.unsaveable != 0 or slot.reason_to_stay or slot.key in keys_of(plan.unmoved)
+    ]
+    if saved := [slot for slot in draining if slot not in unsaved]:
+        linger = longest_linger(settings, plan)
+        yield (
+            f"Visitors with a session on {listed(saved)} keep their release for up to {linger}, "
+            "then wait for one restart with the active one."
+        )
+    if unsaved:
+        yield f"Sessions on {listed(unsaved)} can't move, and keep their release until they end."

@@ -1,0 +1,94 @@
+"""Finds a site's login page, and tells whether a login was refused."""
+
+import re
+from collections.abc import Generator, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import PurePosixPath
+
+import httpx
+
+from session_cluster.shared.visits.pages import links, login_form
+
+MOST_REDIRECTS, MOST_PAGES = 10, 12
+LOGIN_WORDS = re.compile(
+    r"(?<![a-z])(log.?[io]n|sign.?in|anmelden|connexion|entrar|iniciar sesi)"
+    r"|войти|로그인|ログイン|登录",
+    re.IGNORECASE,
+)
+FAILURE_WORDS = re.compile(r"error|fail|invalid|denied", re.IGNORECASE)
+# Yields each request, and receives its response.
+Search = Generator[httpx.Request, httpx.Response, httpx.Response | None]
+
+
+def is_same_site(here: httpx.URL, there: httpx.URL) -> bool:
+    return (there.scheme, there.netloc) == (here.scheme, here.netloc)
+
+
+@dataclass
+class LoginSearch:
+    """Looks for the login form with GET requests, beginning at `start`."""
+
+    client: httpx.Client | httpx.AsyncClient
+    start: httpx.URL
+    # The last response for each page, after its redirects.
+    seen: dict[httpx.URL, httpx.Response] = field(default_factory=dict)
+
+    def page_with_form(self) -> Search:
+        """Try the first page, which may redirect to the login; then the usual places above it."""
+        waiting = [self.start, *self._named_login(), *self._folders()]
+        while waiting and len(self.seen) < MOST_PAGES:
+            url = waiting.pop(0)
+            if url in self.seen:
+                continue
+            page = yield self.client.build_request("GET", url)
+            for _ in range(MOST_REDIRECTS):
+                if page.next_request is None or not is_same_site(url, page.next_request.url):
+                    break
+                page = yield page.next_request
+            self.seen[url] = page
+            if login_form(page):
+                return page
+            waiting[:0] = _login_links(page)
+        return None
+
+    def page_without_form(self) -> httpx.URL | None:
+        """Return the `login` where a script may draw the form, as in a single-page app."""
+        found = [url for url in self._named_login() if url in self.seen]
+        return next((url for url in reversed(found) if self.seen[url].is_success), None)
+
+    def _folders(self) -> list[httpx.URL]:
+        """Return the folders of the first page, up to the root: one is the context path."""
+        path = self.start.raw_path.decode().partition("?")[0]
+        parents = PurePosixPath(f"{path}page").parents
+        paths = (f"{str(each).rstrip('/')}/" for each in parents)
+        return [self.start.copy_with(raw_path=each.encode()) for each in paths]
+
+    def _named_login(self) -> list[httpx.URL]:
+        return [folder.join("login") for folder in self._folders()]
+
+
+def _login_links(page: httpx.Response) -> Iterator[httpx.URL]:
+    for target, text in links(page):
+        if LOGIN_WORDS.search(target) or LOGIN_WORDS.search(text):
+            with suppress(httpx.InvalidURL, ValueError):
+                url = page.url.join(target).copy_with(fragment=None)
+                if is_same_site(page.url, url):
+                    yield url
+
+
+def sign_of_refusal(responses: Sequence[httpx.Response]) -> str:
+    """Return what shows that a login was refused; "" if nothing does.
+
+    `responses` are those to the login and its redirects. A login form after several redirects
+    rather means that the login has worked, and the session was lost.
+    """
+    first, last = responses[0], responses[-1]
+    if first.status_code == httpx.codes.UNAUTHORIZED:
+        return "status 401"
+    target = first.next_request.url.raw_path.decode() if first.next_request else ""
+    if LOGIN_WORDS.search(target) and FAILURE_WORDS.search(target):
+        return "a redirect to the login with an error"
+    if len(responses) <= 2 and login_form(last):
+        return "the login form again"
+    return ""
