@@ -3,7 +3,8 @@
 import time
 from collections.abc import Callable
 
-POLL_SECONDS = 0.2
+# The pause between two checks, unless they are slow.
+LEAST_PAUSE, MOST_PAUSE = 0.02, 0.2
 
 
 class Clock:
@@ -30,4 +31,5 @@ class Clock:
     def rest(self, check_began: float) -> None:
         """Sleep until the next check. Slow checks would take CPU time from what they wait for."""
         took = self.now() - check_began
-        self.sleep(POLL_SECONDS + (3 * took if took >= 0.1 else 0))
+        pause = min(LEAST_PAUSE + 10 * took, MOST_PAUSE)
+        self.sleep(pause + (3 * took if took >= 0.1 else 0))

@@ -45,8 +45,8 @@ def await_readiness(machine: Machine, slot: Slot, checks: Readiness) -> str:
     url = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
     deadline = machine.clock.now() + checks.readiness_timeout
     final: float | None = None
+    asked = machine.clock.now()
     while machine.systemd.is_active(slot.unit):
-        asked = machine.clock.now()
         answer, now = machine.network.ask(url), machine.clock.now()
         readiness = readiness_of(machine.files, slot, url, answer)
         if readiness.status == 200:
@@ -64,6 +64,7 @@ def await_readiness(machine: Machine, slot: Slot, checks: Readiness) -> str:
             limit = f"{checks.readiness_timeout} s (readiness_timeout)"
             return f"readiness: {_describe(url, answer)} for {limit}"
         machine.clock.rest(asked)
+        asked = machine.clock.now()
     return "start: the app did not stay up"
 
 

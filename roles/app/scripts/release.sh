@@ -8,14 +8,21 @@ wait_for_other_runs "$state" "$busy_timeout"
 unpacked=$(dirname "$release_folder")/.unpacking
 scratch=$unpacked.scratch
 
+# Replaces the checksum of each kept library by its path.
+with_paths() {
+    awk -v sums="$current/SHA256SUMS" '
+        BEGIN { while ((getline line <sums) > 0) path[substr(line, 1, 64)] = substr(line, 67) }
+        { print $1, ($1 == "kept" ? path[$2] : $2) }'
+}
+
 # Only the parts of the JAR that the running release lacks were uploaded.
 put_together() (
     umask 077
     exec 3<"$incoming"
-    printf '%s\n' "$pieces" | while read -r kind what; do
+    printf '%s\n' "$pieces" | with_paths | while read -r kind what; do
         case "$kind" in
         sent) head -c "$what" <&3 ;;
-        kept) cat "$current/$(sed -n "s/^$what  //p" "$current/SHA256SUMS" | head -n 1)" ;;
+        kept) cat "$current/$what" ;;
         esac
     done >"$incoming.whole"
     mv "$incoming.whole" "$incoming"
@@ -57,8 +64,11 @@ rm -rf "$layers" "$scratch"
 rm -rf "$unpacked/version"
 [ -z "$version" ] || echo "$version" >"$unpacked/version"
 chmod -R u=rwX,go=rX "$unpacked"
+# One waits for the disk, and the other needs the processor.
+find "$unpacked" -type f -exec sync {} + &
 (cd "$unpacked" && find . -name '*.[jw]ar' -exec sha256sum {} + >"$unpacked.sums")
-find "$unpacked" "$unpacked.sums" -type f -exec sync {} +
+wait $!
+sync "$unpacked.sums"
 rm -rf "$release_folder"
 mv "$unpacked" "$release_folder"
 # Uploads of runs that were interrupted before they unpacked them.

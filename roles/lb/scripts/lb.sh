@@ -6,7 +6,7 @@
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . lb/scripts/parts/nginx.sh
-interval=0.1
+interval=0.05
 # The time of nginx's reload or restart.
 told=
 # Set once systemd has read the new unit options.
