@@ -8,7 +8,7 @@ from pathlib import Path
 from time import monotonic
 
 from bench.measure import Measured, MeasurementError, listen, measure
-from lab.commands import BIN, LAB_INVENTORY, lab_environment, printed_changes
+from lab.commands import BIN, LAB_INVENTORY, has_changed, lab_environment
 from lab.hosts import remove_hosts
 from lab.inventory import lab_groups
 from lab.lifecycle import bring_down, bring_up
@@ -23,22 +23,22 @@ class Kit:
 
     topology: Topology
 
-    def deploy(self, *arguments: str) -> tuple[Measured, int]:
-        """Deploy; return the measurement and the number of changes."""
+    def deploy(self, *arguments: str) -> tuple[Measured, bool]:
+        """Deploy; return the measurement and whether a host has changed."""
         measured = self.pyinfra("deploy.py", *arguments)
-        return measured, printed_changes(measured.output)
+        return measured, has_changed(measured.output)
 
     def deploy_again(self) -> Measured:
         """Deploy again; raises MeasurementError if that changes something."""
-        measured, changes = self.deploy()
-        if changes:
-            raise MeasurementError(f"A repeated deploy made {changes} changes:\n{measured.output}")
+        measured, changed = self.deploy()
+        if changed:
+            raise MeasurementError(f"A repeated deploy changed a host:\n{measured.output}")
         return measured
 
     def swap(self, profile: Profile, *arguments: str) -> Measured:
         """Deploy another session profile; raises MeasurementError if that changes nothing."""
-        measured, changes = self.deploy("--data", f"session_profile={profile}", *arguments)
-        if not changes:
+        measured, changed = self.deploy("--data", f"session_profile={profile}", *arguments)
+        if not changed:
             raise MeasurementError(f"The swap to {profile} changed nothing.")
         return measured
 

@@ -84,7 +84,7 @@ def slot_figures(phases: Phases) -> list[Figure]:
     seconds, memory = zip(*no_ops, strict=True)
     left, ended = zip(*back, strict=True)
     return [
-        Figure("From the command to the cutover", "s", "java -jar", idle, Aim(2, "ratio")),
+        Figure("From the command to the cutover", "s", "java -jar", idle, Aim(1.6, "ratio")),
         Figure("The same with busy processors", "s", "idle ones", busy, Aim(3, "ratio")),
         Figure("Longest wait of a held request", "s", "a stop and start", held, Aim(1.2, "ratio")),
         Figure("Rollback to a running slot", "s", "a no-op deploy", ended, Aim(2, "ratio")),

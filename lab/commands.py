@@ -105,17 +105,12 @@ def _changed(stdout: str) -> dict[str, list[str]]:
     return {entry["name"]: entry["success"] for entry in results["operations"] if entry["success"]}
 
 
-def printed_changes(output: str) -> int:
-    """Return the number of changes from a run's summary line, counted per host.
-
-    Raises LabError if the line is missing.
-    """
-    end = re.search(
-        r"^--> (?:Nothing was changed|(\d+) changes? made to .+); it took ", output, re.M
-    )
+def has_changed(output: str) -> bool:
+    """Return whether a run's summary line reports a change; raises LabError if it is missing."""
+    end = re.search(r"^--> (?:Nothing was changed|(Changed) .+); it took ", output, re.M)
     if end is None:
         raise LabError(f"The run did not print its summary line:\n{output}")
-    return int(end[1] or 0)
+    return bool(end[1])
 
 
 def host_keys(topology: Topology, inventory: Path = LAB_INVENTORY) -> Outcome:

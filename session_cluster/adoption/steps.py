@@ -34,17 +34,24 @@ def end_old_app(run: Run, member: Member) -> Commands:
     yield script_step(run, *call, BUSY_TIMEOUT + 2 * OLD_STOP_SECONDS)
 
 
-def announced_old_apps(run: Run) -> Iterator[str]:
-    """Yield the plan's sentence about old apps that have outlived their adoption."""
+def _outliving(run: Run) -> str:
+    """Return the names of the old apps that have outlived their adoption."""
     if not run.settings.adopt_apps or is_pending(run) or not is_done(run):
-        return
-    names = " and ".join(name_of(run, each) for each in running_apps(run))
+        return ""
+    return " and ".join(name_of(run, each) for each in running_apps(run))
+
+
+def announced_old_apps(run: Run) -> Iterator[str]:
+    names = _outliving(run)
     if names and keeps_visitors(run):
         yield (
             f"Visitors from before the adoption stay with {names}, whatever this run deploys. "
             "`drain --data allow_session_loss=true` ends their sessions."
         )
-    elif names and ends_draining(run):
-        yield f"Stops {names}, with the sessions there."
     elif names:
         yield f"Stops {names}."
+
+
+def lost_with_old_apps(run: Run) -> Iterator[str]:
+    if ends_draining(run) and (names := _outliving(run)):
+        yield f"The sessions in {names} end."

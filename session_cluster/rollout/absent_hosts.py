@@ -15,8 +15,6 @@ def announced_left_behind(cluster: Cluster) -> list[str]:
             f"Skips {_names(servers)}: no requests go there until a deploy without `without`. "
             f"App servers left: {len(cluster.app)} of {len(cluster.every_app)}."
         )
-    if servers and not cluster.settings.session_profile.in_redis:
-        said.append(f"Sessions in the memory of {_names(servers)} are lost.")
     if lbs:
         said.append(
             f"Skips {_names(lbs)}: if nginx still runs there, it also sends requests to servers "
@@ -30,6 +28,13 @@ def announced_left_behind(cluster: Cluster) -> list[str]:
             f"{len(cluster.every_redis)}, required: {cluster.redis_group.majority}; {more}."
         )
     return said
+
+
+def lost_on_skipped(cluster: Cluster) -> list[str]:
+    servers = _left(cluster, cluster.every_app)
+    if servers and not cluster.settings.session_profile.in_redis:
+        return [f"Sessions in the memory of {_names(servers)} are lost."]
+    return []
 
 
 def _left(cluster: Cluster, members: tuple[Member, ...]) -> list[str]:

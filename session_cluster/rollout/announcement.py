@@ -1,6 +1,6 @@
 """Puts the planner's output into words."""
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from roles.app.artifact import Artifact
@@ -10,7 +10,11 @@ from roles.app.jobs import unlocked_jobs
 from roles.app.spring import canonical
 from roles.app.versions import with_version
 from roles.engine.command import Command
-from session_cluster.rollout.absent_hosts import announced_departures, announced_left_behind
+from session_cluster.rollout.absent_hosts import (
+    announced_departures,
+    announced_left_behind,
+    lost_on_skipped,
+)
 from session_cluster.rollout.goals import reason_to_stay
 from session_cluster.rollout.load_balancers import longest_linger
 from session_cluster.rollout.migrations.comparison import Changes
@@ -94,14 +98,14 @@ class Announcer:
     command: Command
     changes: Changes
 
-    def sections(self, site: Site, plan: Plan) -> list[Section]:
+    def sections(self, site: Site, plan: Plan, other_losses: Sequence[str] = ()) -> list[Section]:
         settings = self.cluster.settings
         return [
             (Topic.RELEASE, self._release(site, plan)),
             (Topic.SETTINGS, self._settings(plan)),
             (Topic.DATABASE, self._database(plan)),
             (Topic.VISITORS, waits(plan)),
-            (Topic.SESSIONS, self._sessions(site, plan)),
+            (Topic.SESSIONS, self._sessions(site, plan, other_losses)),
             (Topic.WATCH, _watch(settings, self.changes, plan)),
             (Topic.JOBS, self._jobs(plan)),
             (Topic.HOSTS, announced_departures(self.cluster, self.facts)),
@@ -157,11 +161,12 @@ class Announcer:
             when = f" {order} the release" if plan.slots("accept") else ""
             yield f"Maintenance mode {change}{when}."
 
-    def _sessions(self, site: Site, plan: Plan) -> Iterator[str]:
+    def _sessions(self, site: Site, plan: Plan, other_losses: Sequence[str]) -> Iterator[str]:
         all_facts = map(self.facts, self.cluster.app)
         has_run = any(site.loaded) or any(each.release or each.old_apps for each in all_facts)
         if has_run or plan.losses:
-            yield from sessions(self.cluster.settings, self.command, site, plan)
+            losses = [*lost_on_skipped(self.cluster), *other_losses]
+            yield from sessions(self.cluster.settings, self.command, site, plan, losses)
         yield from self._fit_for_redis(site, plan)
 
     def _fit_for_redis(self, site: Site, plan: Plan) -> Iterator[str]:

@@ -1,6 +1,6 @@
 """What the plan says about visitors: who waits, and what becomes of their sessions."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 
 from roles.engine.command import Command
 from session_cluster.rollout.goals import rehearses
@@ -9,7 +9,7 @@ from session_cluster.rollout.model import Plan, Site, Slot, keys_of, listed
 from session_cluster.rollout.runner import rehearsed_slots
 from session_cluster.shared.cluster.settings import Settings
 
-NONE_ENDS = "None will end."
+NONE_ENDS, NO_OTHERS_END = "None will end.", "No others will end."
 
 
 def waits(plan: Plan) -> Iterator[str]:
@@ -26,8 +26,11 @@ def waits(plan: Plan) -> Iterator[str]:
         )
 
 
-def sessions(settings: Settings, command: Command, site: Site, plan: Plan) -> list[str]:
-    risks = list(_in_restarts(site, plan))
+def sessions(
+    settings: Settings, command: Command, site: Site, plan: Plan, other_losses: Sequence[str]
+) -> list[str]:
+    """`other_losses` are sentences about sessions that end outside the rollout."""
+    risks = [*_in_restarts(site, plan), *other_losses]
     lines = [
         *_in_redis(settings, command, site, plan),
         *_handovers(command, site, plan),
@@ -41,7 +44,7 @@ def sessions(settings: Settings, command: Command, site: Site, plan: Plan) -> li
     if any(slot.unchecked for slot in plan.held):
         return lines
     if risks or any(slot.takes_saved for slot in plan.slots("accept")):
-        return [*lines, "No others will end."]
+        return [*lines, NO_OTHERS_END]
     return [*lines, NONE_ENDS] if lines[1:] else [" ".join([*lines, NONE_ENDS])]
 
 

@@ -3,6 +3,7 @@
 test_one_vm.py follows the guide to a second server, and test_adoption.py the one to moving in.
 """
 
+import json
 import os
 import shutil
 from dataclasses import replace
@@ -54,7 +55,8 @@ def owner(vm, tmp_path_factory):
     """Provide a reader who has deployed the site, and then released it once with visitors."""
     reader = Reader.on(vm, project(tmp_path_factory.mktemp("shop")))
     build(reader.kit, "1.0")
-    assert "New firewall on " in reader.follow("getting-started")
+    reader.follow("getting-started#2. Describe the site")
+    assert "New firewall on " in reader.follow("getting-started#3. Deploy and verify")
     assert "Nothing was changed" in reader.kit.run("deploy", "-y", SITE)
     build(reader.kit, "1.1")
     with visitors(vm, reader):
@@ -160,7 +162,7 @@ def test_site_gets_a_certificate(vm, with_https):
 
 def test_site_gets_its_owners_certificate(vm, with_https):
     issued, private = issue(vm.topology, names=(NAME,)), with_https.kit.folder / "private"
-    private.mkdir()
+    private.mkdir(exist_ok=True)
     shutil.copy(issued.certificate, private / "fullchain.pem")
     shutil.copy(issued.key, private / "privkey.pem")
     with_https.follow("https#Your own certificate")
@@ -173,6 +175,33 @@ def test_front_end_is_served_next_to_the_api(vm, with_https):
     assert "the front end" in visit(vm, "/cart/7")
     assert "<form" in visit(vm, "/api/image")
     assert "403 Forbidden" in visit(vm, "/api/admin/")
+
+
+def test_www_is_redirected_to_one_name(vm, with_https):
+    with_https.follow("recipes#Redirect `www` to one name")
+    for scheme in ("http", "https"):
+        answer = vm.run("app1", f"curl -skv {scheme}://www.{NAME}/image?a=1 2>&1").lower()
+        assert f"location: https://{NAME}/image?a=1" in answer
+    assert "issuer: cn=pebble" in answer and "<form" in visit(vm, "/image")
+
+
+def address_in_log(vm, source, forwarded):
+    options = f"-H 'X-Forwarded-For: {forwarded}' --interface {source} --connect-to ::127.0.0.1:"
+    visit(vm, f"/from-{source}", options)
+    search = f"grep -F /from-{source} /var/log/nginx/shop.access.json.log || true"
+    wait_until(lambda: vm.run("app1", search))
+    return json.loads(vm.run("app1", search))["client"]
+
+
+def test_visitors_behind_a_cdn_keep_their_own_addresses(vm, with_https):
+    issued, private = issue(vm.topology, names=(NAME,)), with_https.kit.folder / "private"
+    private.mkdir(exist_ok=True)
+    shutil.copy(issued.certificate, private / "origin.pem")
+    shutil.copy(issued.key, private / "origin.key")
+    with_https.names["198.51.100.0/24"] = "127.0.0.2/32"
+    with_https.follow("recipes#A CDN in front")
+    assert address_in_log(vm, source="127.0.0.2", forwarded="192.0.2.9, 192.0.2.7") == "192.0.2.7"
+    assert address_in_log(vm, source="127.0.0.3", forwarded="192.0.2.7") == "127.0.0.3"
 
 
 def test_postgresql_is_installed_and_dumped_before_a_release(vm, tmp_path):

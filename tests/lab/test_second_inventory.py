@@ -9,6 +9,7 @@ import pytest
 from lab.commands import BIN
 from lab.light import JAVA, JOURNEY, write_light_jar
 from lab.topology import Topology
+from tests.lab.guides import Reader
 from tests.lab.installed import InstalledKit
 from tests.lab.rig import WORKER, Rig
 
@@ -106,11 +107,12 @@ def test_renamed_inventory_deploys_and_its_plan_names_the_edits(kit):
 
 
 def test_init_keeps_further_sites_apart(kit, rig, tmp_path_factory):
-    output = init(kit, rig, "staging.py", "staging.localhost")
-    assert "shop-staging, app_port 8081 and session_namespace shop-staging:session" in output
-    # Staging is only in the folder so far.
-    assert "shop-demo, app_port 8082" in init(kit, rig, "demo.py", "demo.localhost")
-    deploy(kit, "staging.py")
+    reader = Reader.on(rig, kit)
+    reader.names["staging.shop.example"] = "staging.localhost"
+    reader.follow("recipes#Staging beside production")
+    assert "shop-preview, app_port 8082" in init(kit, rig, "preview.py", "preview.localhost")
+    # That one is only in the folder so far.
+    assert "shop-demo, app_port 8083" in init(kit, rig, "demo.py", "demo.localhost")
     other = project(tmp_path_factory.mktemp("other"))
     assert "shop-production, app_port 8082" in init(other, rig, SITE, "other.localhost")
     assert status(rig, "shop.localhost") == status(rig, "staging.localhost") == 200

@@ -20,7 +20,7 @@ from roles.redis.password_rotation import announced_renewal
 from roles.redis.steps import announced_restart, announced_versions
 from roles.system.steps import mark_format
 from session_cluster.adoption.runner import AdoptingRunner
-from session_cluster.adoption.steps import announced_old_apps
+from session_cluster.adoption.steps import announced_old_apps, lost_with_old_apps
 from session_cluster.adoption.switch import announced_adoption
 from session_cluster.commands.deploy.accidents import announced_old_revision, announced_warnings
 from session_cluster.commands.deploy.differences import show_differences
@@ -67,12 +67,17 @@ def _other_sections(run: Run) -> list[Section]:
     hosts = [
         *(announced_restart(run.redis) if is_deploy else []),
         *announced_versions(run.redis),
-        *replaced_at_once(run.cluster, {each: run.facts(each) for each in run.members}),
         *announced_renewal(run.redis),
         *(announced_firewall(run) if is_deploy else []),
         *announced_command(run),
     ]
     return [(Topic.WARNING, warnings), (Topic.HOSTS, hosts)]
+
+
+def _other_losses(run: Run) -> list[str]:
+    if run.command is DRAIN:
+        return list(lost_with_old_apps(run))
+    return list(replaced_at_once(run.cluster, {each: run.facts(each) for each in run.members}))
 
 
 @cache
@@ -103,7 +108,7 @@ def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> Non
         old_site = announced_adoption(run.settings, runner.old_site)
     else:
         old_site = announced_old_apps(run)
-    sections = announcer_of(run).sections(runner.site, runner.plan)
+    sections = announcer_of(run).sections(runner.site, runner.plan, _other_losses(run))
     for line in plan_lines([*sections, (Topic.OLD_SITE, old_site), *others]):
         logger.info(f"    {line}", extra={PLAN: True})
 

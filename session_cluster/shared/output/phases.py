@@ -40,8 +40,7 @@ class Phases(RunCallbacks):
     """A phase is a step that changes hosts, or a part of one that the step has announced."""
 
     def __init__(self) -> None:
-        # The number of steps that have changed each host.
-        self.changes: dict[str, int] = {}
+        self.changed: list[str] = []
         self._spinner: Progress | None = None
         self._reset()
 
@@ -112,8 +111,7 @@ class Phases(RunCallbacks):
             for host in state.inventory
             if self._ended.get(host) and state.ops[host][op_hash].operation_meta.did_change()
         ]
-        for name in changed:
-            self.changes[name] = self.changes.get(name, 0) + 1
+        self.changed += [name for name in changed if name not in self.changed]
         if self._part:
             self._print(self._part)
         elif changed:

@@ -4,7 +4,7 @@ import atexit
 import logging
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Collection
 from functools import partial
 from pathlib import Path
 from time import monotonic
@@ -38,11 +38,9 @@ def is_for_people(record: logging.LogRecord) -> bool:
     )
 
 
-def summary(changes: Mapping[str, int], seconds: float) -> str:
-    """Describe a run; `changes` has the number of steps that changed each host."""
-    made = sum(changes.values())
-    changed = f"{made} change{'s' if made > 1 else ''} made to {', '.join(changes)}"
-    return f"{changed if made else 'Nothing was changed'}; it took {max(1, round(seconds))} s."
+def summary(changed: Collection[str], seconds: float) -> str:
+    result = f"Changed {', '.join(changed)}" if changed else "Nothing was changed"
+    return f"{result}; it took {max(1, round(seconds))} s."
 
 
 class QuietRun(logging.Filter):
@@ -90,7 +88,7 @@ class QuietRun(logging.Filter):
             self.phases.start()
         elif stage == StateStage.Disconnect:
             self.flush()
-            end = summary(self.phases.changes, self.seconds + monotonic() - self.began)
+            end = summary(self.phases.changed, self.seconds + monotonic() - self.began)
             logger.info(f"--> {click.style(end, bold=True)}")
             self._show_measured()
 

@@ -77,8 +77,8 @@ def test_readiness_check_waits_for_server_errors_until_the_timeout(
         port = app.server_port if status else 1
         result = server.update("r1", readiness=f":{port}/health", readiness_timeout="2")
     error = f"answered {status}" if status else "gave no answer"
-    assert (
-        failed_check(result.lines) == f"readiness: http://127.0.0.1:{port}/health {error} for 2 s"
+    assert failed_check(result.lines) == (
+        f"readiness: http://127.0.0.1:{port}/health {error} for 2 s (readiness_timeout)"
     )
 
 

@@ -151,7 +151,10 @@ def test_release_has_no_class_archive_if_the_file_is_invalid(
 @pytest.mark.parametrize(("available_mb", "has_archive"), [(511, False), (512, True)])
 def test_class_archive_needs_free_memory(server, available_mb, has_archive):
     awk = server.folder / "bin/awk"
-    awk.write_text(f'#!/bin/sh\necho MemAvailable: {available_mb * 1024} kB | /usr/bin/awk "$1"')
+    awk.write_text(
+        '#!/bin/sh\n[ "$2" = /proc/meminfo ] || exec /usr/bin/awk "$@"\n'
+        f'echo MemAvailable: {available_mb * 1024} kB | /usr/bin/awk "$1"'
+    )
     awk.chmod(0o755)
     assert server.unpack().succeeded
     assert (server.release / "app.jsa").exists() == has_archive

@@ -7,7 +7,7 @@ from pathlib import Path
 import click
 import pytest
 
-from lab.commands import printed_changes
+from lab.commands import has_changed
 from lab.errors import LabError
 from session_cluster.shared.output.quiet_run import summary
 from tests.unit.doubles.local_deploy import PYINFRA, Kit
@@ -16,7 +16,7 @@ from tests.unit.doubles.role import PROJECT
 PLAN = ["--> The plan:", "    Rolls app1."]
 STEPS = ["Write a file: @local", "Do something long: @local"]
 CHANGES = [f"    ✓ {step}" for step in STEPS]
-SUMMARY = re.compile(r"--> 2 changes made to @local; it took \d+ s.")
+SUMMARY = re.compile(r"--> Changed @local; it took \d+ s.")
 MEASURED = "--> Requests: 3 served."
 
 
@@ -79,7 +79,7 @@ def test_plan_is_printed_in_colour_before_confirmation(kit: Kit) -> None:
     output = kit.run_at_a_terminal("\n")
     before, _, after = output.partition("Press enter to execute...")
     assert click.style("Rolls app1.", fg="cyan", bold=True) in before.partition("The plan:")[2]
-    assert "2 changes made to" in after and (kit.folder / "file").exists()
+    assert "Changed @local" in after and (kit.folder / "file").exists()
 
 
 @pytest.mark.thorough
@@ -120,13 +120,13 @@ def test_other_pyinfra_commands_keep_pyinfra_output() -> None:
     assert "Grand total" in result.stderr
 
 
-def test_summary_counts_changes_and_is_parsed_by_the_lab() -> None:
-    changed = summary({"lb1": 2, "app1": 1}, 61.4)
-    assert changed == "3 changes made to lb1, app1; it took 61 s."
-    assert printed_changes(f"more\n--> {changed}\n") == 3
-    unchanged = summary({}, 0.2)
+def test_summary_names_the_hosts_and_is_parsed_by_the_lab() -> None:
+    changed = summary(["lb1", "app1"], 61.4)
+    assert changed == "Changed lb1, app1; it took 61 s."
+    assert has_changed(f"more\n--> {changed}\n")
+    unchanged = summary([], 0.2)
     assert unchanged == "Nothing was changed; it took 1 s."
-    assert printed_changes(f"--> {unchanged}\n") == 0
-    assert printed_changes(f"--> {summary({'app1': 1}, 2)}\n") == 1
+    assert not has_changed(f"--> {unchanged}\n")
+    assert has_changed(f"--> {summary({'app1': 1}, 2)}\n") == 1
     with pytest.raises(LabError, match="did not print its summary line"):
-        printed_changes("Nothing was changed. app1 does not answer; it took its time")
+        has_changed("Nothing was changed. app1 does not answer; it took its time")

@@ -113,3 +113,8 @@ def test_swap_names_attributes_that_change_in_place_unless_redis_saves_them(plan
     text = plan("sticky", "clustered", facts, spring_properties=properties if save_mode else {})
     assert "will move into Redis after the watch." in text
     assert ("these attributes in place: cart." in text) == (not save_mode)
+
+
+def test_plan_that_skips_a_server_does_not_say_that_no_session_ends(plan):
+    said = plan("sticky", "sticky", without="app2")
+    assert "Sessions in the memory of app2 are lost." in said and "None will end" not in said

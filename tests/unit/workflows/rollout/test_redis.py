@@ -44,7 +44,7 @@ def test_restart_is_announced_only_if_run_deploys_redis(
     run = deployed(hosts, work, session_profile=profile)
     with caplog.at_level(logging.INFO, "pyinfra"):
         announce(run)
-    lines = [record.getMessage().strip() for record in caplog.records]
+    lines = [record.getMessage().strip().removeprefix("Hosts     ") for record in caplog.records]
     assert [line for line in lines if "Redis" in line] == ([RESTART] if is_announced else [])
 
 

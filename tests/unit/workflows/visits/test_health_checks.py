@@ -23,10 +23,11 @@ from tests.unit.doubles.role import FRESH_HOST
 UNREAD = "sessions: a session of the previous release can't be read: step 3 (GET /image/raw)"
 FAILURES = {
     "answers 500": "smoke: step 2 (POST /image): expected status 200, found status 500; "
-    "tried # times in # s",
+    "tried # times in # s (smoke_timeout is 1 s)",
     "refuses": "smoke: step 2 (POST /image): expected status 200, found status 403",
     "swaps": "smoke: step 3 (GET /image/raw): expected {unique}, # bytes, found 7 other bytes",
-    "forgets": f"{UNREAD}: expected status 200, found status 500; tried # times in # s",
+    "forgets": f"{UNREAD}: expected status 200, found status 500; tried # times in # s "
+    "(session_gate_timeout is 1 s)",
 }
 NUMBER = re.compile(r"(?<=tried )[2-9](?= times)|(?<=times in )\d+|(?<=unique}, )\d+")
 
