@@ -5,6 +5,7 @@ import pytest
 from roles.profile import Profile
 from session_cluster.rollout.goals import batch_and_kept
 from session_cluster.rollout.model import Goal
+from session_cluster.rollout.progress import phase_title
 from tests.unit.doubles.examples import cluster
 from tests.unit.workflows.rollout.model import LINGER, Model
 
@@ -152,3 +153,17 @@ def test_requests_wait_at_the_end_of_linger_also_if_a_dead_run_has_held_that_slo
     visitors = dict(site.visitors)
     site.wait(LINGER + 60)
     assert len({slot.revision for slot in site.slots()}) == 1 and site.visitors == visitors
+
+
+@pytest.mark.parametrize("migrates", ["", "compatible"])
+@pytest.mark.parametrize("servers", [1, 2])
+def test_run_names_one_cutover_after_the_handover(servers, migrates):
+    site = site_after("sticky", servers=servers)
+    planned = plan(site, "sticky", watches=True, migrates=migrates)
+    phases = [phase_title(step, planned).partition(":")[0] for step in planned.steps]
+    assert phases.count("Cut over") == 1
+    assert list(filter(None, phases))[-3:] == [
+        "Hand the sessions over",
+        "Cut over",
+        "Watch the release",
+    ]
