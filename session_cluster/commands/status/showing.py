@@ -12,9 +12,7 @@ from gevent.pool import Group
 from pyinfra.api.exceptions import PyinfraError
 from pyinfra_cli.exceptions import CliError
 from rich.console import Console
-from rich.table import Table
 
-from roles.app.versions import with_version
 from roles.engine.errors import RefusedError
 from roles.engine.steps.lock import read_lock
 from roles.engine.version import VERSION
@@ -29,13 +27,10 @@ from session_cluster.commands.status.states import (
     symptoms,
     with_states,
 )
+from session_cluster.commands.status.table import status_table
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.run.run import Run
 
-HEADINGS = (
-    *("host", "role", "release", "also installed", "profile"),
-    *("health", "in rotation", "sessions", "drift"),
-)
 # The width of the table if the output is no terminal, so that it doesn't wrap.
 WIDE = 180
 
@@ -103,7 +98,7 @@ def _page(rows: Sequence[StatusRow], found: Found, locks: Iterable[str], backup:
     is_terminal = sys.stdout.isatty()
     console = Console(width=None if is_terminal else WIDE, force_terminal=is_terminal)
     with console.capture() as capture:
-        console.print(_table(rows))
+        console.print(status_table(rows))
         if backup:
             console.print(f"Backups: {backup}", markup=False)
         for row in rows:
@@ -123,51 +118,3 @@ def _versions(rows: Sequence[StatusRow]) -> str:
     others = {row.host: row.kit_version for row in rows if row.kit_version not in (None, VERSION)}
     names = ", ".join(f"{host} with {version}" for host, version in others.items())
     return f"session-cluster {VERSION}{names and f'; last changed {names}'}"
-
-
-def _table(rows: Sequence[StatusRow]) -> Table:
-    table = Table(*HEADINGS)
-    for row in rows:
-        others = [release for release in row.installed if release != row.release]
-        rotation = {True: "yes", False: "no", None: ""}[row.in_rotation]
-        table.add_row(
-            row.host,
-            row.role,
-            with_version(row.release or "", row.versions),
-            "\n".join(with_version(release, row.versions) for release in others),
-            row.profile or "",
-            _health(row),
-            rotation,
-            _sessions(row),
-            "" if row.drift is None else "\n".join(row.drift) or "none",
-            style="red" if row.drift is None or row.drift or rotation == "no" else None,
-        )
-    return table
-
-
-def _sessions(row: StatusRow) -> str:
-    """Return the number of sessions; for each slot, if one drains with sessions of its own."""
-    for slot in row.slots:
-        if slot.state == "draining" and slot.sessions and not slot.is_shared:
-            active = [] if row.sessions is None else [f"{row.sessions} active"]
-            return "\n".join([*active, f"{slot.sessions} draining"])
-    return "" if row.sessions is None else str(row.sessions)
-
-
-def _health(row: StatusRow) -> str:
-    lines = [row.health]
-    if row.is_blocked:
-        lines.append("this machine can't connect")
-    if row.has_virtual_ip:
-        lines.append("has the virtual address")
-    if row.certificate_days is not None:
-        days = "1 day" if row.certificate_days == 1 else f"{row.certificate_days} days"
-        lines.append(f"certificate: {days}")
-    for slot in row.slots:
-        if slot.release:
-            lines.append(f"{slot.name}: {slot.state}, {with_version(slot.release, row.versions)}")
-        if slot.state == "draining" and row.previous_until:
-            lines.append(f"  linger until {row.previous_until[11:16]} UTC")
-        if slot.sessions_lost:
-            lines.append(f"{slot.name}: sessions lost: {slot.sessions_lost}")
-    return "\n".join(lines)

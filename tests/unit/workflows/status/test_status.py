@@ -13,7 +13,7 @@ from roles.engine.member import Member
 from roles.lb.facts import FoundServer
 from roles.redis.facts import FoundReplication
 from session_cluster.commands.status.rows import StatusRow, status_rows
-from session_cluster.commands.status.showing import _table
+from session_cluster.commands.status.table import status_table
 from session_cluster.shared.cluster.facts import HostFacts
 from tests.unit.doubles.certificates import make_certificate
 from tests.unit.doubles.examples import cluster, facts
@@ -146,7 +146,7 @@ def test_stopped_service_that_limits_caches_is_reported_as_drift() -> None:
 def test_table_shows_versions_and_counts_each_session_once(is_shared: bool) -> None:
     draining = SlotFacts("green", "draining", release="0ld", sessions=3, is_shared=is_shared)
     server = facts(**SERVING, sessions_in_memory=3, slots=(draining,), versions={RELEASE: "1.4"})
-    columns = _table([rows(app1=server)["app1"]]).columns
+    columns = status_table([rows(app1=server)["app1"]]).columns
     shown = {column.header: next(iter(column.cells)) for column in columns}
     assert shown["release"] == f"1.4 ({RELEASE})"
     assert shown["sessions"] == ("3" if is_shared else "3 active\n3 draining")
