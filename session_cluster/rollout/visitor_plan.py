@@ -7,6 +7,7 @@ from session_cluster.rollout.goals import rehearses
 from session_cluster.rollout.load_balancers import longest_linger
 from session_cluster.rollout.model import Plan, Site, Slot, keys_of, listed
 from session_cluster.rollout.runner import rehearsed_slots
+from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.cluster.settings import Settings
 
 NONE_ENDS, NO_OTHERS_END = "None will end.", "No others will end."
@@ -30,11 +31,14 @@ def sessions(
     settings: Settings, command: Command, site: Site, plan: Plan, other_losses: Sequence[str]
 ) -> list[str]:
     """`other_losses` are sentences about sessions that end outside the rollout."""
+    is_forced = command is DRAIN and settings.allow_session_loss
     risks = [*_in_restarts(site, plan), *other_losses]
+    if is_forced and (plan.slots("share") or plan.slots("move")):
+        risks.append("Those that don't move will end, because of allow_session_loss.")
     lines = [
         *_in_redis(settings, command, site, plan),
         *_handovers(command, site, plan),
-        *_moves_into_redis(site, plan),
+        *_moves_into_redis(site, plan, is_forced),
         *risks,
         *_draining(settings, plan),
     ]
@@ -88,13 +92,11 @@ def _handovers(command: Command, site: Site, plan: Plan) -> Iterator[str]:
         )
 
 
-def _moves_into_redis(site: Site, plan: Plan) -> Iterator[str]:
+def _moves_into_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str]:
     if moving := plan.slots("move"):
         when = " after the watch" if plan.slots("watch") else ""
-        yield (
-            f"{_of_slots(site, moving)} will move into Redis{when}. Any that can't will stay with "
-            "the old JVM."
-        )
+        others = "" if is_forced else " Any that can't will stay with the old JVM."
+        yield f"{_of_slots(site, moving)} will move into Redis{when}.{others}"
     if restarting := [slot for slot in plan.slots("accept") if slot.takes_saved]:
         yield (
             f"{_of_slots(site, restarting)} will move into Redis during the restart. They end if "

@@ -12,7 +12,7 @@ from tests.lab.rig import Rig, Seen
 from tests.lab.stranger import Stranger, journey, stranger
 from tests.lab.test_guestbook import GUEST, GUESTBOOK, logged_events
 
-pytestmark = [pytest.mark.light, pytest.mark.one_server]
+pytestmark = pytest.mark.light
 
 JAR = "tests/apps/guestbook/target/guestbook.jar"
 LOGIN = [*GUEST[:2], {"get": "/", "shows": "Guest book"}]
@@ -47,7 +47,14 @@ def content(app: Stranger) -> set[str]:
     return set(app.rig.run("redis1", f"{ADMIN} eval '{CONTENT}' 0").split())
 
 
-@pytest.mark.parametrize("restarts", ["auto", pytest.param("in_place", marks=pytest.mark.sweep)])
+@pytest.mark.parametrize(
+    "restarts",
+    [
+        pytest.param("auto", marks=pytest.mark.one_server),
+        # In place, only another server still has the running release to compare with.
+        pytest.param("in_place", marks=pytest.mark.sweep),
+    ],
+)
 def test_renamed_class_stops_the_release_unless_it_is_tolerated(
     guestbook: Stranger, tmp_path: Path, restarts: str
 ) -> None:

@@ -54,7 +54,10 @@ def test_sessions_that_a_restart_would_end_are_drained_or_counted(settled, fault
         assert sticky.slots()["draining"]["revision"] != sticky.slots()["active"]["revision"]
         visitors.assert_unharmed()
         output = sticky.deploy_well(*app, "allow_session_loss=true", script="drain.py").output
-        assert "Sessions that end: 4 on app1" in output and ", 4 ended." in output, output
+        # Only the attempt shows that the active release can't load them.
+        planned = "don't move will end" if fault == "unloadable" else "that end: 4 on app1"
+        assert planned in output and ", 4 ended." in output, output
+        assert "None will end" not in output
 
 
 @pytest.mark.one_server

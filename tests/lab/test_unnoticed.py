@@ -62,7 +62,7 @@ def test_visitors_never_meet_a_bad_release(
     assert f"health check failed: {gate}" in outcome.output
     assert_nothing_lost(traffic.totals)
     assert (cluster.releases(), cluster.started()) == (before, started)
-    assert cluster.deploy_well().changed == {}
+    assert cluster.deploy_well(*waiting).changed == {}
 
 
 def test_redis_stalls_of_one_second_cause_no_errors(
