@@ -149,8 +149,7 @@ class Progress:
         count_moved_sessions(self.record, action, slot, output)
 
     def stop_declined(self, slot: Slot, before: SlotFacts, staying: int) -> None:
-        # After an earlier attempt to stop it, only those that stayed then are left to move.
-        earlier = before.staying or before.sessions or 0
+        earlier = before.staying if before.is_shared else before.sessions or 0
         self.record.moved_sessions[slot.server] = max(earlier - staying, 0)
 
     def serves(self, address: str, revision: str) -> None:

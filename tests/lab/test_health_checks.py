@@ -87,8 +87,9 @@ def test_restarts_in_place_go_unnoticed_in_clustered(
 def test_switches_of_the_profile_interrupt_visitors_at_most_twice_if_servers_restart_in_place(
     cluster: Rig, target: Target, seen: Seen
 ) -> None:
+    # The traffic's times count from its own start, before its visitors have their sessions.
+    began = time.monotonic()
     with Traffic(target, VISITORS) as traffic:
-        began = time.monotonic()
         to_sticky = cluster.deploy_well(STICKY)
         ended = time.monotonic() - began
         traffic.last(NEXT_REQUEST_SECONDS + 2)
