@@ -81,7 +81,9 @@ def test_load_waits_for_open_requests_until_drain_timeout(host: LbHost) -> None:
     assert host.load("long upload").succeeded
     waited = host.load("second", drain_timeout="1")
     assert waited.succeeded
-    assert waited.lines == ["gave up waiting for requests under way in nginx after 1 s"]
+    assert waited.lines == [
+        "gave up waiting for requests under way in nginx after 1 s (drain_timeout)"
+    ]
 
 
 def test_nginx_that_does_not_include_sites_is_refused(host: LbHost) -> None:
