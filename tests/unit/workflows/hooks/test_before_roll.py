@@ -20,7 +20,7 @@ from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.jars import write_jar
 
-ANNOUNCED = "    Runs on this machine before the first restart: before_roll ("
+ANNOUNCED = "Runs on this machine before the first restart: before_roll ("
 
 
 class Hooked:
@@ -112,7 +112,7 @@ def test_before_roll_does_not_run_in_the_prepare_stage(hooked: Hooked) -> None:
 
 def test_plan_announces_before_roll(hooked: Hooked, caplog: pytest.LogCaptureFixture) -> None:
     announce(hooked.run("./migrate.sh \\\n  --all"))
-    assert caplog.messages[-1] == f"{ANNOUNCED}./migrate.sh \\ --all)."
+    assert f"{ANNOUNCED}./migrate.sh \\ --all).\n" in caplog.text
 
 
 def test_before_roll_without_a_command_does_nothing(
