@@ -1,4 +1,4 @@
-"""What the plan says about visitors: who waits, and what becomes of their sessions."""
+"""Writes the plan's lines about waiting requests and about sessions."""
 
 from collections.abc import Collection, Iterator, Sequence
 
@@ -85,7 +85,9 @@ def _in_redis(settings: Settings, command: Command, site: Site, plan: Plan) -> I
 
 def _handovers(command: Command, site: Site, plan: Plan) -> Iterator[str]:
     if sharing := plan.slots("share"):
-        release = "restored" if command.goes_back else "new" if plan.methods else "active"
+        release = "new" if plan.methods else "active"
+        if command.goes_back:
+            release = "restored"
         yield (
             f"{_of_slots(site, sharing)} will move to the {release} release, unless one would not "
             "work there."
