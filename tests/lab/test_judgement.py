@@ -87,7 +87,7 @@ def test_rollback_restores_previous_release_and_settings(cluster: Rig) -> None:
     kept = f"cd {STATE}/revisions && kept=$(basename $(readlink ../healthy))"
     cluster.run("app2", f"{kept} && {remove_others}")
     outcome = cluster.deploy_well(script="rollback.py")
-    assert " with its settings, " in outcome.output
+    assert " gets earlier settings, " in outcome.output
     assert environment_files(cluster) == before
     assert set(cluster.releases().values()) == {release}
     assert cluster.deploy_well().changed == {}

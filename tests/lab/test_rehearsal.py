@@ -8,9 +8,9 @@ import pytest
 
 from tests.lab import releases
 from tests.lab.removal import ADMIN
-from tests.lab.rig import Rig, Seen
-from tests.lab.stranger import Stranger, journey, stranger
-from tests.lab.test_guestbook import GUEST, GUESTBOOK, logged_events
+from tests.lab.rig import Rig, Seen, wait_until
+from tests.lab.stranger import Stranger, Written, journey, stranger
+from tests.lab.test_guestbook import GUEST, GUESTBOOK, SESSION_STARTED, logged_events
 
 pytestmark = pytest.mark.light
 
@@ -47,6 +47,19 @@ def content(app: Stranger) -> set[str]:
     return set(app.rig.run("redis1", f"{ADMIN} eval '{CONTENT}' 0").split())
 
 
+def start_sessions(app: Stranger, *journeys: Written) -> None:
+    """Send a visitor on each journey, and wait for the events, which arrive through Redis."""
+    expected = {
+        event: count + len(journeys)
+        for event, count in logged_events(app).items()
+        if event.endswith(SESSION_STARTED)
+    }
+    for steps in journeys:
+        with app.visitor_at("app1", steps) as visitor:
+            visitor.arrive()
+    wait_until(lambda: expected.items() <= logged_events(app).items(), 30)
+
+
 @pytest.mark.parametrize(
     "restarts",
     [
@@ -59,9 +72,7 @@ def test_renamed_class_stops_the_release_unless_it_is_tolerated(
     guestbook: Stranger, tmp_path: Path, restarts: str
 ) -> None:
     guestbook.deploy_well(*NO_SESSION)
-    for steps in (GUEST, GUEST, LOGIN, LOGIN, GUEST[:1]):
-        with guestbook.visitor_at("app1", steps) as visitor:
-            visitor.arrive()
+    start_sessions(guestbook, GUEST, GUEST, LOGIN, LOGIN, GUEST[:1])
     jar = releases.with_renamed_class(tmp_path / "new.jar", JAR, "guestbook/Entries", "Remarks")
     new = (jar, f"restarts={restarts}")
     before, events = content(guestbook), logged_events(guestbook)

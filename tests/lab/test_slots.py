@@ -51,8 +51,9 @@ def test_release_and_rollback_next_to_the_running_one_go_unnoticed(
     assert cluster.started() != units
     # Another rollback skips the release that was rolled back, unless its name is given.
     dry = {"script": "rollback.py", "flags": ["--dry"]}
-    assert f" to {new}" not in cluster.deploy(**dry).output
-    assert f" to {new}." in cluster.deploy_well(f"release={new}", **dry).output
+    planned = f" → {new} with its settings, "
+    assert planned not in cluster.deploy(**dry).output
+    assert planned in cluster.deploy_well(f"release={new}", **dry).output
     # The unit's commands concern the release that visitors see.
     for command in ("restart", "reload-or-restart"):
         process = cluster.started()["app1"]
