@@ -40,8 +40,11 @@ for task in "$@"; do
         # The tests run the agent as hosts do.
         need /usr/bin/pydoc3 python3
         ;;
-    # A bare Debian has no font for Korean.
-    browser) need chromium-headless-shell chromium-headless-shell fonts-nanum ;;
+    browser)
+        # A bare Debian has no font for Korean.
+        need chromium-headless-shell chromium-headless-shell fonts-nanum
+        /usr/bin/python3 -c 'import seccomp' 2>/dev/null || missing+=(python3-seccomp)
+        ;;
     bench) need wrk wrk ;;
     *)
         echo "packages.sh: unknown task $task" >&2

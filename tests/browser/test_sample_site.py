@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 from playwright.sync_api import Browser
-from tenacity import Retrying, retry_if_exception_message, stop_after_attempt
 
 from lab.topology import PROJECT
 from tests.apps.local_app import local_app
@@ -39,10 +38,8 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 def test_complete_journey_works_for_each_kind_of_visitor(
     browser: Browser, site: str, kind: Kind
 ) -> None:
-    # Chromium aborts its requests when another test's lab adds a network to this machine.
-    interrupted = retry_if_exception_message(match="(?s).*ERR_NETWORK_CHANGED")
-    attempts = Retrying(retry=interrupted, stop=stop_after_attempt(3), reraise=True)
-    attempts(lambda: list(journey(arrive(browser, site, kind))))
+    for _ in journey(arrive(browser, site, kind)):
+        pass
 
 
 def _upload(person: Person, picture: Picture) -> None:
