@@ -3,11 +3,21 @@
 
 print_entries() {
     columns='entry %y\t%u\t%m\t%p\t%l\n'
-    find $named_files -maxdepth 0 -printf "$columns" || true
+    # The supervisor and other runs add and remove files meanwhile, and a file that grep has missed
+    # would look like someone else's. So print only those that exist before and after grep.
+    set --
+    for named_file in $named_files; do
+        if [ -e "$named_file" ] || [ -L "$named_file" ]; then
+            set -- "$@" "$named_file"
+        fi
+    done
+    if [ "$#" -gt 0 ]; then
+        grep -l -d skip -D skip 'Made by the deploy' "$@" | sed 's/^/marked /'
+        grep -L -d skip -D skip '[[:alnum:]]' "$@" | sed 's/^/empty /'
+        find "$@" -maxdepth 0 -printf "$columns" || true
+    fi
     # A folder may be a link to another disk.
     find -H $named_folders -maxdepth 0 -printf "$columns" || true
-    grep -l -d skip -D skip 'Made by the deploy' $named_files | sed 's/^/marked /'
-    grep -L -d skip -D skip '[[:alnum:]]' $named_files | sed 's/^/empty /'
     for folder in $named_folders; do
         [ ! -d "$folder" ] || [ -n "$(find "$folder/" -mindepth 1 -name lost+found -prune -o -print -quit)" ] ||
             echo "empty $folder"

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from pathlib import Path
+from shutil import which
 
 import pytest
 from pyinfra.context import ctx_host
@@ -95,6 +96,21 @@ def test_link_to_another_place_is_named(host, path, target):
     host.write("/home/admin/own", OWN)
     link(host, path, target)
     assert f"has not made: {path}." in refusal(host)
+
+
+@pytest.mark.parametrize("moment", ["before", "after"])
+@pytest.mark.parametrize("program", ["find", "grep"])
+@pytest.mark.parametrize("change", ["rm -f {file}", "echo '{mark}' >{file}"])
+def test_own_file_that_comes_or_goes_meanwhile_is_not_named(host, change, program, moment):
+    path = f"{SITE.configuration}/green.env"
+    host.is_app_server()
+    if change.startswith("rm"):
+        host.write(path)
+    commands = [change.format(file=f"{host.root}{path}", mark=MARK), f'{which(program)} "$@"']
+    wrapper = host.folder / "bin" / program
+    wrapper.write_text("\n".join(["#!/bin/sh", *commands[:: 1 if moment == "before" else -1]]))
+    wrapper.chmod(0o755)
+    assert refusal(host) == ""
 
 
 @pytest.mark.parametrize(
