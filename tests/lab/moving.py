@@ -4,6 +4,7 @@ import os
 import pty
 import signal
 import subprocess
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -21,6 +22,7 @@ from tests.lab.regulars import regulars
 from tests.lab.rig import Rig
 
 SITE, APP = "production.py", "shop-site"
+READERS = 8
 VISIT = (
     "curl -sk -o /dev/null -w '%{http_code} %header{strict-transport-security}, '"
     " --connect-to ::127.0.0.1:"
@@ -115,6 +117,34 @@ class Move:
             finally:
                 is_over.set()
             requests.result()
+
+    @contextmanager
+    def rereading(self, note):
+        """Save a note in a session, and read it without a pause; provide the answers' counts.
+
+        Parallel connections keep all of nginx's workers busy, also in the moment of a reload.
+        """
+        answers, is_over = Counter(), Event()
+        url = f"https://{self.rig.address('app1')}/note"
+        headers = {"Host": NAME, "Connection": "close"}
+        saved = httpx.post(url, content=note, headers=headers, verify=False)
+        headers["Cookie"] = saved.headers["Set-Cookie"].partition(";")[0]
+
+        def read():
+            texts = []
+            with httpx.Client(headers=headers, verify=False, timeout=120) as client:
+                while not is_over.is_set():
+                    texts.append(client.get(url).text)
+            return texts
+
+        with ThreadPoolExecutor(READERS) as pool:
+            readers = [pool.submit(read) for _ in range(READERS)]
+            try:
+                yield answers
+            finally:
+                is_over.set()
+            for reader in readers:
+                answers.update(reader.result())
 
     def answers(self):
         """Return how the pages answer that are nginx's own business."""

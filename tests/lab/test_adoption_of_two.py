@@ -11,6 +11,7 @@ from tests.lab.agreement import NO_LOSS
 from tests.lab.by_hand import HOME, start_app, start_nginx
 from tests.lab.moving import APP, Move
 from tests.lab.rig import WORKER, Rig, wait_until
+from tests.lab.slow_reloads import slow_reloads
 
 pytestmark = pytest.mark.light
 COMMAND = (
@@ -91,7 +92,10 @@ def test_app_that_the_kit_cannot_stop_is_replaced_in_nginx_only(move, unchanged)
 def test_sessions_in_memory_drain_through_further_releases_and_the_switch(move):
     rig, answers = move.rig, move.answers()
     with move.visitors() as visitors:
-        output = move.run("deploy")
+        # nginx still has the last test's routing, which doesn't know the old apps.
+        with slow_reloads(rig, "app1"), move.rereading("my note") as notes:
+            output = move.run("deploy")
+        assert set(notes) == {"my note"}, notes
         assert NO_LOSS in output and "New firewall on " in output
         assert move.answers() == answers
         visitors.join()

@@ -64,7 +64,11 @@ refuse_next_to_old_site() {
     done
 }
 
-wait_for_workers() {
+# Returns when the old workers accept no more connections.
+reload_nginx() {
+    master=$(systemctl show -p MainPID --value nginx)
+    before=$(workers)
+    report=$(systemctl reload nginx 2>&1) || give_up "nginx could not reload" "$report"
     limit=$(($(now) + reload_timeout))
     while workers | grep -qxF "$before"; do
         if [ "$(now)" -ge "$limit" ]; then
@@ -73,6 +77,20 @@ wait_for_workers() {
         fi
         rest
     done
+}
+
+# The way back to the old site leaves the kit's server block in nginx, with its last routing. During a reload,
+# old and new workers share that block's socket, so the old routing would get some of the visitors.
+unload_earlier_adoption() {
+    [ ! -e "$own_site_link" ] || return 0
+    grep -qsF "listen unix:$inner_socket" "$site_link" || return 0
+    systemctl is-active --quiet nginx || return 0
+    rm -f "$site_link" "$upstream_file"
+    told=$(now)
+    reload_nginx
+}
+
+wait_for_requests() {
     limit=$(($(now) + drain_timeout))
     while [ "$drain_timeout" -gt 0 ] && leaving_workers; do
         if [ "$(now)" -ge "$limit" ]; then
@@ -93,7 +111,10 @@ trap 'go_back; rm -rf "$work"' EXIT
 hold_before=$(cat "$hold_unit_file" "$hold_script" 2>/dev/null || true)
 for path in $(edited_by_hand); do place_input "$edited_files/${path##*/}" 0600 <"$path"; done
 case "$(cat "$adopted/state" 2>/dev/null || true)" in
-trial*) disable_old_site ;;
+trial*)
+    unload_earlier_adoption
+    disable_old_site
+    ;;
 "") refuse_next_to_old_site ;;
 esac
 ! drops_debians_site || rm -f "$default_site_link"
@@ -133,10 +154,8 @@ fi
 rm -f "$state/lb"
 told=$(now)
 if systemctl is-active --quiet nginx; then
-    master=$(systemctl show -p MainPID --value nginx)
-    before=$(workers)
-    report=$(systemctl reload nginx 2>&1) || give_up "nginx could not reload" "$report"
-    wait_for_workers
+    reload_nginx
+    wait_for_requests
 else
     report=$(systemctl restart nginx 2>&1) || give_up "nginx could not start" "$report"
     report=$(systemctl enable --quiet nginx 2>&1) || give_up "nginx could not be enabled" "$report"

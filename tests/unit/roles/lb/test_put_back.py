@@ -51,6 +51,19 @@ def test_files_are_restored_if_nginx_does_not_load_them(
     assert host.loaded() == (None if reloaded else loaded)
 
 
+def test_files_of_an_earlier_adoption_are_restored_if_the_next_one_fails(host: LbHost) -> None:
+    assert host.load("earlier", site=f"listen unix:{host.folder}/inner.socket;").succeeded
+    host.commands()
+    (host.state / "adopted").mkdir()
+    (host.state / "adopted/state").write_text("trial 1\n")
+    before = host.files()
+    assert host.load("nonsense").lines == FAILURES["nonsense"]
+    assert host.files() == before
+    assert host.comes_to_run(host.at_boot())
+    # The first has unloaded them.
+    assert host.commands() == [RELOAD, RELOAD]
+
+
 def test_systemd_reads_restored_units_again(host: LbHost) -> None:
     # systemd compares modification times, and the restored files have their old ones.
     (host.folder / "changed-unit").touch()
