@@ -52,6 +52,8 @@ VISITORS = 12
 JAR_BOOT3 = "sample-app/target-boot3/sample-app.jar"
 
 NOISE = ("/var/log", "/var/lib/sudo", "/var/lib/systemd", "/home/admin")
+# They write files at certain times of day. A pattern matches a timer and its service.
+STOP_DAILY_JOBS = "systemctl stop 'apt-daily*' 'dpkg-db-backup.*' 'logrotate.*'"
 # Docker creates /.dockerenv with the container. `docker diff` would take a second of CPU time.
 LIST_FILES = (
     f"find / -xdev -ignore_readdir_race {' '.join(f'-path {path} -prune -o' for path in NOISE)}"
@@ -191,11 +193,15 @@ class Rig(Lab):
         }
 
     def files(self) -> dict[str, set[str]]:
-        """Return each host's files except logs, and which have changed since its creation."""
+        """Return each host's files except logs, and which have changed since its creation.
+
+        This stops the distribution's daily jobs, so that they can't make the next list differ.
+        """
         for name in self.members("app"):
             self.wait_for_archive(name)
         names = [host.name for host in self.topology.hosts]
-        return {name: set(self.run(name, LIST_FILES).splitlines()) for name in names}
+        script = f"{STOP_DAILY_JOBS} && {LIST_FILES}"
+        return {name: set(self.run(name, script).splitlines()) for name in names}
 
     def session_keys(self) -> set[str]:
         """Return the keys of the sessions in Redis."""

@@ -57,8 +57,7 @@ def reader(move):
 
 
 def test_init_changes_nothing_and_keeps_the_secrets_out_of_git(move, reader):
-    # Daily jobs write files too, and so may an app until it has served its first page.
-    move.rig.run("app1", "systemctl stop '*.timer'")
+    # An app may write files until it has served its first page.
     move.answers()
     before = move.rig.files()["app1"]
     output = reader.follow("moving-in#")
