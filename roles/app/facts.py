@@ -45,6 +45,8 @@ class SlotFacts:
     id: str = text("")
     families: str = text("")
     port: int = number(0)
+    # The name of its session cookie, if its JVM has reported one.
+    cookie: str = text("")
     # The Unix time at which draining ends, and whether the host has acted on it.
     until: int = number(0)
     is_past: bool = flag()
@@ -153,6 +155,8 @@ class AppFacts(SystemFacts):
     locations: tuple[str, ...] = all_of("location")
     # The version of static_folder of each revision that has one.
     static_of: dict[str, str] = by_name()
+    # The name of the session cookie of each revision whose JVM has reported one.
+    cookie_of: dict[str, str] = by_name()
     # By revision: a Java that is gone, and the names of passwords and URLs that have changed since.
     missing_java: dict[str, str] = by_name()
     other_access: dict[str, str] = by_name()

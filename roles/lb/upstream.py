@@ -2,18 +2,15 @@
 
 import re
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from roles.agent.hold.backends import STANDBY
 from roles.engine.templates import render
 from roles.lb.backends import ADOPTED, ID_LENGTH, Backend, balancing_of
+from roles.lb.cookies import CookieNames, SessionCookies, fits_nginx_variable
 from roles.lb.inherited import map_sizes
 from roles.lb.settings import LbSettings
 
-# The default name in the Servlet specification (7.1.1).
-SESSION_COOKIE = "JSESSIONID"
-# Spring Session's own.
-SPRING_COOKIE = "SESSION"
 # The suffix of upstreams without keepalive connections.
 ONCE = "-once"
 # With nginx_site, the upstream that leads to the kit's server block.
@@ -28,8 +25,7 @@ class ProxiedApp:
 
     # Its context path, without the last slash.
     path: str = ""
-    # The name of the session cookie, if the app's properties have one.
-    cookie: str | None = None
+    cookies: CookieNames = field(default_factory=CookieNames)
     # After a swap, visitors may have the cookies of both profiles.
     has_swapped: bool = False
     # Actuator's paths, which visitors must not reach.
@@ -59,7 +55,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     servers = [each for each in backends if each.state in ("active", "out")]
     adopted = [each for each in backends if each.state == ADOPTED]
     with_assets = [e for e in backends if e.state not in ("out", "removed") and not e.held_by]
-    cookie = settings.session_cookie or app.cookie
+    cookies = SessionCookies(backends, app.cookies, settings.session_cookie)
     # If all are held, new visitors wait too.
     first = min(servers, key=lambda each: (not each.in_rotation, not each.held_by))
     return render(
@@ -82,11 +78,11 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         in_redis=[each for each in backends if each.profile.in_redis and each.state != "out"],
         has_adopted=bool(adopted),
         oldest=adopted or [_oldest(backends, server) for server in servers],
-        memory_cookie=cookie or SESSION_COOKIE,
-        # The names of nginx's variables have no other characters.
-        can_read_cookie=bool(re.fullmatch(r"\w*", cookie or "", re.ASCII)),
+        memory_cookie=cookies.in_memory,
+        can_read_cookie=fits_nginx_variable(cookies.in_memory),
         has_lasting_cookie=app.has_lasting_cookie,
-        redis_cookie=cookie or SPRING_COOKIE,
-        has_two_cookies=app.has_swapped and not cookie,
+        redis_cookie=cookies.in_redis,
+        redis_patterns=cookies.redis_patterns,
+        has_two_cookies=app.has_swapped and cookies.can_replace_each_other,
         cookie_path=app.path,
     )

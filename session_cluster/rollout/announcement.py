@@ -165,9 +165,28 @@ class Announcer:
         all_facts = map(self.facts, self.cluster.app)
         has_run = any(site.loaded) or any(each.release or each.old_apps for each in all_facts)
         if has_run or plan.losses:
-            losses = [*lost_on_skipped(self.cluster), *other_losses]
+            losses = [*lost_on_skipped(self.cluster), *self._unknown_cookies(plan), *other_losses]
             yield from sessions(self.cluster.settings, self.command, site, plan, losses)
         yield from self._fit_for_redis(site, plan)
+
+    def _unknown_cookies(self, plan: Plan) -> Iterator[str]:
+        """Warn that nginx may not recognize the visitors of a slot that drains from Redis."""
+        unknown = [
+            slot
+            for slot in plan.lingering
+            if slot.profile.in_redis and slot.key not in keys_of(plan.slots("start"))
+            if not self._cookie_of(slot)
+        ]
+        if unknown and not self.cluster.settings.session_cookie:
+            yield (
+                f"The name of the session cookie on {listed(unknown)} is unknown. If the app has "
+                "changed both its name and Spring Session's base64 encoding, its sessions end: "
+                "add `--data session_cookie=NAME` in that case."
+            )
+
+    def _cookie_of(self, slot: Slot) -> str:
+        found = self.facts(self.cluster.member(slot.server)).slots
+        return next(each.cookie for each in found if each.name == slot.name)
 
     def _fit_for_redis(self, site: Site, plan: Plan) -> Iterator[str]:
         artifact, settings = self.decision.artifact, self.cluster.settings

@@ -11,14 +11,14 @@ from roles.agent.limits import LEAST_LINGER
 from roles.agent.slots.revisions import newest_revisions
 from roles.app.actuator import path_on_site_port
 from roles.app.environment import configured_cookie_value
-from roles.app.facts import AppFacts
+from roles.app.facts import AppFacts, Revision
 from roles.engine.member import Member
 from roles.lb import steps as lb
 from roles.lb.backends import Backend
+from roles.lb.cookies import CookieNames
 from roles.lb.static_files import bridge_between
 from roles.lb.steps import Routing
 from roles.lb.upstream import ProxiedApp
-from roles.profile import Profile
 from session_cluster.rollout.model import AFTER_LINGER, Plan, Problem, Slot, Step
 from session_cluster.rollout.parallel import problems_of
 from session_cluster.rollout.progress import Progress
@@ -60,6 +60,8 @@ class Router:
     facts: FactsOf
     decision: Decision
     is_recovery: bool = False
+    # By slot ID, the cookie names of the slots that the run has accepted since it read the facts.
+    accepted_cookies: Mapping[str, str] = field(default_factory=dict)
     _linger_ends: int = 0
 
     def begin_linger(self, route: Step, watches: bool) -> None:
@@ -85,23 +87,38 @@ class Router:
         urls = {decision.actuator, *(each.actuator or "" for each in servers if not is_final)}
         profiles = {
             decision.profile,
-            *(profile for each in servers for profile in self._kept_profiles(each)),
+            *(revision.profile for each in servers for revision in self._kept_revisions(each)),
         }
         return ProxiedApp(
             settings.actuator.site,
-            configured_cookie_value(settings, "name"),
+            self._cookie_names(servers),
             has_swapped=len(profiles) > 1,
             has_lasting_cookie=(configured_cookie_value(settings, "max-age") or "-")[0] != "-",
             actuators={path for url in urls if (path := path_on_site_port(url))},
         )
 
-    def _kept_profiles(self, server: AppFacts) -> set[Profile]:
-        """Leave out the revisions that this run deletes: the next run would change nginx again."""
+    def _cookie_names(self, servers: Sequence[AppFacts]) -> CookieNames:
+        of_slots = {slot.id: slot.cookie for server in servers for slot in server.slots}
+        of_profiles = {
+            revision.profile: server.cookie_of[revision.name]
+            for server in servers
+            for revision in self._kept_revisions(server)
+            if revision.name in server.cookie_of
+        }
+        configured = configured_cookie_value(self.cluster.settings, "name")
+        return CookieNames(configured, {**of_slots, **self.accepted_cookies}, of_profiles)
+
+    def _kept_revisions(self, server: AppFacts) -> list[Revision]:
+        """Return a server's revisions, oldest first.
+
+        Those that this run deletes are left out, or else the next run would change nginx again.
+        """
         history, new = list(server.history), self.decision.revision
         if self.decision.artifact and server.revision != new:
             history = [*(name for name in history if name != new), new]
         kept = newest_revisions(history, self.cluster.settings.keep_releases)
-        return {each.profile for each in server.revisions if each.name in kept}
+        revisions = {each.name: each for each in server.revisions}
+        return [revisions[name] for name in reversed(kept) if name in revisions]
 
     def static_by_revision(self) -> dict[str, str]:
         servers = map(self.facts, self.cluster.app)

@@ -9,7 +9,8 @@ from tests.apps.old_boot import notes
 from tests.lab.mirror import JAR as MIRROR
 
 pytestmark = pytest.mark.thorough
-TOMCAT, ACTUATOR = ["server Tomcat", "sessions memory"], "actuator :0/actuator"
+TOMCAT = ["server Tomcat", "sessions memory", "cookie JSESSIONID"]
+ACTUATOR = "actuator :0/actuator"
 
 
 def assert_described(folder, jar, lines, **properties):
@@ -20,8 +21,15 @@ def assert_described(folder, jar, lines, **properties):
 
 
 def test_other_web_server_and_store(tmp_path):
-    lines = ["server Undertow", "sessions JdbcIndexedSessionRepository", ACTUATOR]
+    lines = ["server Undertow", "sessions JdbcIndexedSessionRepository", "cookie SESSION", ACTUATOR]
     assert_described(tmp_path, notes(tmp_path, "2.7", "undertow", "jdbc"), lines)
+
+
+@pytest.mark.parametrize("server", ["Tomcat", "Jetty", "Undertow"])
+def test_cookie_that_the_app_has_named(tmp_path, server):
+    jar = notes(tmp_path, "2.7", server.lower())
+    lines = [f"server {server}", "sessions memory", "cookie NOTES", ACTUATOR]
+    assert_described(tmp_path, jar, lines, **{"server.servlet.session.cookie.name": "NOTES"})
 
 
 def test_actuator_at_another_place(tmp_path):

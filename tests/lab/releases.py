@@ -128,3 +128,11 @@ def with_fault(file: Path, fault: str) -> tuple[str, str]:
         for each in sorted(folder.rglob("*.class")):
             jar.writestr(ZipInfo(f"BOOT-INF/classes/{each.relative_to(folder)}"), each.read_bytes())
     return setting, f'app_environment={{"FAULT": "{fault}"}}'
+
+
+def with_properties(file: Path, jar: Path, properties: str) -> str:
+    """Write an app that has no properties of its own, with these in its JAR."""
+    file.write_bytes(jar.read_bytes())
+    with ZipFile(file, "a") as new:
+        new.writestr(ZipInfo("BOOT-INF/classes/application.properties"), properties)
+    return f"app_jar={file}"

@@ -102,6 +102,7 @@ def _running(
         **slot.record._asdict(),
         "state": slot.state,
         "release": release,
+        "cookie": files.line(f"{slot.files}/cookie"),
         "process": process,
         "mb": machine.processes.megabytes(process),
         "is_fresh": is_fresh,

@@ -11,6 +11,7 @@ The unit reads two marks (00-slot.conf): while `.unchecked` exists, it starts on
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import handover, into_redis
+from roles.agent.slots.description import reported_cookie
 from roles.agent.slots.environment import with_profile_of
 from roles.agent.slots.installing import install_slot
 from roles.agent.slots.readiness import Readiness, await_readiness
@@ -86,6 +87,8 @@ def accept(machine: Machine, slot: Slot) -> Slot:
     if not candidate.record.start_mb:
         used = machine.processes.megabytes(machine.systemd.main_process(slot.unit))
         with_record(files, candidate, candidate.record._replace(start_mb=used))
+    # nginx needs the name also while the JVM is down, and after it has stopped.
+    files.write(f"{candidate.files}/cookie", reported_cookie(files, candidate))
     files.remove(slot.path("lost"), slot.runtime(".hung"))
     if files.exists(slot.path("checked")):
         files.move(slot.path("checked"), slot.path("former"))

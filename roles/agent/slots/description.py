@@ -10,6 +10,8 @@ from roles.agent.machine.files import Files, as_text
 from roles.agent.slots.slot import Slot
 
 MOST_BYTES = 8192
+# The name goes into nginx's configuration, where other characters could have a meaning.
+COOKIE_NAME = re.compile(r"[\w.-]{1,128}", re.ASCII)
 
 
 class Description(NamedTuple):
@@ -24,10 +26,20 @@ class Description(NamedTuple):
     takes_sessions: bool
 
 
+def _lines(files: Files, slot: Slot) -> list[tuple[str, str]]:
+    text = as_text(files.read_untrusted(slot.runtime("/app"), MOST_BYTES))
+    return re.findall(r"^([a-z]+) ([\w -~]+)\n", text, re.MULTILINE)
+
+
+def reported_cookie(files: Files, slot: Slot) -> str:
+    """Return the name of the JVM's session cookie; "" if it has reported no usable one."""
+    name = dict(_lines(files, slot)).get("cookie", "")
+    return name if COOKIE_NAME.fullmatch(name) else ""
+
+
 def read_description(files: Files, slot: Slot) -> Description | None:
     """Return None for a JVM without the library, or with that of an earlier kit."""
-    text = as_text(files.read_untrusted(slot.runtime("/app"), MOST_BYTES))
-    lines = re.findall(r"^([a-z]+) ([\w -~]+)\n", text, re.MULTILINE)
+    lines = _lines(files, slot)
     found = dict(lines)
     if "ready" not in found:
         return None

@@ -40,6 +40,8 @@ def revision_facts(files: Files, layout: Layout) -> Facts:
         yield "kept", f"{name} {release} {fingerprint} {profile} {actuator}"
         if static := comment_in(environment, "Static files"):
             yield "static_of", f"{name} {static}"
+        if cookie := files.line(f"{folder}/cookie"):
+            yield "cookie_of", f"{name} {cookie}"
         if files.exists(f"{folder}/migrations"):
             yield "with_migrations", name
         if java := missing_java(files, files.text(f"{folder}/unit")):

@@ -3,7 +3,7 @@
 In the state folder:
 
 revisions/NAME/  its environment, properties, unit, release and fingerprint; perhaps its journey,
-                 its migrations and their locations
+                 its migrations and their locations, and the name of its session cookie
 healthy          a link to the last one that passed the health checks
 history          their names in the order of their deploys
 rolled-back      the revisions that were rolled back

@@ -137,6 +137,8 @@ class Actions:
             slot = self._accept_with_saved_sessions()
         elif has_candidate:
             slot = changes.accept(machine, slot)
+        if cookie := machine.files.line(f"{slot.files}/cookie"):
+            machine.say(f"cookie {cookie}")
         if order.desired_state != "active":
             return
         keep_as_healthy(machine.files, changes.activate(machine, slot), order.how)

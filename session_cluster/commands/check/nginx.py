@@ -13,6 +13,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 
 from roles.app.environment import configured_cookie_value
 from roles.lb.backends import Backend
+from roles.lb.cookies import CookieNames
 from roles.lb.nginx_features import HostNginx
 from roles.lb.site import ERROR_PAGES, SiteState, error_page, render_site
 from roles.lb.upstream import ProxiedApp, render_upstream
@@ -68,7 +69,7 @@ def load_balancer(cluster: Cluster, folder: Path) -> AbstractContextManager[None
         for server, port in zip(cluster.app, ports, strict=False)
     ]
     # With ip_hash, all visitors from this machine would get the same server.
-    app = ProxiedApp(settings.actuator.site, configured_cookie_value(settings, "name"))
+    app = ProxiedApp(settings.actuator.site, CookieNames(configured_cookie_value(settings, "name")))
     upstream = render_upstream(settings.model_copy(update={"sticky_by": "cookie"}), backends, app)
     site = (
         render_site(settings, (), ANY_NGINX, SiteState(False, ()))

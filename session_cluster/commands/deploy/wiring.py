@@ -100,7 +100,7 @@ def observer_of(run: Run, is_recovery: bool = False) -> Observer:
 
 
 def router_of(run: Run, is_recovery: bool = False) -> Router:
-    return Router(run.cluster, run.facts, run.decision, is_recovery)
+    return Router(run.cluster, run.facts, run.decision, is_recovery, record_of(run).cookies)
 
 
 def slots_of(run: Run, is_recovery: bool = False) -> Slots:

@@ -45,6 +45,8 @@ class Record:
     stopped: set[tuple[str, int]] = field(default_factory=set)
     # The slots that it has started or stopped, by server and name.
     changed: set[tuple[str, str]] = field(default_factory=set)
+    # The name of the session cookie of each slot that it has accepted, by slot ID; "" is unknown.
+    cookies: dict[str, str] = field(default_factory=dict)
     # What the watch has found: a crash, and pages that refuse their visitors.
     has_crashed: bool = False
     refusing: list[str] = field(default_factory=list)

@@ -187,7 +187,8 @@ class FakeAppServer:
             return None
         release = (folder / "release").read_text().strip()
         files = {file.name for file in folder.iterdir()}
-        assert files == {"environment", "properties", "unit", "release", "fingerprint", "journey"}
+        settings = {"environment", "properties", "unit", "journey"}
+        assert files == settings | {"release", "fingerprint", "cookie"}
         assert (folder / "properties").read_text() == f"# of {release}\n"
         parts = [
             sha256((folder / name).read_bytes()).hexdigest()

@@ -37,6 +37,7 @@ class App(NamedTuple):
     # With its sessions in Redis: it has Spring Session, and its serializer can keep them.
     takes_sessions: bool = True
     suits_redis: bool = True
+    cookie: str = "JSESSIONID"
 
 
 class Redis:
@@ -157,7 +158,7 @@ class Jvm:
     def _describe(self):
         if not (folder := self._variables.get("SLOT_RUNTIME")):
             return
-        lines = "ready 1\nserver Tomcat\nsessions memory\n"
+        lines = f"ready 1\nserver Tomcat\nsessions memory\ncookie {self.app.cookie}\n"
         self._files.write(f"{folder}/app", lines + ("takes 1\n" if self._takes_sessions else ""))
         owner = self._files.line(f"{self._copies}").partition(" ")[0]
         if self._takes_sessions and owner not in ("", self._variables["SLOT_OWN_ID"]):

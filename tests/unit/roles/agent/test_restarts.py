@@ -162,3 +162,11 @@ def test_start_names_the_class_that_it_cannot_load(can_drain):
     server.visit("blue")
     server.start("blue", "new", app=App(loads_sessions=False), can_drain=can_drain)
     assert f"cause {NOT_LOADED}" in server.said
+
+
+@pytest.mark.parametrize(("reported", "kept"), [("__Host-desk.id", True), ('a" $host; #', False)])
+def test_cookie_name_outlasts_the_jvm_unless_it_could_break_nginx(reported, kept):
+    server, name = serving(App(cookie=reported)), reported if kept else ""
+    assert (f"cookie {reported}" in server.said) == kept
+    assert server.do("suspend", "blue") and server.slot("blue").cookie == name
+    assert server.facts().cookie_of.get("old", "") == name

@@ -118,3 +118,13 @@ def test_swap_names_attributes_that_change_in_place_unless_redis_saves_them(plan
 def test_plan_that_skips_a_server_does_not_say_that_no_session_ends(plan):
     said = plan("sticky", "sticky", without="app2")
     assert "Sessions in the memory of app2 are lost." in said and "None will end" not in said
+
+
+@pytest.mark.parametrize(
+    ("facts", "data", "warns"),
+    [([], {}, True), (["blue_cookie DESK"], {}, False), ([], {"session_cookie": "DESK"}, False)],
+)
+def test_swap_to_sticky_warns_if_nginx_may_not_recognize_the_sessions(plan, facts, data, warns):
+    said = plan("clustered", "sticky", facts, **data)
+    assert (f"The name of the session cookie on {BOTH} is unknown" in said) == warns
+    assert ("None will end" in said) == (not warns)

@@ -5,6 +5,7 @@ from pathlib import Path
 
 from roles.lb.steps import Routing, installed_files
 from session_cluster.commands.deploy.wiring import router_of
+from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import KEPT_REVISIONS
@@ -50,3 +51,15 @@ def test_revision_that_the_run_deletes_does_not_count_as_a_swap(hosts, tmp_path)
     for keep, has_swapped in ((2, False), (3, True)):
         run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")), keep_releases=keep)
         assert router_of(run).proxied_app(is_final=True).has_swapped == has_swapped
+
+
+def test_cookie_names_come_from_the_hosts_and_from_the_slots_that_the_run_accepts(hosts, tmp_path):
+    kept = ["kept a.1 a x clustered", "kept b.1 b x clustered", "history a.1", "history b.1"]
+    names = ["cookie_of a.1 OLDER", "cookie_of b.1 NEWER", "blue_id 1", "blue_cookie BEFORE"]
+    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *kept, *names]
+    run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")))
+    router = router_of(run)
+    assert router.proxied_app(True).cookies.of_profiles == {"clustered": "NEWER"}
+    assert router.proxied_app(True).cookies.of_slots["1"] == "BEFORE"
+    record_of(run).cookies["1"] = "AFTER"
+    assert router.proxied_app(True).cookies.of_slots["1"] == "AFTER"

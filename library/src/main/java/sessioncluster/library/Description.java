@@ -14,6 +14,9 @@ final class Description {
     private final Set<String> locations = new LinkedHashSet<>();
     private String server = "";
     private String store = "";
+    private String containerCookie = "";
+    // Present if a library has replaced the servlet container's sessions; "" if its cookie is unknown.
+    private Optional<String> libraryCookie = Optional.empty();
     private String actuator = "";
     private boolean isReady;
     private boolean takesSessions;
@@ -30,6 +33,19 @@ final class Description {
     /** For sessions that are not in the web server's memory. */
     synchronized void setStore(String name) {
         store = name;
+        write();
+    }
+
+    /** The first name stays, because Tomcat tells it earlier and more reliably than the Servlet API. */
+    synchronized void setContainerCookie(String name) {
+        if (containerCookie.isEmpty()) {
+            containerCookie = name;
+            write();
+        }
+    }
+
+    synchronized void setLibraryCookie(String name) {
+        libraryCookie = Optional.of(name);
         write();
     }
 
@@ -57,6 +73,7 @@ final class Description {
         StringBuilder lines = new StringBuilder("ready " + (isReady ? 1 : 0) + "\n");
         add(lines, "server", server);
         add(lines, "sessions", store.isEmpty() ? "memory" : store);
+        add(lines, "cookie", libraryCookie.orElse(containerCookie));
         add(lines, "takes", takesSessions ? "1" : "");
         add(lines, "actuator", actuator);
         locations.forEach(location -> add(lines, "migrations", location));

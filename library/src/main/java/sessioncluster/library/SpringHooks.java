@@ -5,6 +5,7 @@ import static sessioncluster.library.Types.isA;
 import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
@@ -26,6 +27,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             isA("org.springframework.boot.web.embedded.tomcat.TomcatServletWebServerFactory")
                     .or(isA("org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory"));
     private final Predicate<Object> isSpringSession = isA("org.springframework.session.web.http.SessionRepositoryFilter");
+    private final Predicate<Object> isWebFluxSessions = isA("org.springframework.web.server.session.DefaultWebSessionManager");
     private final Predicate<Object> isReadiness = isA("org.springframework.boot.availability.ReadinessState");
     private final Predicate<Object> isShiro = isA(SHIRO);
     private final Predicate<Object> isRegistry = isA(SECURITY + "core.session.SessionRegistryImpl");
@@ -54,10 +56,14 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             meetWebServer(bean);
         } else if (isSpringSession.test(bean)) {
             slot.report.hide("Spring Session keeps the sessions");
+            // Before the receiver wraps the filter's resolver of session IDs.
+            describeLibraryCookie(() -> SessionCookies.ofSpringSession(bean));
             // An app that has Spring Session in `sticky` too has a slot's ID.
             if (slot.moveOrderFile().isPresent() && slot.id().isEmpty()) {
                 Tasks.attempt("watch this version of Spring Session", () -> slot.receiver = MoveReceiver.behind(bean, slot));
             }
+        } else if (isWebFluxSessions.test(bean)) {
+            describeLibraryCookie(() -> SessionCookies.ofWebFlux(bean));
         } else if (isShiro.test(bean)) {
             slot.attempt("ask Shiro where its sessions are", () -> meetShiro(bean));
         } else {
@@ -73,6 +79,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             atShutdown.run();
         } else if (event instanceof ApplicationReadyEvent && hasWebServer) {
             slot.examination.isReady = true;
+            Tasks.attempt(Description.TASK, () -> slot.description.setContainerCookie(SessionCookies.ofServletContainer(context)));
         } else if (event instanceof PayloadApplicationEvent && hasWebServer) {
             meetPayload(((PayloadApplicationEvent<?>) event).getPayload());
         } else if (!hasWebServer && isOwnWebServerStart(event)) {
@@ -117,7 +124,14 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         if (!(Boolean) usesTomcat.invoke(securityManager)) {
             slot.report.hide("Shiro keeps the sessions");
             slot.description.setStore("Shiro");
+            describeLibraryCookie(() -> SessionCookies.ofShiro(securityManager));
         }
+    }
+
+    /** The servlet container's cookie is not in use, also if the library's name can't be found. */
+    private void describeLibraryCookie(Supplier<String> name) {
+        slot.description.setLibraryCookie("");
+        Tasks.attempt(Description.TASK, () -> slot.description.setLibraryCookie(name.get()));
     }
 
     private void meetSecurity(Object bean) {

@@ -12,6 +12,7 @@ import org.apache.catalina.LifecycleState;
 import org.apache.catalina.Manager;
 import org.apache.catalina.connector.Connector;
 import org.apache.catalina.session.StandardManager;
+import org.apache.catalina.util.SessionConfig;
 
 /** Sets up Tomcat while it starts, before Spring Boot opens the port. */
 final class TomcatHooks implements LifecycleListener {
@@ -53,6 +54,7 @@ final class TomcatHooks implements LifecycleListener {
             slot.attempt("watch requests", () -> watchRequests(context));
             slot.sessionFolder().ifPresent(folder -> Tasks.attempt("find saved sessions", () -> SavedSessions.setAside(folder)));
             slot.attempt("wait for the start", () -> beforePortOpens(context, () -> {
+                Tasks.attempt(Description.TASK, () -> slot.description.setContainerCookie(SessionConfig.getSessionCookieName(context)));
                 slot.attempt("count Tomcat's sessions", () -> manageSessions(context.getManager()));
                 slot.requireLoaded(loaded);
                 if (slot.receiver != null) {

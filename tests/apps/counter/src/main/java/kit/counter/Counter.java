@@ -2,8 +2,10 @@ package kit.counter;
 
 import static org.springframework.web.context.request.RequestAttributes.SCOPE_SESSION;
 
+import java.io.IOException;
 import java.io.Serializable;
 import java.security.Principal;
+import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -13,22 +15,33 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.serializer.RedisSerializer;
+import org.springframework.http.CacheControl;
+import org.springframework.http.ResponseEntity;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.csrf.CsrfToken;
+import org.springframework.session.web.http.CookieSerializer;
+import org.springframework.session.web.http.DefaultCookieSerializer;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.context.request.WebRequest;
+import org.springframework.web.socket.TextMessage;
+import org.springframework.web.socket.WebSocketSession;
+import org.springframework.web.socket.config.annotation.EnableWebSocket;
+import org.springframework.web.socket.config.annotation.WebSocketConfigurer;
+import org.springframework.web.socket.config.annotation.WebSocketHandlerRegistry;
+import org.springframework.web.socket.handler.TextWebSocketHandler;
 
 /** Anybody can log in, once at a time, and count up in the session. It names no servlet type, to suit every Boot. */
 @SpringBootApplication
 @RestController
-public class Counter {
+@EnableWebSocket
+public class Counter implements WebSocketConfigurer {
 
     private final AtomicInteger requests = new AtomicInteger();
 
@@ -82,6 +95,31 @@ public class Counter {
                 .forName("org.springframework.data.redis.serializer.GenericJackson2JsonRedisSerializer")
                 .getConstructor(mapperClass).newInstance(mapper);
         return serializer;
+    }
+
+    /** Names Spring Session's cookie in the code, and leaves out its base64 encoding. */
+    @Bean
+    @ConditionalOnProperty("cookie.bean")
+    CookieSerializer cookieSerializer(@Value("${cookie.bean}") String name) {
+        DefaultCookieSerializer serializer = new DefaultCookieSerializer();
+        serializer.setCookieName(name);
+        serializer.setUseBase64Encoding(false);
+        return serializer;
+    }
+
+    @Override
+    public void registerWebSocketHandlers(WebSocketHandlerRegistry handlers) {
+        handlers.addHandler(new TextWebSocketHandler() {
+            @Override
+            protected void handleTextMessage(WebSocketSession socket, TextMessage message) throws IOException {
+                socket.sendMessage(new TextMessage(socket.getPrincipal().getName() + ": " + message.getPayload()));
+            }
+        }, "/echo");
+    }
+
+    @GetMapping("/site.css")
+    ResponseEntity<String> publicFile() {
+        return ResponseEntity.ok().cacheControl(CacheControl.maxAge(Duration.ofDays(1)).cachePublic()).body("body {}");
     }
 
     @GetMapping("/token")

@@ -1,0 +1,90 @@
+"""Decides by which cookies nginx recognizes a session in memory, and one in Redis.
+
+An app can name its session cookie in the operator's properties, in the JAR or in its code, and the
+name can differ between the profiles. So the name that each JVM has reported counts.
+"""
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from roles.lb.backends import ADOPTED, Backend
+from roles.profile import Profile
+
+# The default name in the Servlet specification (7.1.1).
+SERVLET_COOKIE = "JSESSIONID"
+# Spring Session's default name.
+SPRING_COOKIE = "SESSION"
+# Spring Session's default value is a UUID in base64, where three of its hyphens become t, L and t.
+ENCODED_UUID = r"\w{11}t\w{12}L\w{6}t\w{16}"
+PLAIN_UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"
+COOKIE_START = "(^|[; ])"
+
+
+@dataclass(frozen=True)
+class CookieNames:
+    """The known names of the session cookie."""
+
+    # From the operator's properties.
+    configured: str | None = None
+    # By slot ID. A JVM that version 0.4.0 or an earlier one has started has reported none.
+    of_slots: Mapping[str, str] = field(default_factory=dict)
+    # Those of the newest revisions, because visitors keep a cookie after its slot has stopped.
+    of_profiles: Mapping[Profile, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class SessionCookies:
+    """The session cookies of a site with these backends; `chosen` is the setting session_cookie."""
+
+    backends: Sequence[Backend]
+    names: CookieNames
+    chosen: str = ""
+
+    @property
+    def in_memory(self) -> str:
+        return self._name_in(Profile.STICKY, SERVLET_COOKIE)
+
+    @property
+    def in_redis(self) -> str:
+        return self._name_in(Profile.CLUSTERED, SPRING_COOKIE)
+
+    @property
+    def redis_patterns(self) -> list[str]:
+        """Return regular expressions for the Cookie header of a visitor with a session in Redis."""
+        slots = [each for each in self.backends if each.profile.in_redis]
+        reported = [self.names.of_slots.get(each.id) for each in slots]
+        names = dict.fromkeys(filter(None, [self.in_redis, *reported]))
+        patterns = [f"{COOKIE_START}{re.escape(name)}={self._redis_value(name)}" for name in names]
+        if not all(reported):
+            patterns.append(f"={ENCODED_UUID}")
+        return patterns
+
+    @property
+    def can_replace_each_other(self) -> bool:
+        """Return whether nginx may delete one profile's cookie when the app sets the other's."""
+        pair = (self.in_memory, self.in_redis)
+        if self.in_memory == self.in_redis or not all(map(fits_nginx_variable, pair)):
+            return False
+        # If the app names one cookie, a guess at the other could hit another site on this domain.
+        are_reported = all(map(self._reported, (Profile.STICKY, Profile.CLUSTERED)))
+        return are_reported or pair == (SERVLET_COOKIE, SPRING_COOKIE)
+
+    def _name_in(self, profile: Profile, default: str) -> str:
+        return self.chosen or self._reported(profile) or self.names.configured or default
+
+    def _reported(self, profile: Profile) -> str | None:
+        slots = [each for each in self.backends if each.profile == profile]
+        active_first = sorted(slots, key=lambda each: each.state != "active")
+        names = filter(None, (self.names.of_slots.get(each.id) for each in active_first))
+        return next(names, self.names.of_profiles.get(profile))
+
+    def _redis_value(self, name: str) -> str:
+        """An adopted app's session IDs name no slot, so only their form tells them from Redis's."""
+        has_adopted = any(each.state == ADOPTED for each in self.backends)
+        return f"({ENCODED_UUID}|{PLAIN_UUID})" if has_adopted and name == self.in_memory else ""
+
+
+def fits_nginx_variable(cookie_name: str) -> bool:
+    """Return whether nginx can read a cookie as $cookie_NAME."""
+    return bool(re.fullmatch(r"\w+", cookie_name, re.ASCII))
