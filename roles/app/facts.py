@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from typing import Self
 
 from roles.agent.slots.names import SLOTS, State
+from roles.agent.slots.session_store import SessionStore, parse_session_store
 from roles.engine.facts import Found, all_of, by_name, fact, facts, flag, number, read_facts, text
 from roles.profile import Profile
 from roles.system.facts import SystemFacts
@@ -31,6 +32,10 @@ def _revision(value: str) -> Revision:
 
 def _profile(values: Sequence[str]) -> Profile:
     return Profile(values[0]) if values else Profile.NONE
+
+
+def _session_store(values: Sequence[str]) -> SessionStore | None:
+    return parse_session_store(values[0]) if values else None
 
 
 @dataclass(frozen=True)
@@ -60,6 +65,8 @@ class SlotFacts:
     # The memory that it uses now, and right after a start.
     mb: int = number(0)
     start_mb: int = number(0)
+    # None unless it keeps its sessions in Redis.
+    session_store: SessionStore | None = fact(_session_store)
     # The sessions in its memory, and those that a restart would end; None if that is unknown.
     sessions: int | None = number()
     unsaveable: int | None = number()
@@ -157,6 +164,9 @@ class AppFacts(SystemFacts):
     static_of: dict[str, str] = by_name()
     # The name of the session cookie of each revision whose JVM has reported one.
     cookie_of: dict[str, str] = by_name()
+    # Where revisions keep their sessions in Redis, and the revisions that use the kit's own Redis.
+    session_store_of: dict[str, SessionStore] = by_name(read=parse_session_store)
+    with_own_redis: tuple[str, ...] = all_of()
     # By revision: a Java that is gone, and the names of passwords and URLs that have changed since.
     missing_java: dict[str, str] = by_name()
     other_access: dict[str, str] = by_name()
@@ -183,9 +193,6 @@ class AppFacts(SystemFacts):
     actuator: str | None = text()
     profile: Profile = fact(_profile)
     sessions_in_memory: int | None = number()
-    session_redis: tuple[str, ...] = fact(lambda values: tuple(values[0].split()) if values else ())
-    session_tls: bool = flag()
-    session_namespace: str | None = text()
     sets_up_redis: bool = flag()
 
     def slot(self, state: State) -> SlotFacts:

@@ -15,6 +15,7 @@ from roles.profile import Profile
 from session_cluster.rollout.model import Server, Site, Slot
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
+from session_cluster.shared.cluster.redis_sessions import count_redis_sessions
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.decision import Decision
 
@@ -63,8 +64,7 @@ class Observer:
             # They need a reload before the first restart.
             loaded.append(())
         own_redis = () if cluster.settings.redis_address else cluster.redis
-        counts = [self.facts(member).sessions_in_redis for member in own_redis]
-        in_redis = max((count for count in counts if count is not None), default=None)
+        in_redis = count_redis_sessions(cluster, self.facts)
         rooms = [self.facts(member).redis_room_kb for member in own_redis]
         room = min((each for each in rooms if each is not None), default=None)
         servers = tuple(map(self._server, cluster.every_app))

@@ -54,6 +54,7 @@ def external_redis(sticky: Rig) -> Iterator[str]:
     sticky.run("app1", f"echo '{begin}{certificate}' >{ca_file} && update-ca-certificates")
     yield address
     sticky.deploy_well("session_profile=sticky")
+    sticky.stop_draining("session_profile=sticky")
     sticky.run("redis1", "systemctl stop stranger && rm -r /srv/stranger")
 
 

@@ -20,6 +20,7 @@ from roles.agent.slots.environment import (
     comment_in,
     profile_in,
     redis_places,
+    session_store_in,
     value_in,
 )
 from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
@@ -98,6 +99,8 @@ def _running(
         unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
     environment, properties = files.text(slot.environment), files.text(slot.properties)
     left = staying(files, slot)
+    # The installed environment may be that of a candidate, which a revert would replace.
+    store = session_store_in(files.text(f"{slot.files}/environment"))
     own = {
         **slot.record._asdict(),
         "state": slot.state,
@@ -107,6 +110,7 @@ def _running(
         "mb": machine.processes.megabytes(process),
         "is_fresh": is_fresh,
         "fingerprint": app_fingerprint(environment, properties, unit, release),
+        "session_store": store.text() if store else None,
         "sessions": counts.real,
         "unsaveable": counts.unsaveable,
         "needs_inspection": counts.needs_inspection,
@@ -166,7 +170,4 @@ def _settings(environment: str) -> Facts:
     places = redis_places(environment)
     yield "profile", profile_in(environment)
     yield "actuator", comment_in(environment, "Actuator")
-    yield "session_redis", " ".join(places)
-    yield "session_tls", value_in(environment, "SPRING_DATA_REDIS_SSL_ENABLED") == "true"
-    yield "session_namespace", value_in(environment, "SPRING_SESSION_REDIS_NAMESPACE")
     yield "sets_up_redis", bool(places) and value_in(environment, CONFIGURE_ACTIONS[0]) != "none"

@@ -2,6 +2,7 @@
 
 import re
 
+from roles.agent.slots.session_store import SessionStore
 from roles.profile import Profile
 
 # If "none", the app doesn't configure Redis for Spring Session's indexed repository, for which the
@@ -35,7 +36,10 @@ def with_profile_of(text: str, other: str) -> str:
     """Return an environment with the session profile of another."""
     if profile_in(text) == profile_in(other):
         return text
-    return "".join([*_with(f"{STORE}|{ANY_REDIS}", other), *_without(STORE, text)])
+    # The Redis variables of `text` come last and win, because they have today's password and hosts.
+    # They must not lead the app away from its sessions.
+    dropped = f"{STORE}|{ANY_REDIS}" if _leaves_sessions_behind(other, text) else STORE
+    return "".join([*_with(f"{STORE}|{ANY_REDIS}", other), *_without(dropped, text)])
 
 
 def with_value(text: str, pattern: str, value: str) -> str:
@@ -53,11 +57,15 @@ def with_redis_password(text: str, password: str) -> str:
     return with_value(text, names, password) if password else text
 
 
+def uses_own_redis(text: str, app_name: str) -> bool:
+    """The kit's own Redis has a user with the app's name."""
+    return value_in(text, "SPRING_DATA_REDIS_USERNAME") == app_name
+
+
 def with_redis_place(text: str, user: str, place: str) -> str:
     """Set today's Redis hosts in an older environment: there may be more or fewer of them since."""
     today = sorted(_lines(place))
-    is_kits = value_in(text, "SPRING_DATA_REDIS_USERNAME") == user
-    if not today or not is_kits or sorted(_with(REDIS_PLACE, text)) == today:
+    if not today or not uses_own_redis(text, user) or sorted(_with(REDIS_PLACE, text)) == today:
         return text
     text = "".join([*_without(REDIS_PLACE, text), *today])
     if not value_in(text, "SPRING_REDIS_USERNAME").startswith("${"):
@@ -83,6 +91,24 @@ def redis_places(text: str) -> list[str]:
         host = f"[{address}]" if ":" in address else address
         places.append(f"{host}:{value_in(text, 'SPRING_DATA_REDIS_PORT')}")
     return places
+
+
+def session_store_in(text: str) -> SessionStore | None:
+    """Return where an environment keeps its sessions; None if that is not Redis."""
+    return _redis_in(text) if profile_in(text).in_redis else None
+
+
+def _redis_in(text: str) -> SessionStore | None:
+    namespace, addresses = value_in(text, "SPRING_SESSION_REDIS_NAMESPACE"), redis_places(text)
+    if not namespace or not addresses:
+        return None
+    uses_tls = value_in(text, "SPRING_DATA_REDIS_SSL_ENABLED") == "true"
+    return SessionStore(namespace, tuple(addresses), uses_tls)
+
+
+def _leaves_sessions_behind(old: str, new: str) -> bool:
+    old_store, new_store = session_store_in(old), _redis_in(new)
+    return bool(old_store and new_store and not old_store.has_same_sessions_as(new_store))
 
 
 def _first(pattern: str, text: str) -> str:

@@ -5,7 +5,7 @@ from os.path import basename
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.slots.environment import comment_in, profile_in
+from roles.agent.slots.environment import comment_in, profile_in, session_store_in, uses_own_redis
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.outdated import missing_java, other_access
 from roles.agent.slots.releases import is_whole, jar_sums
@@ -38,6 +38,10 @@ def revision_facts(files: Files, layout: Layout) -> Facts:
         release, environment = files.line(f"{folder}/release"), files.text(f"{folder}/environment")
         profile, actuator = profile_in(environment), comment_in(environment, "Actuator")
         yield "kept", f"{name} {release} {fingerprint} {profile} {actuator}"
+        if store := session_store_in(environment):
+            yield "session_store_of", f"{name} {store.text()}"
+        if uses_own_redis(environment, layout.app_name):
+            yield "with_own_redis", name
         if static := comment_in(environment, "Static files"):
             yield "static_of", f"{name} {static}"
         if cookie := files.line(f"{folder}/cookie"):

@@ -18,8 +18,7 @@ def let_in(run: Run, member: Member) -> None:
 
 def shut_out(run: Run, member: Member) -> None:
     def is_postponed() -> bool:
-        needs_redis = member in run.cluster.redis and _draining_slot_needs_redis(run)
-        return needs_redis or _still_needs_second_port(run, member)
+        return _draining_slot_needs_redis(run, member) or _still_needs_second_port(run, member)
 
     firewall.shut_out(run, member, services(run.cluster, member), is_postponed)
 
@@ -38,13 +37,17 @@ def _still_needs_second_port(run: Run, member: Member) -> bool:
     return is_draining()
 
 
-def _draining_slot_needs_redis(run: Run) -> bool:
-    """Return whether only a previous release, which keeps its visitors, needs Redis."""
+def _draining_slot_needs_redis(run: Run, member: Member) -> bool:
+    """Return whether only a previous release, which keeps its visitors, needs a host's Redis.
+
+    The host may have left the group redis, and still have another role.
+    """
 
     def has_such_slot(server: Member) -> bool:
-        return any(slot.profile.in_redis for slot in run.facts(server).slots)
+        stores = filter(None, (slot.session_store for slot in run.facts(server).slots))
+        return any(member.url_address in store.hosts for store in stores)
 
-    if run.settings.uses_redis:
+    if run.settings.session_profile.in_redis or run.cluster.redis_group.deploys(member):
         return False
     if run.stage == StateStage.Execute:
         # The rollout may have ended them.

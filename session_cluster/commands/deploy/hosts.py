@@ -25,7 +25,7 @@ from session_cluster.adoption.state import adoption_errors
 from session_cluster.commands.backups.stored import backed_up
 from session_cluster.commands.deploy.ownership import ownership_errors
 from session_cluster.commands.deploy.preflight import needs_own_address, preflight_errors
-from session_cluster.commands.deploy.redis_moves import moved_redis
+from session_cluster.commands.deploy.redis_moves import redis_move_error, rollback_move_error
 from session_cluster.commands.deploy.surroundings import surroundings_error
 from session_cluster.shared.cluster.cluster import GROUPS
 from session_cluster.shared.cluster.packages import packages
@@ -60,7 +60,7 @@ def _obstacles(run: Run, member: Member) -> list[str]:
         reasons.append(_forwarding_error((run, member)))
     if not run.command.goes_back:
         reasons.append(surroundings_error((run, member)))
-        reasons.append(moved_redis(cluster, member, facts))
+        reasons.append(redis_move_error(cluster, member, run.facts))
         reasons.append(lockout_error(run.settings, services(cluster, member), facts))
         reasons.append(run.redis.replication_error(member))
         # A load balancer that the run leaves out may have the address.
@@ -68,6 +68,7 @@ def _obstacles(run: Run, member: Member) -> list[str]:
             reasons.append(address_in_use(run.settings.virtual_ip, map(run.facts, cluster.lb)))
     else:
         reasons.append(tls_mismatch(run.redis.group, member, facts))
+        reasons.append(rollback_move_error(cluster, member, run.facts, run.decision.kept_revision))
     return list(filter(None, reasons))
 
 

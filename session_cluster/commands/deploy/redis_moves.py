@@ -1,67 +1,185 @@
-"""Finds changes that would take the sessions to another Redis."""
+"""Finds changes that would end sessions, because their Redis or their namespace changes."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
+from roles.agent.slots.session_store import SessionStore
+from roles.app.facts import Revision, SlotFacts
 from roles.engine.member import Member
+from roles.profile import Profile
 from roles.redis.access import redis_places
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.cluster.facts import FactsOf, HostFacts
+from session_cluster.shared.cluster.redis_sessions import (
+    count_redis_sessions,
+    slot_with_redis_sessions,
+)
+
+KEEP_BY_REPLICATION = (
+    "New Redis hosts keep the sessions if they join the old primary first, and it leaves last: "
+    "docs/patching.md."
+)
 
 
-def moved_redis(cluster: Cluster, member: Member, facts: HostFacts) -> str | None:
-    """Report that the settings move a running server's sessions elsewhere; None if they don't.
-
-    During the rollout, updated servers would not see the sessions of the others, and the
-    others would fail if their Redis has already moved.
-    """
-    settings = cluster.settings
-    is_running = member in cluster.app and facts.answers and facts.profile.in_redis
-    if not is_running or not settings.session_profile.in_redis:
+def redis_move_error(cluster: Cluster, member: Member, facts: FactsOf) -> str | None:
+    """Report that the settings would cut a server's slot off from its sessions; None if not."""
+    slot = _slot_to_protect(cluster, member, facts)
+    if slot is None or slot.session_store is None:
         return None
-    found, namespace = facts.session_redis, facts.session_namespace or ""
-    same_redis = _is_same_redis(cluster, found, facts.session_tls)
-    if namespace == settings.session_namespace and same_redis:
+    store = slot.session_store
+    if cluster.settings.session_profile.in_redis:
+        is_harmless = _is_configured_store(cluster, store) or _is_left_over(cluster, member, facts)
+    else:
+        is_harmless = _can_drain(cluster, store)
+    if is_harmless:
         return None
-    places = " and ".join(redis_places(cluster.redis_group))
+    lines = [
+        f"{_found(slot, store)}, but the settings say {_described(_configured_store(cluster))}. "
+        "This run would end those sessions. Let them drain first:",
+        *_steps_to_drain(cluster, facts(member), store),
+    ]
+    if not _is_configured_redis(cluster, store) and not _reconfigures(cluster, store):
+        lines.append(KEEP_BY_REPLICATION)
+    return "\n    ".join(lines)
+
+
+def rollback_move_error(
+    cluster: Cluster, member: Member, facts: FactsOf, target: Revision
+) -> str | None:
+    """Report that a rollback's target would not find a slot's sessions; None if it would."""
+    slot = _slot_to_protect(cluster, member, facts)
+    servers = map(facts, cluster.app)
+    keeper = next((each for each in servers if target.name in each.session_store_of), None)
+    if slot is None or slot.session_store is None or keeper is None:
+        return None
+    store, restored = slot.session_store, keeper.session_store_of[target.name]
+    if target.name in keeper.with_own_redis and cluster.redis:
+        # A restored revision gets the inventory's Redis hosts, but keeps its namespace.
+        restored = _configured_store(cluster)._replace(namespace=restored.namespace)
+        is_same = restored.namespace == store.namespace and _is_configured_redis(cluster, store)
+    else:
+        is_same = restored.has_same_sessions_as(store)
+    if is_same:
+        return None
     return (
-        f"it keeps its sessions at {' and '.join(found)} as {namespace}:*, but the settings say "
-        f"{places} as {settings.session_namespace}:*. This change "
-        "would lose every session, and requests would fail during the rollout. To give "
-        "each visitor just one new session instead, deploy with --data session_profile=sticky "
-        "first, then deploy this change. New Redis hosts keep the sessions if they join the old "
-        "primary first, and it leaves last: docs/patching.md."
+        f"{_found(slot, store)}, but revision {target.name} would use {_described(restored)}. "
+        "The rollback would end those sessions. Deploy that revision's JAR instead "
+        "(--data app_jar=…), with the Redis hosts and settings that the slot uses now."
     )
 
 
 def replaced_at_once(cluster: Cluster, all_facts: Mapping[Member, HostFacts]) -> list[str]:
-    """Warn that a site with sessions in Redis gets only new app servers and new Redis hosts.
+    """Warn that a site gets only new app servers, which won't find its sessions in Redis.
 
     That is not refused, because the old hosts may be lost.
     """
+    settings = cluster.settings
     was_clustered = any(all_facts[lb].balancing == "round_robin" for lb in cluster.lb)
-    is_new = not any(all_facts[each].redis or all_facts[each].release for each in cluster.members)
-    if not (was_clustered and is_new and any(map(cluster.redis_group.deploys, cluster.redis))):
+    has_old_server = any(all_facts[each].release for each in cluster.app)
+    deploys_redis = any(map(cluster.redis_group.deploys, cluster.redis))
+    if not was_clustered or has_old_server or not deploys_redis:
         return []
-    return [
-        "All app servers and Redis hosts are new, so the sessions on the old ones are lost. To "
-        "keep them, replace the hosts role by role: docs/patching.md."
-    ]
+    if not any(all_facts[each].redis for each in cluster.redis):
+        return [
+            "All app servers and Redis hosts are new, so the sessions on the old ones are lost. To "
+            "keep them, replace the hosts role by role: docs/patching.md."
+        ]
+    users = (user for each in cluster.redis for user in all_facts[each].redis_users)
+    app_user = next((user for user in users if user.name == settings.app_name), None)
+    if app_user and settings.session_keys not in app_user.prefixes:
+        return [
+            "All app servers are new and session_namespace has changed, so the sessions in Redis "
+            "are lost. To keep them, restore session_namespace."
+        ]
+    return []
 
 
-def _is_same_redis(cluster: Cluster, found: Sequence[str], uses_tls: bool) -> bool:
-    """Return whether a server's current Redis is the configured one.
+def _slot_to_protect(cluster: Cluster, member: Member, facts: FactsOf) -> SlotFacts | None:
+    """Return a server's slot that may have sessions in Redis, or may get new ones."""
+    slot = slot_with_redis_sessions(facts(member)) if member in cluster.app else None
+    if slot is None or slot.state == "active" or not slot.until:
+        return slot
+    gets_new_sessions = any(facts(each).slot("active").session_store for each in cluster.app)
+    is_vacant = not gets_new_sessions and count_redis_sessions(cluster, facts) == 0
+    return None if is_vacant else slot
+
+
+def _is_left_over(cluster: Cluster, member: Member, facts: FactsOf) -> bool:
+    """Return whether a server that is down has missed a change that the others have made."""
+    stores = (facts(server).slot("active").session_store for server in cluster.app)
+    has_site_moved = any(store and _is_configured_store(cluster, store) for store in stores)
+    return has_site_moved and not facts(member).answers
+
+
+def _can_drain(cluster: Cluster, store: SessionStore) -> bool:
+    """Return whether a slot can still reach its sessions after this run, without a restart."""
+    if not _reconfigures(cluster, store):
+        return True
+    # The run ends by closing the unused protocol, and by stopping an unused Sentinel.
+    keeps_protocol = store.uses_tls == cluster.settings.redis_tls
+    keeps_sentinel = cluster.redis_group.replicates or not store.uses_sentinel
+    return _is_configured_store(cluster, store) and keeps_protocol and keeps_sentinel
+
+
+def _reconfigures(cluster: Cluster, store: SessionStore) -> bool:
+    """Return whether this run sets the port and the app's rights on a host of that Redis."""
+    group = cluster.redis_group
+    return any(group.deploys(each) and each.url_address in store.hosts for each in cluster.redis)
+
+
+def _configured_store(cluster: Cluster) -> SessionStore:
+    settings = cluster.settings
+    addresses = redis_places(cluster.redis_group)
+    return SessionStore(settings.session_namespace, addresses, settings.redis_tls)
+
+
+def _is_configured_store(cluster: Cluster, store: SessionStore) -> bool:
+    has_same_namespace = store.namespace == cluster.settings.session_namespace
+    return has_same_namespace and _is_configured_redis(cluster, store)
+
+
+def _is_configured_redis(cluster: Cluster, store: SessionStore) -> bool:
+    """Return whether a slot's Redis is the configured one.
 
     The sessions stay the same if one Redis host becomes several, or several become one, and if only
     some of several hosts are replaced.
     """
-    settings = cluster.settings
-    if len(found) != 1:
-        return not _hosts(found).isdisjoint(_hosts(redis_places(cluster.redis_group)))
+    settings, configured = cluster.settings, _configured_store(cluster)
+    if store.uses_sentinel:
+        return not store.hosts.isdisjoint(configured.hosts)
     if settings.redis_address:
-        return found[0] in redis_places(cluster.redis_group)
-    port = settings.redis_tls_port if uses_tls else settings.redis_port
-    return found[0] in [f"{member.url_address}:{port}" for member in cluster.every_redis]
+        return store.addresses == configured.addresses
+    port = settings.redis_tls_port if store.uses_tls else settings.redis_port
+    return any(f"{each.url_address}:{port}" in store.addresses for each in cluster.every_redis)
 
 
-def _hosts(addresses: Sequence[str]) -> set[str]:
-    return {address.rpartition(":")[0] for address in addresses}
+def _found(slot: SlotFacts, store: SessionStore) -> str:
+    return f"its {slot.state} slot ({slot.name}) keeps sessions at {_described(store)}"
+
+
+def _described(store: SessionStore) -> str:
+    tls = " with TLS" if store.uses_tls else ""
+    return f"{' and '.join(store.addresses)}{tls} as {store.namespace}:*"
+
+
+def _steps_to_drain(cluster: Cluster, facts: HostFacts, store: SessionStore) -> list[str]:
+    is_draining = facts.slot("active").session_store is None
+    # `drain` refuses to run with another profile than the active slot's.
+    profile = (facts.slot("active").profile if is_draining else None) or Profile.STICKY
+    option = f"--data session_profile={profile}"
+    deploy = f"`session-cluster deploy INVENTORY {option}`"
+    drain = (
+        "Wait until the draining slots have stopped, or end their sessions now: "
+        f"`session-cluster drain INVENTORY {option} --data allow_session_loss=true`."
+    )
+    if is_draining:
+        steps = [drain, "Repeat this run."]
+    elif cluster.settings.redis_key_prefixes and _reconfigures(cluster, store):
+        # With key prefixes, a deploy configures Redis in every profile.
+        steps = [
+            f"Undo the change of Redis's settings, and run {deploy}.",
+            drain,
+            "Make the change again, and repeat this run.",
+        ]
+    else:
+        steps = [f"Run {deploy}.", drain, "Repeat this run."]
+    return [f"{number}. {step}" for number, step in enumerate(steps, start=1)]

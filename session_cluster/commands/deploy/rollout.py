@@ -42,6 +42,7 @@ from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.comparison.steps import announced_changes
 from session_cluster.shared.hooks.steps import announced_command
 from session_cluster.shared.output.plan import Section, Topic, plan_lines
+from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.in_redis import fresh_caches
 
@@ -169,6 +170,8 @@ def _roll_out(run: Run, runner: Runner) -> None:
         raise RefusedError(
             "\n".join([what, *(f"    {line}" for line in details), advice])
         ) from None
+    if run.command.installs_jar and replaced_at_once(run.cluster, run.first_facts):
+        record_of(run).lost_sessions.append(None)
     if not runner.start_pages:
         record_start_pages(start_pages_of(run), runner.progress)
 

@@ -14,6 +14,7 @@ from roles.engine.member import Member
 from roles.lb.access_log import BASELINE_BYTES, AccessLog
 from roles.profile import Profile
 from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.cluster.redis_sessions import count_redis_sessions
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.reports.requests import (
     Visited,
@@ -112,8 +113,8 @@ def in_memory(facts: HostFacts) -> int | None:
     return None if None in counts or facts == HostFacts() else sum(filter(None, counts))
 
 
-def in_redis(hosts: Iterable[HostFacts]) -> int | None:
-    return max((n for each in hosts if (n := each.sessions_in_redis) is not None), default=None)
+def in_redis(run: Run, all_facts: Mapping[Member, HostFacts]) -> int | None:
+    return count_redis_sessions(run.cluster, lambda member: all_facts[member])
 
 
 def _sum(counts: Sequence[int | None]) -> str:
@@ -139,7 +140,7 @@ def _sessions(run: Run, measured: Measured, ended: Sequence[int | None]) -> str:
     profiles = {slot.profile for each in (*before, *after) for slot in each.slots if slot.profile}
     counts = []
     if any(slot.profile.in_redis for each in after for slot in each.slots):
-        counts.append(f"{_sum([in_redis(measured.after.values())])} in Redis")
+        counts.append(f"{_sum([in_redis(run, measured.after)])} in Redis")
     if profiles != {Profile.CLUSTERED} or any(each.old_apps for each in after):
         counts.append(f"{sum(record_of(run).moved_sessions.values())} moved")
         counts.append(f"{_sum(list(map(_on_old_release, after)))} still on the old release")

@@ -29,7 +29,7 @@ def _tables(run: Run, measured: Measured, began: float) -> dict[str, list[Row]]:
     before, after, record = measured.before, measured.after, record_of(run)
     has_redis = run.cluster.redis or run.settings.uses_redis
     sessions = {
-        **({"Redis": [in_redis(before.values()), in_redis(after.values())]} if has_redis else {}),
+        **({"Redis": [in_redis(run, before), in_redis(run, after)]} if has_redis else {}),
         **{m.name: [in_memory(before[m]), in_memory(after[m])] for m in run.cluster.app},
     }
     return {

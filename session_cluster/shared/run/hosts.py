@@ -103,10 +103,10 @@ class ClusterHosts(Hosts):
 
     def used_redis(self) -> set[str]:
         """Return the addresses at which app servers without Sentinel keep their sessions."""
+        running = (app for app in map(self.facts, self.cluster.app) if app.answers)
+        stores = filter(None, (app.slot("active").session_store for app in running))
         return {
-            app.session_redis[0].rpartition(":")[0].strip("[]")
-            for app in map(self.facts, self.cluster.app)
-            if app.answers and app.profile.in_redis and len(app.session_redis) == 1
+            host.strip("[]") for store in stores if not store.uses_sentinel for host in store.hosts
         }
 
     def _try_to_read(self, member: Member) -> HostFacts | RefusedError:

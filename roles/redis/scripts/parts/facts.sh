@@ -2,7 +2,17 @@
 # Reports if the app can log in to a host's Redis, how many sessions it has there, and which host is the
 # primary.
 
-find_redis_options() { found_options=${found_options:-$(redis_options "$redis_port")}; }
+# While a slot drains, the settings may already have another port and namespace than Redis.
+find_redis_options() {
+    [ -z "${found_options:-}" ] || return 0
+    installed_port=$(sed -n 's/^port //p' "$redis_settings" 2>/dev/null)
+    found_options=$(redis_options "${installed_port:-$redis_port}")
+}
+
+# The first key pattern of the app's user is that of its sessions.
+print_installed_namespace() {
+    sed -n "s/^user $app_name [^~]*~\([^ ]*\):\*.*/\1/p" "$redis_users" 2>/dev/null
+}
 
 ask_redis_for() { # ask_redis_for PASSWORD_FILE COMMAND...
     read -r password <"$1"
@@ -21,8 +31,9 @@ print_sessions() {
     ask_redis_for "$redis_admin_password_file" info memory | awk -F: '{ bytes[$1] = $2 + 0 }
         END { if (bytes["maxmemory"]) printf "redis_room_kb %d\n",
             (bytes["maxmemory"] > bytes["used_memory"] ? bytes["maxmemory"] - bytes["used_memory"] : 0) / 1024 }'
+    installed_namespace=$(print_installed_namespace)
     listed=$(ask_redis_for "$redis_admin_password_file" \
-        --scan --pattern "$session_namespace:sessions:*") || return 0
+        --scan --pattern "${installed_namespace:-$session_namespace}:sessions:*") || return 0
     echo "$listed" | awk '/:sessions:[^:]*$/ && !/:expirations$/ { sessions++ }
         END { print "sessions_in_redis", sessions + 0 }'
 }

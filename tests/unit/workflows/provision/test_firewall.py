@@ -9,13 +9,21 @@ from tests.unit.doubles.role import FRESH_HOST
 
 
 @pytest.mark.parametrize(
-    ("store", "closed"), [("clustered", ["app1"]), ("sticky", ["app1", "redis1"])]
+    ("redis", "closed"),
+    [
+        ("192.0.2.21", ["app1"]),
+        ("", ["app1", "redis1"]),
+        # app1 has left the group redis.
+        ("192.0.2.11", ["redis1"]),
+    ],
 )
 def test_firewall_stays_open_while_a_draining_release_needs_redis(
-    hosts, monkeypatch, store, closed
+    hosts, monkeypatch, redis, closed
 ):
     found, inner, commands = [*FRESH_HOST.splitlines(), "ssh_port 22"], steps.shut_out._inner, {}
-    running = [line.replace("sticky", store) for line in RUNNING]
+    running = [line.replace("sticky", "clustered" if redis else "sticky") for line in RUNNING]
+    if redis:
+        running.append(f"blue_session_store spring:session plain {redis}:6379")
     hosts.all_facts = {"redis1": found, "app1": [*found, *running]}
 
     def record(run, member, *rest):

@@ -60,14 +60,21 @@ def test_installed_release_needs_no_disk_space(
     assert (error is not None) is is_refused
 
 
-@pytest.mark.parametrize(("work", "is_refused"), [("deploy", True), ("rollback", False)])
-def test_only_deploy_is_refused_if_sessions_would_move(
-    hosts: AnsweringHosts, jar: Path, work: str, is_refused: bool
+@pytest.mark.parametrize(
+    ("work", "expected"),
+    [("deploy", "the settings say"), ("rollback", "revision 0ld.1 would use")],
+)
+def test_deploy_and_rollback_are_refused_if_sessions_would_move(
+    hosts: AnsweringHosts, jar: Path, work: str, expected: str
 ) -> None:
-    app = ["active active", "answered 200", "profile clustered", "session_redis 192.0.2.21:6379"]
-    found = [*FRESH_HOST.splitlines(), *app, "session_namespace spring:session", *KEPT_REVISIONS]
+    slot = ["blue_state active", "blue_session_store spring:session plain 192.0.2.21:6379"]
+    earlier = "session_store_of 0ld.1 shop plain 192.0.2.21:6379"
+    found = [*FRESH_HOST.splitlines(), *slot, *KEPT_REVISIONS, earlier]
     hosts.all_facts = {"app1": found, "app2": found}
-    run = hosts.run(work, app_jar=str(jar), redis_port=6380)
-    error = refusal(run, run.cluster.app[0])
-    assert (error or "").startswith("app1: it keeps its sessions at") is is_refused
-    assert (error is not None) is is_refused
+    run = hosts.run(work, app_jar=str(jar), session_namespace="shop")
+    error = refusal(run, run.cluster.app[0]) or ""
+    for server in ("app1", "app2"):
+        assert (
+            f"{server}: its active slot (blue) keeps sessions at 192.0.2.21:6379 as "
+            f"spring:session:*, but {expected} 192.0.2.21:6379 as shop:*."
+        ) in error

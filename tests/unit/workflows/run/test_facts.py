@@ -30,8 +30,7 @@ port 8080
 profile sticky
 active active
 answered 200
-session_redis 192.0.2.21:6379
-session_namespace spring:session
+blue_session_store spring:session tls 192.0.2.21:6380
 sessions_in_memory 12
 previous ba9876543210.11aa22bb
 revision 0123456789ab.33cc44dd
@@ -94,8 +93,7 @@ def test_complete_facts_are_parsed() -> None:
         Revision("ba9876543210.11aa22bb", "ba9876543210", "f0", "clustered"),
         Revision("0123456789ab.33cc44dd", "0123456789ab", "f2", "sticky"),
     )
-    assert found.session_redis == ("192.0.2.21:6379",)
-    assert found.session_namespace == "spring:session"
+    assert found.slots[0].session_store == ("spring:session", ("192.0.2.21:6380",), True)
     assert found.whole == ("0123456789ab",)
     assert (found.sessions_in_memory, found.sessions_in_redis) == (12, 34)
     assert (found.history, found.rolled_back) == (("ba9876543210", "0123456789ab"), ("c0ffee",))
@@ -134,7 +132,7 @@ def test_empty_facts_have_default_values() -> None:
     assert found.previous is found.lock is found.redis is found.redis_files is None
     assert found.history == found.rolled_back == () and found.lock_age == 0
     assert not found.active and not found.fresh and not found.nginx_active
-    assert found.revision is None and found.session_redis == () and found.revisions == ()
+    assert found.revision is None and not found.session_store_of and found.revisions == ()
     assert not found.moved and not found.answers
     assert not found.ready and not found.maintenance and not found.ipv6
     assert not found.redis_answers and not found.neighbours and not found.redis_users

@@ -8,6 +8,7 @@ from hashlib import sha256
 import pytest
 
 from roles.agent.slots.fingerprint import app_fingerprint
+from roles.agent.slots.session_store import SessionStore
 from roles.app.artifact import JAR
 from roles.app.files import render_environment, render_properties, render_unit
 from roles.redis.access import redis_places
@@ -18,6 +19,7 @@ from tests.unit.doubles.fake_app import READINESS, FakeApp
 from tests.unit.doubles.folder_host import FolderHost
 
 RELEASE = "0123456789ab"
+STORE = SessionStore("spring:session", ("192.0.2.21:6379",))
 
 
 def environment_of(site) -> str:
@@ -95,10 +97,29 @@ def test_location_of_sessions_is_reported(host: FolderHost) -> None:
     site = cluster()
     host.activate_slot()
     host.write("etc/site.env", environment_of(site))
+    host.write("state/slots/blue/checked/environment", environment_of(site))
     found = host.facts()
     assert (found.profile, found.actuator) == ("clustered", ":8080/actuator")
-    assert found.session_redis == ("192.0.2.21:6379",)
-    assert found.session_namespace == "spring:session"
+    assert found.slot("active").session_store == STORE
+
+
+def test_location_of_sessions_is_reported_for_draining_slot_and_kept_revisions(
+    host: FolderHost,
+) -> None:
+    clustered = environment_of(cluster(app_name="site"))
+    with_caches = environment_of(cluster(session_profile="sticky", redis_key_prefixes=["cache:"]))
+    host.activate_slot()
+    host.write("state/slots/blue/checked/environment", with_caches)
+    host.write("state/slots/green/checked/record", "slot_port=2\nslot_store=clustered\n")
+    host.write("state/slots/green/checked/environment", clustered)
+    for name, environment in {"r1.1": clustered, "r1.2": with_caches}.items():
+        host.write(f"state/revisions/{name}/environment", environment)
+        host.write(f"state/revisions/{name}/release", "r1\n")
+        host.write(f"state/revisions/{name}/fingerprint", "f1\n")
+    found = host.facts()
+    assert found.slot("active").session_store is None
+    assert found.slot("draining").session_store == STORE
+    assert (found.session_store_of, found.with_own_redis) == ({"r1.1": STORE}, ("r1.1",))
 
 
 def test_service_that_follows_redis_is_reported_by_checksum(host: FolderHost) -> None:
@@ -109,8 +130,8 @@ def test_service_that_follows_redis_is_reported_by_checksum(host: FolderHost) ->
     host.write("etc/follow-redis.service", unit)
     assert host.facts().follower == follower_sum(site.redis_group)
     host.activate_slot()
-    host.write("etc/site.env", environment_of(site))
-    assert host.facts().session_redis == redis_places(site.redis_group)
+    host.write("state/slots/blue/checked/environment", environment_of(site))
+    assert host.facts().slot("active").session_store.addresses == redis_places(site.redis_group)
 
 
 def test_only_running_and_requested_release_are_verified(host: FolderHost) -> None:

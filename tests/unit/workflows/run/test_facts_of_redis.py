@@ -38,6 +38,18 @@ def test_sessions_are_counted_without_their_index_keys(with_redis: FolderHost) -
     assert (found.redis_answers, found.sessions_in_redis) == (True, 2)
 
 
+def test_sessions_are_counted_at_the_port_and_in_the_namespace_that_redis_has(
+    with_redis: FolderHost,
+) -> None:
+    with_redis.write("bin/redis-cli", REDIS_CLI.replace("-p 1", "-p 7").replace("shop:", "old:eu:"))
+    with_redis.write("etc/session-cluster.conf", "port 7\n")
+    users = (
+        "user blog on #1 ~blog:*\nuser site on #2 resetkeys ~old:eu:* ~cache:* &old:eu:event:*\n"
+    )
+    with_redis.write("etc/users.acl", users)
+    assert with_redis.facts().sessions_in_redis == 2
+
+
 def test_session_count_is_zero_without_sessions(with_redis: FolderHost) -> None:
     with_redis.write("bin/redis-cli", REDIS_CLI.replace(KEYS, ""))
     assert with_redis.facts().sessions_in_redis == 0

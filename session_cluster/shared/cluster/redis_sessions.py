@@ -1,0 +1,43 @@
+"""Finds the slots that serve sessions from Redis, and counts those sessions."""
+
+from roles.agent.slots.session_store import SessionStore
+from roles.app.facts import AppFacts, SlotFacts
+from roles.engine.member import Member
+from roles.redis.facts import RedisFacts
+from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.cluster.facts import FactsOf
+
+
+def slot_with_redis_sessions(facts: AppFacts) -> SlotFacts | None:
+    """Return the slot for a server's sessions in Redis, even if it is down; None if there is none.
+
+    A draining slot has visitors only if the active one doesn't keep its sessions in Redis.
+    """
+    slots = (facts.slot("active"), facts.slot("draining"))
+    return next((slot for slot in slots if slot.session_store), None)
+
+
+def count_redis_sessions(cluster: Cluster, facts: FactsOf) -> int | None:
+    """Return the number of sessions in the Redis that the slots use; None if it is unknown.
+
+    While a slot drains, the inventory may already name another Redis, whose count says nothing.
+    """
+    slots = filter(None, (slot_with_redis_sessions(facts(server)) for server in cluster.app))
+    stores = {slot.session_store for slot in slots if slot.session_store}
+    hosts_by_store = [_hosts_of(cluster, facts, store) for store in stores]
+    if not all(hosts_by_store):
+        return None
+    hosts = [member for each in hosts_by_store for member in each] if stores else cluster.redis
+    counts = (facts(member).sessions_in_redis for member in hosts)
+    return max((count for count in counts if count is not None), default=None)
+
+
+def _hosts_of(cluster: Cluster, facts: FactsOf, store: SessionStore) -> list[Member]:
+    """A host that has left the group redis may still have another role."""
+    return [member for member in cluster.members if _serves(member, facts(member), store)]
+
+
+def _serves(member: Member, facts: RedisFacts, store: SessionStore) -> bool:
+    tls_port = facts.redis_tls.port if facts.redis_tls else None
+    ports = (facts.redis_listens, tls_port, facts.sentinel_listens)
+    return any(f"{member.url_address}:{port}" in store.addresses for port in ports)
