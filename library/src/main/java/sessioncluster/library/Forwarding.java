@@ -3,12 +3,16 @@ package sessioncluster.library;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Set;
 import org.apache.catalina.connector.Request;
@@ -25,6 +29,7 @@ final class Forwarding {
     private static final Set<String> OF_THE_CONNECTION = Set.of("connection", "keep-alive", "transfer-encoding", "expect");
     private static final int BAD_GATEWAY = 502;
     private static final long UNTIL_THE_END = Long.MAX_VALUE;
+    private static final Duration VISITOR_CHECK_INTERVAL = Duration.ofSeconds(1);
 
     private final Request request;
     private final Response response;
@@ -32,14 +37,21 @@ final class Forwarding {
     private final OutputStream out;
     private final InputStream in;
     private final byte[] buffer = new byte[16 * 1024];
+    private boolean hasReadWholeRequest;
 
     Forwarding(Request request, Socket socket) throws IOException {
         this.request = request;
         this.socket = socket;
         response = request.getResponse().getCoyoteResponse();
         socket.setTcpNoDelay(true);
+        socket.setSoTimeout((int) VISITOR_CHECK_INTERVAL.toMillis());
         out = new BufferedOutputStream(socket.getOutputStream());
-        in = new BufferedInputStream(socket.getInputStream());
+        in = new BufferedInputStream(new WhileVisitorWaits(socket.getInputStream()));
+    }
+
+    /** Tomcat interrupts its threads when it stops, and waits for them. Only a channel's socket reacts to that. */
+    static Socket newSocket() throws IOException {
+        return SocketChannel.open().socket();
     }
 
     void run(String mark) {
@@ -92,6 +104,7 @@ final class Forwarding {
                 writeLine("");
             }
         }
+        hasReadWholeRequest = true;
         if (isChunked) {
             writeLine("0");
             writeLine("");
@@ -113,7 +126,7 @@ final class Forwarding {
             }
         }
         // A stream may send its first event much later.
-        response.action(ActionCode.CLIENT_FLUSH, null);
+        flushToVisitor();
         if (request.getMethod().equals("HEAD")) {
             return;
         }
@@ -136,9 +149,26 @@ final class Forwarding {
                 throw new EOFException();
             }
             response.doWrite(ByteBuffer.wrap(buffer, 0, count));
-            response.action(ActionCode.CLIENT_FLUSH, null);
+            flushToVisitor();
             left -= count;
         }
+    }
+
+    /** Tomcat records a failed flush instead of throwing it. */
+    private void flushToVisitor() throws IOException {
+        response.action(ActionCode.CLIENT_FLUSH, null);
+        if (response.isExceptionPresent()) {
+            throw new IOException("the visitor has left");
+        }
+    }
+
+    /** Tomcat reports a closed connection as available input. nginx sends nothing else between a request and its response. */
+    private boolean hasVisitorLeft() {
+        if (!hasReadWholeRequest) {
+            return false;
+        }
+        request.getCoyoteRequest().action(ActionCode.AVAILABLE, Boolean.TRUE);
+        return request.getCoyoteRequest().getAvailable() > 0;
     }
 
     private static boolean isPassedOn(String header) {
@@ -159,5 +189,26 @@ final class Forwarding {
             }
         }
         return line.toString();
+    }
+
+    /** Waits for the other JVM only as long as the visitor does. A silent response has no write that could fail. */
+    private final class WhileVisitorWaits extends FilterInputStream {
+
+        WhileVisitorWaits(InputStream fromOtherJvm) {
+            super(fromOtherJvm);
+        }
+
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            while (true) {
+                try {
+                    return super.read(bytes, offset, length);
+                } catch (SocketTimeoutException silence) {
+                    if (hasVisitorLeft()) {
+                        throw new IOException("the visitor has left");
+                    }
+                }
+            }
+        }
     }
 }

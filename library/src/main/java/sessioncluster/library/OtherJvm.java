@@ -3,7 +3,6 @@ package sessioncluster.library;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Proxy;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -72,7 +71,8 @@ final class OtherJvm {
 
     /** Lets it answer a request; returns false if it takes no connection, and nothing has been sent. */
     boolean answers(Request request, int hops) throws IOException {
-        try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+        ExtraThread extra = ExtraThread.addFor(request);
+        try (Socket socket = Forwarding.newSocket()) {
             String[] words;
             try {
                 words = Files.readString(folder.resolve(fileOf(id))).split(" ");
@@ -82,6 +82,8 @@ final class OtherJvm {
             }
             new Forwarding(request, socket).run(words[2] + " " + (hops + 1) + " " + request.getRemoteAddr());
             return true;
+        } finally {
+            extra.remove();
         }
     }
 

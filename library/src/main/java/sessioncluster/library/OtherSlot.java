@@ -40,8 +40,17 @@ final class OtherSlot {
 
     /** Lets it answer a visitor, also after a restart; returns false if it takes no connection. */
     boolean forward(Request request, MoveOrder order) throws IOException {
+        ExtraThread extra = ExtraThread.addFor(request);
+        try {
+            return forwardWhenListening(request, order);
+        } finally {
+            extra.remove();
+        }
+    }
+
+    private boolean forwardWhenListening(Request request, MoveOrder order) throws IOException {
         for (long end = System.nanoTime() + RESTART.toNanos(); System.nanoTime() - end < 0;) {
-            try (Socket socket = new Socket(java.net.Proxy.NO_PROXY)) {
+            try (Socket socket = Forwarding.newSocket()) {
                 socket.connect(new InetSocketAddress(address(), order.receiverPort), (int) PATIENCE.toMillis());
                 new Forwarding(request, socket).run(order.secret + " 1 " + request.getRemoteAddr());
                 return true;

@@ -17,6 +17,8 @@ final class Threads {
     private static final Pattern IN_REQUEST = Pattern.compile(
             "\\.(CoyoteAdapter\\.service|ServletInitialHandler\\.dispatchRequest|jetty\\.server\\.Server\\.handle"
                     + "|HttpServerOperations\\.onInboundNext)$");
+    // A forwarded request waits for the other JVM, so it says nothing about this one.
+    private static final Pattern FORWARDS = Pattern.compile("^sessioncluster\\.library\\.Forwarding\\.");
     // Idle web servers and event loops wait elsewhere: in accept and select.
     private static final Pattern WAITS_OUTSIDE = Pattern.compile(
             "^java\\.net\\.(Socket[.$].*(read|write|connect)|Socket(In|Out)putStream|InetAddress\\.get)"
@@ -41,7 +43,8 @@ final class Threads {
 
     /** Returns the lines that README.md describes. Call it once a second. */
     String look() {
-        ThreadInfo[] all = threads.dumpAllThreads(false, false);
+        ThreadInfo[] all = Arrays.stream(threads.dumpAllThreads(false, false))
+                .filter(thread -> !has(thread, FORWARDS)).toArray(ThreadInfo[]::new);
         boolean hasMoved = hasMoved(all);
         requests = Arrays.stream(all).filter(thread -> has(thread, IN_REQUEST)).collect(Collectors.toList());
         boolean waitsOutside = Arrays.stream(all).anyMatch(this::waitsOutside)

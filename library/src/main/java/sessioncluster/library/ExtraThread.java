@@ -1,0 +1,72 @@
+package sessioncluster.library;
+
+import java.lang.reflect.Field;
+import java.util.concurrent.Executor;
+import org.apache.catalina.connector.Request;
+import org.apache.catalina.core.StandardThreadExecutor;
+import org.apache.tomcat.util.threads.ThreadPoolExecutor;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Raises the limit of Tomcat's thread pool by one while a request is forwarded. A forwarded stream or long poll blocks its
+ * thread until it ends, so a few hundred of them would otherwise leave no thread for the app.
+ *
+ * <p>Tomcat's asynchronous mode would free the thread too. But the app's request listeners would then hear of the end of a
+ * request that they have never seen, and Tomcat could reuse the response while another thread still writes to it.
+ */
+final class ExtraThread {
+
+    // Null if the pool has not been enlarged.
+    private ThreadPoolExecutor pool;
+
+    private ExtraThread() {
+    }
+
+    static ExtraThread addFor(Request request) {
+        ExtraThread extra = new ExtraThread();
+        Executor executor = request.getConnector().getProtocolHandler().getExecutor();
+        Tasks.attempt("enlarge Tomcat's thread pool", () -> extra.addTo(unwrap(executor)));
+        return extra;
+    }
+
+    void remove() {
+        if (pool != null) {
+            synchronized (ExtraThread.class) {
+                pool.setMaximumPoolSize(pool.getMaximumPoolSize() - 1);
+            }
+        }
+    }
+
+    private void addTo(Executor executor) {
+        // Virtual threads have no limit, and an executor of another class is the app's own.
+        if (!(executor instanceof ThreadPoolExecutor)) {
+            return;
+        }
+        pool = (ThreadPoolExecutor) executor;
+        synchronized (ExtraThread.class) {
+            pool.setMaximumPoolSize(pool.getMaximumPoolSize() + 1);
+            if (!pool.getQueue().isEmpty()) {
+                startThreadsForQueuedRequests();
+            }
+        }
+    }
+
+    /** A higher maximum only helps requests that arrive later. A higher core size also starts threads for the queue. */
+    private void startThreadsForQueuedRequests() {
+        int coreSize = pool.getCorePoolSize();
+        try {
+            pool.setCorePoolSize(pool.getMaximumPoolSize());
+        } finally {
+            pool.setCorePoolSize(coreSize);
+        }
+    }
+
+    private static Executor unwrap(Executor executor) {
+        if (!(executor instanceof StandardThreadExecutor)) {
+            return executor;
+        }
+        Field wrapped = ReflectionUtils.findField(StandardThreadExecutor.class, "executor");
+        ReflectionUtils.makeAccessible(wrapped);
+        return (Executor) ReflectionUtils.getField(wrapped, executor);
+    }
+}
