@@ -1,7 +1,8 @@
 """Upload a picture as a visitor, and show the session that this creates in Redis."""
 
-from base64 import b64decode
+from hashlib import sha256
 from io import BytesIO
+from uuid import UUID
 
 import httpx
 from PIL import Image
@@ -43,7 +44,8 @@ class Visitor:
 
     @property
     def id_in_redis(self) -> str:
-        return b64decode(self._client.cookies["SESSION"]).decode()
+        """The ID that the swap derives from the cookie (RedisSessions.java)."""
+        return str(UUID(bytes=sha256(self.cookie_in_memory.encode()).digest()[:16]))
 
 
 def server_of(lab: Lab, visitor: Visitor) -> str:

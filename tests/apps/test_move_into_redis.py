@@ -1,13 +1,18 @@
 """Sessions move from Tomcat's memory into Redis, with real apps and the kit's Redis user."""
 
+from base64 import b64encode
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from itertools import product
 from threading import Event
 from time import time
+from uuid import uuid4
 
 import httpx
 import pytest
 from tenacity import retry, stop_after_delay, wait_fixed
+from websockets.exceptions import ConnectionClosed
+from websockets.sync.client import connect
 
 from lab.counting import counter_jar
 from roles.profile import Profile
@@ -18,6 +23,7 @@ pytestmark = pytest.mark.thorough
 INDEXED = "--spring.session.data.redis.repository-type=indexed"
 OWN_COOKIE = "--server.servlet.session.cookie.name=SHOP"
 ALL_MOVED = "staying 0"
+TOMCATS_LONGEST_MESSAGE = 8192
 
 
 class Visitor:
@@ -84,16 +90,35 @@ def assert_login_and_token_move(swap):
     for url in (swap.old, swap.new):
         assert visitor.ask(url, "/note?text=put", "PUT").status_code == 403
         assert visitor.ask(url, "/note?text=put", "PUT", **{"X-CSRF-TOKEN": token}).text == "put"
-    old_cookie, visitor.cookie = visitor.cookie, cookie_in(visitor.ask(swap.new))
-    assert visitor.cookie != old_cookie
     assert visitor.is_logged_in(swap.new) and visitor.is_logged_in(swap.old)
+    assert_no_response_has_a_cookie(swap, visitor)
+    assert_websocket_works_through_the_old_slot(swap, visitor)
     visitor.ask(swap.new, "/logout", "POST")
-    visitor.cookie = old_cookie
     swap.give("move")
     assert not visitor.is_logged_in(swap.new) and not visitor.is_logged_in(swap.old)
 
 
-def test_login_and_token_move_and_a_logout_holds_for_both_cookies(swap):
+def assert_no_response_has_a_cookie(swap, visitor):
+    """A shared cache may store any of these, and would give the login to other visitors."""
+    assert "public" in visitor.ask(swap.new, "/site.css").headers["Cache-Control"]
+    expired = f"SESSION={b64encode(str(uuid4()).encode()).decode()}"
+    for cookies in (visitor.cookie, f"{expired}; {visitor.cookie}"):
+        for url, path in product((swap.old, swap.new), ("/site.css", "/", "/missing.png")):
+            assert "Set-Cookie" not in visitor.ask(url, path, Cookie=cookies).headers
+
+
+def assert_websocket_works_through_the_old_slot(swap, visitor):
+    url, cookie = f"{swap.old.replace('http', 'ws')}/echo", {"Cookie": visitor.cookie}
+    with connect(url, additional_headers=cookie, proxy=None, compression=None) as socket:
+        for text in ("first", "x" * (TOMCATS_LONGEST_MESSAGE - 1)):
+            socket.send(text)
+            assert socket.recv(timeout=60) == f"{visitor.name}: {text}"
+        socket.send("x" * (TOMCATS_LONGEST_MESSAGE + 1))
+        with pytest.raises(ConnectionClosed):
+            socket.recv(timeout=60)
+
+
+def test_login_and_token_move_and_a_logout_holds_in_both_slots(swap):
     assert_login_and_token_move(swap)
 
 
@@ -141,8 +166,8 @@ def test_old_slot_that_is_active_again_forwards_only_those_who_have_moved(swap):
     swap.give("follow")
     eventually(lambda: Visitor(swap.old).cookie.endswith(OLD_ID))
     assert moved.is_logged_in(swap.old)
-    moved.cookie = cookie_in(moved.ask(swap.old))
-    assert moved.cookie.startswith("SESSION=") and moved.is_logged_in(swap.old)
+    in_redis = Visitor(swap.new, "grace")
+    assert in_redis.cookie.startswith("SESSION=") and in_redis.is_logged_in(swap.old)
 
 
 def test_sessions_stay_in_memory_if_redis_is_full(swap):

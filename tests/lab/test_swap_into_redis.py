@@ -1,4 +1,4 @@
-"""The swap to `clustered` takes the sessions along. These visitors never use their new cookie."""
+"""The swap to `clustered` takes the sessions along."""
 
 import json
 

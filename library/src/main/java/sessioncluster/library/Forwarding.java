@@ -27,6 +27,7 @@ import org.apache.tomcat.util.http.MimeHeaders;
 final class Forwarding {
 
     private static final Set<String> OF_THE_CONNECTION = Set.of("connection", "keep-alive", "transfer-encoding", "expect");
+    private static final int SWITCHING_PROTOCOLS = 101;
     private static final int BAD_GATEWAY = 502;
     private static final long UNTIL_THE_END = Long.MAX_VALUE;
     private static final Duration VISITOR_CHECK_INTERVAL = Duration.ofSeconds(1);
@@ -38,6 +39,7 @@ final class Forwarding {
     private final InputStream in;
     private final byte[] buffer = new byte[16 * 1024];
     private boolean hasReadWholeRequest;
+    private boolean isTunnel;
 
     Forwarding(Request request, Socket socket) throws IOException {
         this.request = request;
@@ -52,6 +54,11 @@ final class Forwarding {
     /** Tomcat interrupts its threads when it stops, and waits for them. Only a channel's socket reacts to that. */
     static Socket newSocket() throws IOException {
         return SocketChannel.open().socket();
+    }
+
+    /** Returns whether the request has become a WebSocket, which goes on using the socket. */
+    boolean isTunnel() {
+        return isTunnel;
     }
 
     void run(String mark) {
@@ -92,7 +99,7 @@ final class Forwarding {
             writeLine("Transfer-Encoding: chunked");
         }
         writeLine(OtherJvm.HEADER + ": " + mark);
-        writeLine("Connection: close");
+        writeLine(WebSocketTunnel.isHandshake(request) ? "Connection: upgrade" : "Connection: close");
         writeLine("");
         InputStream body = request.getStream();
         for (int count = body.read(buffer); count > 0; count = body.read(buffer)) {
@@ -125,6 +132,10 @@ final class Forwarding {
                 response.getMimeHeaders().addValue(header[0]).setString(header[1]);
             }
         }
+        if (response.getStatus() == SWITCHING_PROTOCOLS) {
+            openTunnel();
+            return;
+        }
         // A stream may send its first event much later.
         flushToVisitor();
         if (request.getMethod().equals("HEAD")) {
@@ -138,6 +149,14 @@ final class Forwarding {
             pass(size);
             readLine();
         }
+    }
+
+    private void openTunnel() throws IOException {
+        response.setHeader("Connection", "upgrade");
+        // If the visitor has left, Tomcat would never start the tunnel, and nothing would close the socket.
+        flushToVisitor();
+        WebSocketTunnel.open(request, socket, in);
+        isTunnel = true;
     }
 
     private void pass(long bytes) throws IOException {

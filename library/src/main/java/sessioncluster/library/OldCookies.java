@@ -7,13 +7,15 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.catalina.connector.Request;
-import org.apache.catalina.connector.Response;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Finds a moved session by the cookie that Tomcat gave its visitor, and sets the new one. It wraps the app's resolver of
- * session IDs, so the names and formats of both cookies are the app's own.
+ * Finds a moved session by the cookie that Tomcat gave its visitor. It wraps the app's resolver of session IDs, so the
+ * names and formats of both cookies are the app's own.
+ *
+ * <p>The visitor keeps the old cookie. A new one could land on any response, and a shared cache that stores the response
+ * would give the login to other visitors. The app's Cache-Control can't rule that out, because nginx or a CDN may override it.
  */
 final class OldCookies implements InvocationHandler {
     private static final String RESOLVER = "org.springframework.session.web.http.HttpSessionIdResolver";
@@ -26,7 +28,6 @@ final class OldCookies implements InvocationHandler {
     private final RedisSessions sessions;
     private final Object resolver;
     private final Method resolve = Types.method(RESOLVER, "resolveSessionIds");
-    private final Method setCookie = Types.method(RESOLVER, "setSessionId");
     private final Method getAttribute = ReflectionUtils.findMethod(resolve.getParameterTypes()[0], "getAttribute", String.class);
 
     /** Takes the place of the resolver in Spring Session's filter. */
@@ -47,7 +48,7 @@ final class OldCookies implements InvocationHandler {
     void note(Request request) {
         List<String> ids = movedIds(request);
         if (!ids.isEmpty()) {
-            request.getCoyoteRequest().setAttribute(ATTRIBUTE, new Visitor(ids, request.getResponse()));
+            request.getCoyoteRequest().setAttribute(ATTRIBUTE, new Visitor(ids));
         }
     }
 
@@ -63,7 +64,7 @@ final class OldCookies implements InvocationHandler {
         Object request = arguments[0];
         List<String> own = ownIds(request);
         Visitor visitor = (Visitor) ReflectionUtils.invokeMethod(getAttribute, request, ATTRIBUTE);
-        return visitor == null ? own : visitor.idsInPlaceOf(own, request);
+        return visitor == null ? own : visitor.idsInPlaceOf(own);
     }
 
     @SuppressWarnings("unchecked")
@@ -83,23 +84,21 @@ final class OldCookies implements InvocationHandler {
     /** The visitor of one request, who has an old cookie. */
     private final class Visitor {
         private final List<String> movedIds;
-        private final Response response;
         private List<String> chosen;
 
-        Visitor(List<String> movedIds, Response response) {
+        Visitor(List<String> movedIds) {
             this.movedIds = movedIds;
-            this.response = response;
         }
 
-        /** A session of the new cookie wins, because it has begun later. */
-        synchronized List<String> idsInPlaceOf(List<String> own, Object request) {
+        /**
+         * A session of Spring Session's own cookie wins, because it has begun later. A moved ID is returned alone, because
+         * Spring Session may set its cookie if the session that it finds is not the first one listed.
+         */
+        synchronized List<String> idsInPlaceOf(List<String> own) {
             if (chosen == null) {
                 Optional<String> moved = movedIds.stream().filter(id -> !own.contains(id) && sessions.has(id)).findFirst();
                 boolean isMoved = moved.isPresent() && own.stream().noneMatch(sessions::has);
                 chosen = isMoved ? List.of(moved.get()) : own;
-                if (isMoved) {
-                    ReflectionUtils.invokeMethod(setCookie, resolver, request, response, moved.get());
-                }
             }
             return chosen;
         }

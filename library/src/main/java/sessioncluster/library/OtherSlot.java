@@ -50,15 +50,29 @@ final class OtherSlot {
 
     private boolean forwardWhenListening(Request request, MoveOrder order) throws IOException {
         for (long end = System.nanoTime() + RESTART.toNanos(); System.nanoTime() - end < 0;) {
-            try (Socket socket = Forwarding.newSocket()) {
-                socket.connect(new InetSocketAddress(address(), order.receiverPort), (int) PATIENCE.toMillis());
-                new Forwarding(request, socket).run(order.secret + " 1 " + request.getRemoteAddr());
+            try {
+                forwardOnce(request, order);
                 return true;
             } catch (ConnectException closed) {
                 LockSupport.parkNanos(Tasks.IDLE_LOOK.toNanos());
             }
         }
         return false;
+    }
+
+    private void forwardOnce(Request request, MoveOrder order) throws IOException {
+        Socket socket = Forwarding.newSocket();
+        boolean isTunnel = false;
+        try {
+            socket.connect(new InetSocketAddress(address(), order.receiverPort), (int) PATIENCE.toMillis());
+            Forwarding forwarding = new Forwarding(request, socket);
+            forwarding.run(order.secret + " 1 " + request.getRemoteAddr());
+            isTunnel = forwarding.isTunnel();
+        } finally {
+            if (!isTunnel) {
+                socket.close();
+            }
+        }
     }
 
     private String ask(MoveOrder order, Question question, byte[] body, String cookies) {

@@ -18,7 +18,7 @@ final class Threads {
             "\\.(CoyoteAdapter\\.service|ServletInitialHandler\\.dispatchRequest|jetty\\.server\\.Server\\.handle"
                     + "|HttpServerOperations\\.onInboundNext)$");
     // A forwarded request waits for the other JVM, so it says nothing about this one.
-    private static final Pattern FORWARDS = Pattern.compile("^sessioncluster\\.library\\.Forwarding\\.");
+    private static final Pattern FORWARDS = Pattern.compile("^sessioncluster\\.library\\.(Forwarding|WebSocketTunnel)\\.");
     // Idle web servers and event loops wait elsewhere: in accept and select.
     private static final Pattern WAITS_OUTSIDE = Pattern.compile(
             "^java\\.net\\.(Socket[.$].*(read|write|connect)|Socket(In|Out)putStream|InetAddress\\.get)"

@@ -1,0 +1,109 @@
+package sessioncluster.library;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import org.apache.catalina.connector.Request;
+import org.apache.coyote.ActionCode;
+import org.apache.coyote.UpgradeToken;
+import org.apache.coyote.http11.upgrade.InternalHttpUpgradeHandler;
+import org.apache.tomcat.util.net.AbstractEndpoint.Handler.SocketState;
+import org.apache.tomcat.util.net.SocketEvent;
+import org.apache.tomcat.util.net.SocketWrapperBase;
+import org.springframework.beans.BeanUtils;
+
+/**
+ * Copies a WebSocket's bytes between the visitor and the other JVM, which has accepted the forwarded handshake. A visitor
+ * whose session has moved into Redis keeps the old cookie, so nginx sends them to the old JVM for as long as that runs.
+ *
+ * <p>It is Tomcat's upgrade handler through a proxy, because that interface's package differs between Boot 2 and 3.
+ */
+final class WebSocketTunnel implements InvocationHandler {
+
+    private static final String PROTOCOL = "websocket";
+    private static final int BUFFER_BYTES = 8192;
+
+    private final Socket otherJvm;
+    // It may have buffered the first message together with the handshake.
+    private final InputStream fromOtherJvm;
+    private volatile SocketWrapperBase<?> visitor;
+
+    private WebSocketTunnel(Socket otherJvm, InputStream fromOtherJvm) {
+        this.otherJvm = otherJvm;
+        this.fromOtherJvm = fromOtherJvm;
+    }
+
+    static boolean isHandshake(Request request) {
+        return PROTOCOL.equalsIgnoreCase(request.getCoyoteRequest().getHeader("Upgrade"));
+    }
+
+    /** Takes over the socket. Tomcat starts the tunnel when the request has ended. */
+    static void open(Request request, Socket otherJvm, InputStream fromOtherJvm) throws IOException {
+        otherJvm.setSoTimeout(0);
+        Class<?> type = InternalHttpUpgradeHandler.class;
+        Object handler = java.lang.reflect.Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type},
+                new WebSocketTunnel(otherJvm, fromOtherJvm));
+        Object token = BeanUtils.instantiateClass(UpgradeToken.class.getConstructors()[0], handler, request.getContext(), null, PROTOCOL);
+        request.getCoyoteRequest().action(ActionCode.UPGRADE, token);
+    }
+
+    @Override
+    public Object invoke(Object proxy, Method method, Object[] arguments) throws Exception {
+        switch (method.getName()) {
+            case "setSocketWrapper":
+                visitor = (SocketWrapperBase<?>) arguments[0];
+                return null;
+            case "init":
+                Thread thread = new Thread(this::copyToVisitor, "session-cluster: forward a WebSocket");
+                thread.setDaemon(true);
+                thread.start();
+                return null;
+            case "upgradeDispatch":
+                return handle((SocketEvent) arguments[0]);
+            case "destroy":
+                otherJvm.close();
+                return null;
+            case "hasAsyncIO":
+                return false;
+            default:
+                return method.getDeclaringClass() == Object.class ? method.invoke(this, arguments) : null;
+        }
+    }
+
+    private SocketState handle(SocketEvent event) {
+        boolean staysOpen = event == SocketEvent.OPEN_WRITE || event == SocketEvent.OPEN_READ && copyToOtherJvm();
+        return staysOpen ? SocketState.UPGRADED : SocketState.CLOSED;
+    }
+
+    /** Passes on what has arrived so far; returns false if either connection has ended. */
+    private boolean copyToOtherJvm() {
+        byte[] buffer = new byte[BUFFER_BYTES];
+        try {
+            int count;
+            while ((count = visitor.read(false, buffer, 0, buffer.length)) > 0) {
+                // On Java 11, the socket's output stream would wait for the other thread's read.
+                otherJvm.getChannel().write(ByteBuffer.wrap(buffer, 0, count));
+            }
+            return count == 0;
+        } catch (IOException closed) {
+            return false;
+        }
+    }
+
+    private void copyToVisitor() {
+        byte[] buffer = new byte[BUFFER_BYTES];
+        try (otherJvm) {
+            for (int count = fromOtherJvm.read(buffer); count > 0; count = fromOtherJvm.read(buffer)) {
+                visitor.write(true, buffer, 0, count);
+                visitor.flush(true);
+            }
+        } catch (IOException closed) {
+            // Either side has ended the WebSocket, and the other learns it from its closed connection.
+        } finally {
+            visitor.processSocket(SocketEvent.DISCONNECT, true);
+        }
+    }
+}
