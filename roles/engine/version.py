@@ -5,7 +5,7 @@ from decimal import Decimal
 
 from roles.engine.errors import RefusedError
 
-VERSION = "0.4.0"
+VERSION = "0.5.0"
 # Of the state on the hosts. 1 had folders of releases, 2 two instances in one unit, 3 has slots.
 # In 4, a slot may have the sessions of earlier ones, which an older kit's nginx wouldn't find.
 HOST_FORMAT = 4

@@ -91,7 +91,9 @@ def site(hosts: dict, tmp_path: Path) -> Iterator[Site]:
 @pytest.mark.parametrize(
     ("commit", "hosts", "profile"),
     [
-        pytest.param("c077cf9f", ONE_VM, STICKY, marks=pytest.mark.core, id="c077cf9f-sticky"),
+        pytest.param("d9b26dd5", ONE_VM, STICKY, marks=pytest.mark.core, id="d9b26dd5-sticky"),
+        pytest.param("d9b26dd5", LIGHT, CLUSTERED, id="d9b26dd5-clustered"),
+        pytest.param("c077cf9f", ONE_VM, STICKY, id="c077cf9f-sticky"),
         pytest.param("c077cf9f", LIGHT, CLUSTERED, id="c077cf9f-clustered"),
         pytest.param("264c74bc", ONE_VM, STICKY, id="264c74bc-sticky"),
         pytest.param("264c74bc", LIGHT, CLUSTERED, id="264c74bc-clustered"),
@@ -136,6 +138,19 @@ def test_restart_in_place_loads_the_sessions_that_an_earlier_kit_has_saved(site,
     in_place = (site.release("2.jar"), STICKY, NO_WATCH, "restarts=in_place")
     with regulars(site.rig):
         assert "could not be inspected" in site.run(PROJECT, "deploy.py", *in_place)
+
+
+@pytest.mark.parametrize("hosts", [ONE_VM], ids=["d9b26dd5"])
+def test_swap_to_sticky_keeps_the_sessions_of_a_jvm_that_reports_no_cookie_name(site, tmp_path):
+    cookie = b"\nserver.servlet.session.cookie.name: STUDIO\n"
+    named = releases.release(tmp_path / "1.jar", change=lambda text: text + cookie)
+    site.run(export("d9b26dd5", tmp_path / "older"), "deploy.py", named, CLUSTERED)
+    started = site.rig.started()
+    with regulars(site.rig):
+        site.run(PROJECT, "deploy.py", named, CLUSTERED)
+        assert site.rig.started() == started
+        output = site.run(PROJECT, "deploy.py", named, STICKY, NO_WATCH)
+    assert "The name of the session cookie on app1 (blue) is unknown" in output
 
 
 # Connects to the hold service, and asks its question only when the file /run/ask exists.
