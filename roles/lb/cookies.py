@@ -29,17 +29,17 @@ class CookieNames:
     configured: str | None = None
     # By slot ID. A JVM that version 0.4.0 or an earlier one has started has reported none.
     of_slots: Mapping[str, str] = field(default_factory=dict)
-    # Those of the newest revisions, because visitors keep a cookie after its slot has stopped.
+    # Each profile's name in its newest revision: visitors keep a cookie after its slot has stopped.
     of_profiles: Mapping[Profile, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
 class SessionCookies:
-    """The session cookies of a site with these backends; `chosen` is the setting session_cookie."""
+    """The session cookies of a site; `override` is the setting session_cookie."""
 
     backends: Sequence[Backend]
     names: CookieNames
-    chosen: str = ""
+    override: str = ""
 
     @property
     def in_memory(self) -> str:
@@ -61,17 +61,17 @@ class SessionCookies:
         return patterns
 
     @property
-    def can_replace_each_other(self) -> bool:
+    def may_delete_other_cookie(self) -> bool:
         """Return whether nginx may delete one profile's cookie when the app sets the other's."""
         pair = (self.in_memory, self.in_redis)
         if self.in_memory == self.in_redis or not all(map(fits_nginx_variable, pair)):
             return False
-        # If the app names one cookie, a guess at the other could hit another site on this domain.
+        # With a guessed name, nginx might delete the cookie of another site on this domain.
         are_reported = all(map(self._reported, (Profile.STICKY, Profile.CLUSTERED)))
         return are_reported or pair == (SERVLET_COOKIE, SPRING_COOKIE)
 
     def _name_in(self, profile: Profile, default: str) -> str:
-        return self.chosen or self._reported(profile) or self.names.configured or default
+        return self.override or self._reported(profile) or self.names.configured or default
 
     def _reported(self, profile: Profile) -> str | None:
         slots = [each for each in self.backends if each.profile == profile]
@@ -80,7 +80,11 @@ class SessionCookies:
         return next(names, self.names.of_profiles.get(profile))
 
     def _redis_value(self, name: str) -> str:
-        """An adopted app's session IDs name no slot, so only their form tells them from Redis's."""
+        """Return a pattern for the cookie's value; "" matches any.
+
+        An adopted app's session IDs name no slot. If its cookie has the same name, only a UUID
+        tells that the session is in Redis.
+        """
         has_adopted = any(each.state == ADOPTED for each in self.backends)
         return f"({ENCODED_UUID}|{PLAIN_UUID})" if has_adopted and name == self.in_memory else ""
 

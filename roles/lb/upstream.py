@@ -83,6 +83,6 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         has_lasting_cookie=app.has_lasting_cookie,
         redis_cookie=cookies.in_redis,
         redis_patterns=cookies.redis_patterns,
-        has_two_cookies=app.has_swapped and cookies.can_replace_each_other,
+        has_two_cookies=app.has_swapped and cookies.may_delete_other_cookie,
         cookie_path=app.path,
     )

@@ -48,11 +48,12 @@ def rollback_move_error(
     """Report that a rollback's target would not find a slot's sessions; None if it would."""
     slot = _slot_to_protect(cluster, member, facts)
     servers = map(facts, cluster.app)
-    keeper = next((each for each in servers if target.name in each.session_store_of), None)
-    if slot is None or slot.session_store is None or keeper is None:
+    # A server that has kept the target revision.
+    source = next((each for each in servers if target.name in each.session_store_of), None)
+    if slot is None or slot.session_store is None or source is None:
         return None
-    store, restored = slot.session_store, keeper.session_store_of[target.name]
-    if target.name in keeper.with_own_redis and cluster.redis:
+    store, restored = slot.session_store, source.session_store_of[target.name]
+    if target.name in source.with_own_redis and cluster.redis:
         # A restored revision gets the inventory's Redis hosts, but keeps its namespace.
         restored = _configured_store(cluster)._replace(namespace=restored.namespace)
         is_same = restored.namespace == store.namespace and _is_configured_redis(cluster, store)
@@ -96,6 +97,7 @@ def replaced_at_once(cluster: Cluster, all_facts: Mapping[Member, HostFacts]) ->
 def _slot_to_protect(cluster: Cluster, member: Member, facts: FactsOf) -> SlotFacts | None:
     """Return a server's slot that may have sessions in Redis, or may get new ones."""
     slot = slot_with_redis_sessions(facts(member)) if member in cluster.app else None
+    # A draining slot gets `until` after the cutover. Before that, nginx may send it new visitors.
     if slot is None or slot.state == "active" or not slot.until:
         return slot
     gets_new_sessions = any(facts(each).slot("active").session_store for each in cluster.app)
@@ -162,16 +164,16 @@ def _described(store: SessionStore) -> str:
 
 
 def _steps_to_drain(cluster: Cluster, facts: HostFacts, store: SessionStore) -> list[str]:
-    is_draining = facts.slot("active").session_store is None
+    has_left_redis = facts.slot("active").session_store is None
     # `drain` refuses to run with another profile than the active slot's.
-    profile = (facts.slot("active").profile if is_draining else None) or Profile.STICKY
+    profile = (facts.slot("active").profile if has_left_redis else None) or Profile.STICKY
     option = f"--data session_profile={profile}"
     deploy = f"`session-cluster deploy INVENTORY {option}`"
     drain = (
         "Wait until the draining slots have stopped, or end their sessions now: "
         f"`session-cluster drain INVENTORY {option} --data allow_session_loss=true`."
     )
-    if is_draining:
+    if has_left_redis:
         steps = [drain, "Repeat this run."]
     elif cluster.settings.redis_key_prefixes and _reconfigures(cluster, store):
         # With key prefixes, a deploy configures Redis in every profile.

@@ -11,7 +11,7 @@ import org.springframework.util.ReflectionUtils;
  * Raises the limit of Tomcat's thread pool by one while a request is forwarded. A forwarded stream or long poll blocks its
  * thread until it ends, so a few hundred of them would otherwise leave no thread for the app.
  *
- * <p>Tomcat's asynchronous mode would free the thread too. But the app's request listeners would then hear of the end of a
+ * <p>Tomcat's asynchronous mode would avoid blocking a thread. But the app's request listeners would then hear of the end of a
  * request that they have never seen, and Tomcat could reuse the response while another thread still writes to it.
  */
 final class ExtraThread {

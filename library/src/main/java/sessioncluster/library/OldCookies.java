@@ -19,10 +19,10 @@ import org.springframework.util.ReflectionUtils;
  */
 final class OldCookies implements InvocationHandler {
     private static final String RESOLVER = "org.springframework.session.web.http.HttpSessionIdResolver";
-    // Tomcat's ID with a slot's, in a cookie of any name. templates/nginx/conf.d/upstream.conf.j2 has the same pattern.
+    // Tomcat's ID, a dot and a slot's ID, in any cookie. templates/nginx/conf.d/upstream.conf.j2 has the same pattern.
     private static final String OLD_ID = "[0-9A-Za-z]{16,}\\.[0-9a-f]{8,10}";
     private static final Pattern OLD_COOKIE = Pattern.compile("=(" + OLD_ID + ")(?:;|$)");
-    // A request must not cause any number of lookups.
+    // Limits the lookups in Redis for one request.
     private static final int MOST_COOKIES = 3;
     private static final String ATTRIBUTE = OldCookies.class.getName();
     private final RedisSessions sessions;

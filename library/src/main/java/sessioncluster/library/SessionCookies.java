@@ -9,7 +9,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Finds the name of the session cookie, which nginx needs to route visitors. Properties can't tell it, because the app's
- * code may set it. Each method returns "" if the app reads its session IDs in a way of its own.
+ * code may set it. Each method returns "" if it can't find the name.
  */
 final class SessionCookies {
 

@@ -27,7 +27,7 @@ final class WebSocketTunnel implements InvocationHandler {
     private static final int BUFFER_BYTES = 8192;
 
     private final Socket otherJvm;
-    // It may have buffered the first message together with the handshake.
+    // The stream that has read the handshake's response. Its buffer may already hold the first frame.
     private final InputStream fromOtherJvm;
     private volatile SocketWrapperBase<?> visitor;
 
@@ -40,7 +40,7 @@ final class WebSocketTunnel implements InvocationHandler {
         return PROTOCOL.equalsIgnoreCase(request.getCoyoteRequest().getHeader("Upgrade"));
     }
 
-    /** Takes over the socket. Tomcat starts the tunnel when the request has ended. */
+    /** Takes over a socket of `Forwarding.newSocket`. Tomcat starts the tunnel when the request has ended. */
     static void open(Request request, Socket otherJvm, InputStream fromOtherJvm) throws IOException {
         otherJvm.setSoTimeout(0);
         Class<?> type = InternalHttpUpgradeHandler.class;
