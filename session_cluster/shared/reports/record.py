@@ -47,6 +47,8 @@ class Record:
     changed: set[tuple[str, str]] = field(default_factory=set)
     # The name of the session cookie of each slot that it has accepted, by slot ID; "" is unknown.
     cookies: dict[str, str] = field(default_factory=dict)
+    # The Redis keys that may belong to test visitors who still have their session.
+    test_sessions: set[str] = field(default_factory=set)
     # What the watch has found: a crash, and pages that refuse their visitors.
     has_crashed: bool = False
     refusing: list[str] = field(default_factory=list)
