@@ -1,4 +1,4 @@
-"""Finds a site's login page, and tells whether a login was refused."""
+"""Finds a site's login and logout, and tells whether a login was refused."""
 
 import re
 from collections.abc import Generator, Iterator, Sequence
@@ -8,7 +8,7 @@ from pathlib import PurePosixPath
 
 import httpx
 
-from session_cluster.shared.visits.pages import links, login_form
+from session_cluster.shared.visits.pages import form_paths, links, login_form
 
 MOST_REDIRECTS, MOST_PAGES = 10, 12
 LOGIN_WORDS = re.compile(
@@ -16,6 +16,8 @@ LOGIN_WORDS = re.compile(
     r"|войти|로그인|ログイン|登录",
     re.IGNORECASE,
 )
+# Only at a path's end: /devices/logout-all or /orders/7/sign-off would do something else.
+LOGOUT_PATH = re.compile(r"(log.?(out|off)|sign.?out)(\.\w+|/)?$", re.IGNORECASE)
 FAILURE_WORDS = re.compile(r"error|fail|invalid|denied", re.IGNORECASE)
 # Yields each request, and receives its response.
 Search = Generator[httpx.Request, httpx.Response, httpx.Response | None]
@@ -70,11 +72,33 @@ class LoginSearch:
 
 def _login_links(page: httpx.Response) -> Iterator[httpx.URL]:
     for target, text in links(page):
-        if LOGIN_WORDS.search(target) or LOGIN_WORDS.search(text):
-            with suppress(httpx.InvalidURL, ValueError):
-                url = page.url.join(target).copy_with(fragment=None)
-                if is_same_site(page.url, url):
-                    yield url
+        is_login = LOGIN_WORDS.search(target) or LOGIN_WORDS.search(text)
+        if is_login and (url := _within_site(page, target)):
+            yield url
+
+
+def logout_link(page: httpx.Response) -> str:
+    """Return the path and query of the page's logout link, or ""."""
+    urls = filter(None, (_within_site(page, target) for target, _ in links(page)))
+    return _shortest(url.raw_path.decode() for url in urls if LOGOUT_PATH.search(url.path))
+
+
+def logout_path(page: httpx.Response) -> str:
+    """Return the path that the page's logout form posts to, or ""."""
+    return _shortest(filter(LOGOUT_PATH.search, form_paths(page)))
+
+
+def _shortest(paths: Iterator[str]) -> str:
+    # An administrator's page may also have /users/7/logout.
+    return min(paths, key=len, default="")
+
+
+def _within_site(page: httpx.Response, target: str) -> httpx.URL | None:
+    with suppress(httpx.InvalidURL, ValueError):
+        url = page.url.join(target).copy_with(fragment=None)
+        if is_same_site(page.url, url):
+            return url
+    return None
 
 
 def sign_of_refusal(responses: Sequence[httpx.Response]) -> str:

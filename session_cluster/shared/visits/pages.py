@@ -25,8 +25,11 @@ def _read(response: httpx.Response) -> BeautifulSoup | None:
     # Slow to import, and most runs parse no page.
     from bs4 import BeautifulSoup
 
-    kind = response.headers.get("content-type", "")
-    return BeautifulSoup(response.text, "html.parser") if "html" in kind else None
+    return BeautifulSoup(response.text, "html.parser") if is_html(response) else None
+
+
+def is_html(response: httpx.Response) -> bool:
+    return "html" in response.headers.get("content-type", "")
 
 
 def title(response: httpx.Response) -> str:
@@ -112,6 +115,11 @@ def links(response: httpx.Response) -> list[tuple[str, str]]:
     page = _read(response)
     found = page.select("a[href]") if page else []
     return [(str(link["href"]), _one_line(link.get_text())) for link in found]
+
+
+def form_paths(response: httpx.Response) -> list[str]:
+    """Return the paths that the page's forms post to."""
+    return [_action(form, response) for form in _posted_forms(response, "")]
 
 
 def _posted_forms(response: httpx.Response, path: str) -> list[Tag]:

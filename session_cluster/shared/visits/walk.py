@@ -22,6 +22,7 @@ from session_cluster.shared.cluster.journey import (
     substitute,
 )
 from session_cluster.shared.visits.logins import (
+    LOGIN_WORDS,
     MOST_REDIRECTS,
     LoginSearch,
     is_same_site,
@@ -32,6 +33,7 @@ from session_cluster.shared.visits.pages import (
     contains_text,
     hidden_fields,
     is_error_page,
+    is_html,
     login_form,
     title,
 )
@@ -87,6 +89,12 @@ def _refusal(number: int, step: Step, answers: Sequence[httpx.Response]) -> Step
     return StepFailedError(number, step, "a login", found, False, answers[-1].status_code)
 
 
+def _is_login(step: Step) -> bool:
+    """Return whether a step logs in, also with a form or JSON that the journey spells out."""
+    looks_like_one = LOGIN_WORDS.search(step.path) or "password" in step.form
+    return bool(step.login or (step.method == "POST" and looks_like_one))
+
+
 def _in_headers(pattern: str, answer: httpx.Response) -> re.Match[str] | None:
     lines = "\n".join(f"{name}: {value}" for name, value in answer.headers.multi_items())
     return re.search(pattern, lines, re.IGNORECASE)
@@ -110,6 +118,9 @@ class Walk:
     unique: Unique = field(default_factory=Unique)
     # Set by rule_out_error_page, if the journey proves little.
     doubt: str | None = None
+    # For the logout: where a login was sent, and the last HTML page since then.
+    login_url: httpx.URL | None = None
+    last_html: httpx.Response | None = None
     # The responses with status 200 that have shown a step's text, by its number.
     _shown: dict[int, httpx.Response] = field(default_factory=dict)
     _taken: dict[str, str] = field(default_factory=dict)
@@ -135,8 +146,7 @@ class Walk:
 
     def can_take(self, step: Step) -> bool:
         """Return whether all placeholders of a step, perhaps of another journey, have a value."""
-        tokens = (token[0] for text in step.texts() for token in TOKEN.finditer(text))
-        return all(token in self._values for token in tokens)
+        return all(map(self._can_fill, step.texts()))
 
     def rule_out_error_page(self) -> Steps:
         """After the journey, request a missing page, and fail if a step has got the same one.
@@ -171,8 +181,35 @@ class Walk:
 
         A download isn't a page: an app may load the session there only in its controller.
         """
-        pages = [step for step in self.journey if step.method == "GET" and step.gives is None]
-        return self._request((pages or self.journey)[-1]).url.raw_path.decode()
+        steps = list(filter(self.can_take, self.journey))
+        pages = [step for step in steps if step.method == "GET" and step.gives is None]
+        return self._request((pages or steps)[-1]).url.raw_path.decode()
+
+    @property
+    def has_token(self) -> bool:
+        """Whether a header carries a value from a response, which may identify a session."""
+        headers = self._known_headers.values()
+        return any(f"{{{name}}}" in value for name in self._taken for value in headers)
+
+    def extra_request(
+        self, method: str, path: str = "", form: Mapping[str, str] | None = None
+    ) -> httpx.Request:
+        """Return a request with the journey's headers, by default for its last page."""
+        headers = self._headers(method, self._known_headers, form or {})
+        return self.client.build_request(method, path or self.last_path, headers=headers, data=form)
+
+    @property
+    def _known_headers(self) -> dict[str, str]:
+        """The headers of all steps, except those whose placeholders have no value yet."""
+        return {
+            name: value
+            for step in self.journey
+            for name, value in step.headers.items()
+            if self._can_fill(value) and name.lower() != "content-type"
+        }
+
+    def _can_fill(self, text: str) -> bool:
+        return all(token[0] in self._values for token in TOKEN.finditer(text))
 
     @property
     def proof(self) -> bytes:
@@ -185,6 +222,8 @@ class Walk:
         self._redirected = False
         try:
             request = (yield from self._login(number)) if step.finds_login else self._request(step)
+            if _is_login(step):
+                self.login_url, self.last_html = request.url, None
             answers = [answer := (yield request)]
             while step.follows and answer.next_request is not None:
                 if isinstance(step, StartPage) and _leaves_site(answer):
@@ -204,6 +243,8 @@ class Walk:
                 self._fail(number, answer, f"text that matches {pattern!r}", "none")
             self._taken[name] = match[1]
         self._page = answer
+        if is_html(answer):
+            self.last_html = answer
         if step.shows is not None and answer.status_code == httpx.codes.OK:
             self._shown[number] = answer
 
@@ -242,13 +283,17 @@ class Walk:
             content["files"] = {
                 each: (name, self.unique.picture, "image/png") for each in step.file
             }
+        headers = self._headers(step.method, step.headers, content.get("data", {}))
+        return self.client.build_request(step.method, path, headers=headers, **content)
+
+    def _headers(self, method: str, own: dict[str, str], form: Mapping[str, str]) -> dict[str, str]:
         tokens = [each.value for each in self.client.cookies.jar if each.name == CSRF_COOKIE]
-        needs_token = step.method != "GET" and CSRF_FIELD not in content.get("data", {})
+        needs_token = method != "GET" and CSRF_FIELD not in form
         headers = {CSRF_HEADER: tokens[-1] or ""} if tokens and needs_token else {}
-        for name, value in substitute(step.headers, values).items():
+        for name, value in substitute(own, self._values).items():
             # httpx would quote an invalid value in its error, and it may be a secret.
             headers[name] = quote(value.strip(), safe=f" {punctuation}")
-        return self.client.build_request(step.method, path, headers=headers, **content)
+        return headers
 
     @property
     def _values(self) -> dict[str, str]:

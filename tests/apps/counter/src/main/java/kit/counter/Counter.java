@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.Serializable;
 import java.security.Principal;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -22,6 +23,7 @@ import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.csrf.CsrfToken;
+import org.springframework.security.web.session.HttpSessionEventPublisher;
 import org.springframework.session.web.http.CookieSerializer;
 import org.springframework.session.web.http.DefaultCookieSerializer;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -42,6 +44,8 @@ import org.springframework.web.socket.handler.TextWebSocketHandler;
 @RestController
 @EnableWebSocket
 public class Counter implements WebSocketConfigurer {
+
+    private static final String THIS_JVM = UUID.randomUUID().toString();
 
     private final AtomicInteger requests = new AtomicInteger();
 
@@ -65,7 +69,8 @@ public class Counter implements WebSocketConfigurer {
     }
 
     @Bean
-    SecurityFilterChain security(HttpSecurity http, @Value("${csrf:false}") boolean checksPuts) throws Exception {
+    SecurityFilterChain security(HttpSecurity http, @Value("${csrf:false}") boolean checksPuts,
+            @Value("${logins.most:1}") int mostLogins, @Value("${logins.refuse:false}") boolean refusesLogins) throws Exception {
         return http.csrf(csrf -> {
                     if (checksPuts) {
                         csrf.requireCsrfProtectionMatcher(request -> request.getMethod().equals("PUT"));
@@ -74,8 +79,15 @@ public class Counter implements WebSocketConfigurer {
                     }
                 })
                 .formLogin(login -> login.defaultSuccessUrl("/", true))
-                .sessionManagement(sessions -> sessions.maximumSessions(1).expiredUrl("/"))
+                .sessionManagement(sessions -> sessions.maximumSessions(mostLogins).maxSessionsPreventsLogin(refusesLogins).expiredUrl("/"))
                 .build();
+    }
+
+    /** Without it, Spring Security's registry doesn't hear of a logout. */
+    @Bean
+    @ConditionalOnProperty("logins.events")
+    HttpSessionEventPublisher sessionEvents() {
+        return new HttpSessionEventPublisher();
     }
 
     /** Where Spring Security has its modules for Jackson 2, JSON can also keep a login. */
@@ -134,6 +146,18 @@ public class Counter implements WebSocketConfigurer {
             request.setAttribute("note", text.equals("lock") ? new Object() : text, SCOPE_SESSION);
         }
         return String.valueOf(request.getAttribute("note", SCOPE_SESSION));
+    }
+
+    /** Stands for session content that works only in the JVM that has made it. */
+    @GetMapping("/ticket")
+    String ticket(WebRequest request) {
+        Object ticket = request.getAttribute("ticket", SCOPE_SESSION);
+        if (ticket == null) {
+            request.setAttribute("ticket", THIS_JVM, SCOPE_SESSION);
+        } else if (!ticket.equals(THIS_JVM)) {
+            throw new IllegalStateException("a ticket of another JVM");
+        }
+        return "valid";
     }
 
     @GetMapping("/")
