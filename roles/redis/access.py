@@ -3,8 +3,10 @@
 import shlex
 from dataclasses import dataclass
 
+from roles.agent.slots.session_store import SessionStore
 from roles.engine.member import Member, url_address
 from roles.redis.group import RedisGroup
+from roles.redis.paths import RedisPaths
 
 # Debian's Java trusts the same ones.
 SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt"
@@ -86,7 +88,24 @@ def _external_access(group: RedisGroup) -> RedisAccess:
     client = [paths.redis_cli, *(["--user", settings.redis_user] if settings.redis_user else [])]
     client += ["-h", settings.redis_address, "-p", str(settings.redis_port)]
     if settings.redis_tls:
-        client += ["--tls", "--cacert", SYSTEM_CAS, "--sni", settings.redis_address]
-    line = r's/^SPRING_DATA_REDIS_PASSWORD="\(.*\)"$/\1/p'
-    password = f"sed -n {shlex.quote(line)} {shlex.quote(paths.environment_file)}"
+        client += _external_tls(settings.redis_address)
+    password = login_in(paths.environment_file, "PASSWORD")
     return RedisAccess(group.clients[0], tuple(client), password)
+
+
+def _external_tls(host: str) -> tuple[str, ...]:
+    return "--tls", "--cacert", SYSTEM_CAS, "--sni", host
+
+
+def external_client(store: SessionStore) -> tuple[str, ...]:
+    """Return the client for the external Redis of a slot, without a login."""
+    address, _, port = store.addresses[0].rpartition(":")
+    host = address.strip("[]")
+    tls = _external_tls(host) if store.uses_tls else ()
+    return RedisPaths.redis_cli, "-h", host, "-p", port, *tls
+
+
+def login_in(environment_file: str, part: str) -> str:
+    """Return a shell command that prints the app's USERNAME or PASSWORD for Redis."""
+    line = rf's/^SPRING_DATA_REDIS_{part}="\(.*\)"$/\1/p'
+    return f"sed -n {shlex.quote(line)} {shlex.quote(environment_file)}"

@@ -40,7 +40,7 @@ def printed(lines: Iterable[str], word: str) -> list[list[str]]:
 
 
 def make_copies(run: Run, own_session: str) -> tuple[list[Copy], int]:
-    """Copy a sample of all sessions but the test visitor's; return it and the number of all."""
+    """Copy a sample of all sessions but the test visitors'; return it and the number of all."""
     settings = run.settings
 
     def delete_later(access: RedisAccess) -> ScriptResult:
@@ -55,7 +55,7 @@ def make_copies(run: Run, own_session: str) -> tuple[list[Copy], int]:
 
     _on_redis_hosts(run, delete_later)
     variables = {
-        "own_session": own_session,
+        "test_session_ids": " ".join([own_session, *run.test_session_ids]),
         "most": str(settings.rehearsal_sessions),
         "most_bytes": str(MOST_BYTES),
         "least_seconds": str(min(ENDED_SECONDS, settings.session_timeout_seconds // 2)),

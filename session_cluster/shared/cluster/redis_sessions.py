@@ -24,7 +24,7 @@ def count_redis_sessions(cluster: Cluster, facts: FactsOf) -> int | None:
     """
     slots = filter(None, (slot_with_redis_sessions(facts(server)) for server in cluster.app))
     stores = {slot.session_store for slot in slots if slot.session_store}
-    hosts_by_store = [_hosts_of(cluster, facts, store) for store in stores]
+    hosts_by_store = [hosts_of_store(cluster, facts, store) for store in stores]
     if not all(hosts_by_store):
         return None
     hosts = [member for each in hosts_by_store for member in each] if stores else cluster.redis
@@ -32,7 +32,7 @@ def count_redis_sessions(cluster: Cluster, facts: FactsOf) -> int | None:
     return max((count for count in counts if count is not None), default=None)
 
 
-def _hosts_of(cluster: Cluster, facts: FactsOf, store: SessionStore) -> list[Member]:
+def hosts_of_store(cluster: Cluster, facts: FactsOf, store: SessionStore) -> list[Member]:
     """A host that has left the group redis may still have another role."""
     return [member for member in cluster.members if _serves(member, facts(member), store)]
 

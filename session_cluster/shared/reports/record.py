@@ -47,7 +47,7 @@ class Record:
     changed: set[tuple[str, str]] = field(default_factory=set)
     # The name of the session cookie of each slot that it has accepted, by slot ID; "" is unknown.
     cookies: dict[str, str] = field(default_factory=dict)
-    # The Redis keys that may belong to test visitors who still have their session.
+    # The Redis keys that may belong to test visitors. The run shares this set: change it in place.
     test_sessions: set[str] = field(default_factory=set)
     # What the watch has found: a crash, and pages that refuse their visitors.
     has_crashed: bool = False
@@ -73,4 +73,4 @@ class Record:
 
 @cache
 def record_of(run: Run) -> Record:
-    return Record()
+    return Record(test_sessions=run.test_sessions)

@@ -64,6 +64,7 @@ def fact_variables(
         "by_proxy": "--haproxy-protocol" if settings.proxy_protocol else "",
         "old_ports": " ".join(map(str, old_ports(cluster, member))),
         "replicas": str(max(0, len(cluster.every_redis) - 1)),
+        "test_session_ids": "",
         **_system_variables(cluster),
         **_app_variables(cluster, member, desired_release),
         **_lb_variables(cluster, member),

@@ -57,6 +57,13 @@ class ClusterHosts(Hosts):
         self._facts: dict[StateStage, dict[str, Greenlet[..., HostFacts | RefusedError]]] = {}
         # Each host's first facts in the latest stage, from before the run changed it.
         self.first_facts: dict[Member, HostFacts] = {}
+        # The Redis keys that may belong to test visitors. The count of sessions leaves them out.
+        self.test_sessions = set[str]()
+
+    @property
+    def test_session_ids(self) -> list[str]:
+        """Without the namespace, because a draining slot may have another one than the settings."""
+        return sorted(key.rpartition(":")[2] for key in self.test_sessions)
 
     def facts(self, member: Member) -> HostFacts:
         """Return a host's facts; raises RefusedError if they can't be read."""
@@ -111,6 +118,7 @@ class ClusterHosts(Hosts):
 
     def _try_to_read(self, member: Member) -> HostFacts | RefusedError:
         variables = fact_variables(self.cluster, member, self.desired_release, self.checks_health)
+        variables["test_session_ids"] = " ".join(self.test_session_ids)
         try:
             facts = gather_facts(self, member, variables)
         except RefusedError as error:

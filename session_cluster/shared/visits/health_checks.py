@@ -99,6 +99,7 @@ class Visits:
         except StepFailedError as error:
             self.said.append(f"no test session from the running release: {error}")
         finally:
+            self.run.test_sessions.update(self._keys(probe))
             # The server is drained next, which waits for open connections.
             probe.client.close()
 
@@ -180,7 +181,10 @@ class Visits:
         self, journey: Sequence[Step], arrive: Callable[[Visitor], None], seconds: int, port: int
     ) -> Visitor:
         visitor = self.visitor(port, seconds, journey)
-        within(seconds, partial(arrive, visitor))
+        try:
+            within(seconds, partial(arrive, visitor))
+        finally:
+            self.run.test_sessions.update(self._keys(visitor))
         return visitor
 
     def _session_check(self) -> str | None:

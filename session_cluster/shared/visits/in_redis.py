@@ -1,16 +1,19 @@
 """Deletes test visitors' sessions and cache entries, and finds out why Redis denied access."""
 
 import json
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 
 from pyinfra import logger
 
+from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import change
-from roles.redis.access import redis_access
+from roles.redis.access import external_client, login_in, redis_access
+from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.cluster.redis_sessions import hosts_of_store, slot_with_redis_sessions
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.sessions import INDEX_SECONDS
 
@@ -34,26 +37,68 @@ def _as_app(run: Run, script: str, own: Mapping[str, str], seconds: int) -> Scri
     """Run a script with the app's login for the primary Redis; a failure has one line."""
     access = redis_access(run.redis.group)
     login = {
-        "busy_timeout": str(seconds),
         "redis_password": run.decision.redis_password() or "",
         "client": " ".join(access.client),
         "leading": access.leading,
     }
-    result = change(run, run.host(access.member), script, {**login, **own}, timeout=2 * seconds)
+    return _on_host(run, access.member, script, {**login, **own}, seconds)
+
+
+def _on_host(
+    run: Run, member: Member, script: str, own: Mapping[str, str], seconds: int
+) -> ScriptResult:
+    variables = {**own, "busy_timeout": str(seconds)}
+    result = change(run, run.host(member), script, variables, timeout=2 * seconds)
     if result.succeeded:
         return result
     error = " / ".join(result.lines[-1:]) or "no output"
-    return ScriptResult(False, [f"can't query Redis from {access.member.name} ({error})"])
+    return ScriptResult(False, [f"can't query Redis from {member.name} ({error})"])
 
 
 def forget(run: Run, keys: Collection[str]) -> Forgotten:
-    if not keys or not run.decision.profile.in_redis:
+    """Delete sessions from the Redis that the slots use. Without one, no host is contacted."""
+    if not keys:
         return Forgotten()
-    variables = {"keys": " ".join(sorted(keys)), "index_seconds": str(INDEX_SECONDS)}
-    result = _as_app(run, "redis_forget", variables, FORGET_TIMEOUT)
-    if not result.succeeded:
-        return Forgotten(trouble=result.lines[0])
-    return Forgotten(frozenset(result.lines).intersection(keys))
+    # The indexed repository's stay for INDEX_SECONDS, and the deletion may fail.
+    run.test_sessions.update(keys)
+    by_id = {key.rpartition(":")[2]: key for key in keys}
+    in_redis = run.decision.profile.in_redis
+    is_configured = in_redis and run.settings.uses_redis
+    results = [] if is_configured else _forget_in_store_of_slots(run, by_id)
+    if in_redis and not results:
+        results = [_as_app(run, "redis_forget", _to_delete(keys), FORGET_TIMEOUT)]
+    if results and not any(result.succeeded for result in results):
+        return Forgotten(trouble=results[0].lines[0])
+    deleted = {line.rpartition(":")[2] for result in results for line in result.lines}
+    return Forgotten(frozenset(by_id[session] for session in deleted & by_id.keys()))
+
+
+def _to_delete(keys: Iterable[str]) -> dict[str, str]:
+    return {"keys": " ".join(sorted(keys)), "index_seconds": str(INDEX_SECONDS)}
+
+
+def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[ScriptResult]:
+    """Go by the hosts' facts: in `sticky`, the settings may name another Redis, or none."""
+
+    def facts(member: Member) -> HostFacts:
+        return run.first_facts.get(member, HostFacts())
+
+    for server in run.cluster.app:
+        slot = slot_with_redis_sessions(facts(server))
+        if not slot or not (store := slot.session_store):
+            continue
+        keys = _to_delete(f"{store.namespace}{SESSIONS}{session}" for session in sessions)
+        if hosts := hosts_of_store(run.cluster, facts, store):
+            own = {**keys, "port": str(facts(hosts[0]).redis_listens)}
+            return [_on_host(run, each, "redis_forget_here", own, FORGET_TIMEOUT) for each in hosts]
+        environment = f"{run.paths.configuration}/{slot.name}.env"
+        login = {
+            "client": " ".join(external_client(store)),
+            "print_user": login_in(environment, "USERNAME"),
+            "print_password": login_in(environment, "PASSWORD"),
+        }
+        return [_on_host(run, server, "redis_forget_external", keys | login, FORGET_TIMEOUT)]
+    return []
 
 
 def clear_caches(run: Run) -> list[str]:

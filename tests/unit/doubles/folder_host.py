@@ -140,6 +140,7 @@ class FolderHost:
             "redis_port": "1",
             "redis_group": "sessions",
             "session_namespace": "shop",
+            "test_session_ids": "",
             "firewall": firewall,
             "folders": folders,
             "packages": "dpkg not-there",

@@ -31,9 +31,11 @@ from session_cluster.commands.patch.host_patch import find_updates
 from session_cluster.rollout.model import Slot
 from session_cluster.rollout.rehearsal import copies
 from session_cluster.rollout.rehearsal.pages import AppAddress, Pages
+from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.comparison import reading
 from session_cluster.shared.comparison.steps import record_site
 from session_cluster.shared.visits import virtual_ip as virtual_ip_visit
+from session_cluster.shared.visits.in_redis import forget
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import INVENTORY, KEPT_REVISIONS
 from tests.unit.doubles.role import FRESH_HOST
@@ -90,6 +92,17 @@ def rehearse(hosts: AnsweringHosts) -> None:
     Pages(run, "/", None, is_encoded=True).request(AppAddress(run.cluster.app[0], 8080), ["copy"])
     copies.count_classes(run, ["copy"], ["shop.Cart"])
     copies.delete_copies(run)
+
+
+def forget_on_a_draining_slot(hosts: AnsweringHosts) -> None:
+    """Delete a session in the kit's Redis and in an external one, after a swap to `sticky`."""
+    run = hosts.run(session_profile="sticky")
+    redis = run.cluster.redis[0]
+    run.first_facts[redis] = parse_facts(["redis_listens 6379"])
+    for address in (redis.address, "redis.example"):
+        slot = ["blue_state draining", f"blue_session_store shop plain {address}:6379"]
+        run.first_facts[run.cluster.app[0]] = parse_facts(slot)
+        forget(run, ["shop:sessions:1"])
 
 
 def patch_and_monitor(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:

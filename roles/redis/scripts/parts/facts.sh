@@ -21,7 +21,24 @@ ask_redis_for() { # ask_redis_for PASSWORD_FILE COMMAND...
     REDISCLI_AUTH=$password timeout 2 "$redis_cli" $found_options "$@" 2>/dev/null
 }
 
-# The app's user may not list keys. The indexed repository has further keys, which aren't sessions.
+# Prints the keys of visitors' sessions, each with 1 if it has the `expires` key of the indexed repository. That
+# repository has further keys, which aren't sessions. The IDs are secret, so they are no arguments of awk.
+visitors_sessions() { # visitors_sessions KEYS
+    printf '%s\n' "$test_session_ids" "$1" | awk -F: '
+        NR == 1 { split($0, ids, " "); for (n in ids) is_test[ids[n]] = 1; next }
+        /:sessions:expires:[^:]*$/ { has_expires[$NF] = 1 }
+        /:sessions:[^:]*$/ && !/:expirations$/ && !($NF in is_test) { keys[$NF] = $0 }
+        END { for (id in keys) print keys[id], has_expires[id] + 0 }'
+}
+
+# After a logout, the indexed repository keeps a session for five minutes, without its `expires` key and with a
+# time-out of 0, as JSON or as Java's Integer. The limit bounds the cost for the default repository.
+count_logged_out() { # count_logged_out SESSIONS
+    printf '%s\n' "$1" | awk '/^[A-Za-z0-9:._-]+ 0$/ && ++asked <= 500 { print "hget", $1, "maxInactiveInterval" }' |
+        ask_redis_for "$redis_admin_password_file" --no-raw | grep -cE '^"0"$|xp(\\x00){4}"$'
+}
+
+# The app's user may not list keys.
 print_sessions() {
     find_redis_options
     case "$(ask_redis_for "$redis_password_file" --user "$app_name" ping)" in
@@ -34,8 +51,8 @@ print_sessions() {
     installed_namespace=$(print_installed_namespace)
     listed=$(ask_redis_for "$redis_admin_password_file" \
         --scan --pattern "${installed_namespace:-$session_namespace}:sessions:*") || return 0
-    echo "$listed" | awk '/:sessions:[^:]*$/ && !/:expirations$/ { sessions++ }
-        END { print "sessions_in_redis", sessions + 0 }'
+    listed=$(visitors_sessions "$listed")
+    echo "sessions_in_redis $(($(printf '%s' "$listed" | grep -c .) - $(count_logged_out "$listed")))"
 }
 
 # Passwords that all Redis hosts must share are compared by their hash.

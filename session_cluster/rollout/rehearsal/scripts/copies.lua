@@ -23,12 +23,20 @@ local function scan(cursor, prefix, visit)
   return lines
 end
 
+local function set_of(...)
+  local set = {}
+  for _, member in ipairs({ ... }) do set[member] = true end
+  return set
+end
+
 local function has(key, field) return redis.call('HEXISTS', key, field) == 1 end
 
--- Lists live sessions: the ID, the seconds left, the size, and a checksum of the attributes' names.
-function actions.list(cursor, least_seconds, except)
+-- Lists live sessions: the ID, the seconds left, the size, and a checksum of the attributes' names. The further
+-- arguments are the IDs of test visitors' sessions, which are left out.
+function actions.list(cursor, least_seconds, ...)
+  local is_test = set_of(...)
   return scan(cursor, sessions, function(key, kind, id)
-    if kind ~= 'hash' or id == except or not id:find('^[%w._-]+$') then return end
+    if kind ~= 'hash' or is_test[id] or not id:find('^[%w._-]+$') then return end
     local seconds = redis.call('TTL', key)
     if seconds >= 0 and seconds <= tonumber(least_seconds) then return end
     local fields, size, was_accessed = redis.call('HKEYS', key), 0, false
@@ -97,8 +105,7 @@ end
 
 -- Removes IDs from the indexes of users and of expiry times, whose members are serialized.
 function actions.unindex(cursor, ...)
-  local is_copy = {}
-  for _, id in ipairs({ ... }) do is_copy[id] = true end
+  local is_copy = set_of(...)
   local function remove(command, key, members)
     for _, member in ipairs(members) do
       if is_copy[member:gsub('"$', ''):sub(-36)] then redis.call(command, key, member) end

@@ -24,7 +24,7 @@ candidates() {
 
 wait_for_other_runs "$state" "$busy_timeout"
 connect_if_primary
-scan list "$least_seconds $own_session" >"$work/live"
+scan list "$least_seconds $test_session_ids" >"$work/live"
 say "live $(wc -l <"$work/live")"
 printf '%s\n' "$new_ids" >"$work/ids"
 # Redis needs up to 1 KB for a session's key and fields. No session may take all the room that is left.

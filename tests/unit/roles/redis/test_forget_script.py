@@ -10,8 +10,11 @@ from tests.unit.doubles.held_lock import hold_lock
 
 PLAIN, INDEXED, GONE = (f"shop:sessions:{number}" for number in range(3))
 EXPIRES_KEY = "shop:sessions:expires:1"
-# Its keys are files; it prints the number of keys that it has changed.
+# Its keys are files; it prints the number of keys that it has changed. It fails if a key is an
+# argument, which process lists would show.
 REDIS_CLI = """#!/bin/sh
+case "$*" in *shop:*) exit 1 ;; esac
+set -- "$@" $(cat)
 echo "$*" >>"$PLAY/calls"
 while [ "$1" != del ] && [ "$1" != expire ]; do shift; done
 [ -e "$PLAY/$2" ] || { echo 0; exit; }
@@ -47,7 +50,7 @@ def test_indexed_session_stays_until_app_can_update_its_index(tmp_path: Path) ->
     forgotten, calls = forget(tmp_path)
     assert forgotten == [PLAIN, INDEXED]
     assert sorted(path.name for path in tmp_path.glob("shop:*")) == [INDEXED]
-    deletion = calls.index(f"-p 6379 del {EXPIRES_KEY}")
+    deletion = calls.index(f"-p 6379 -x del {EXPIRES_KEY}")
     expiration = calls.index(f"-p 6379 expire {INDEXED} 2")
     assert deletion < expiration
 

@@ -42,6 +42,7 @@ from tests.unit.doubles.lb import backends
 from tests.unit.doubles.steps_of_redis import back_up_and_restore, fail_over, keep_on_several, renew
 from tests.unit.doubles.steps_of_servers import (
     bring,
+    forget_on_a_draining_slot,
     get_certificates,
     move_in,
     patch_and_monitor,
@@ -126,6 +127,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
     bring(hosts)
     move_in(hosts, tmp_path)
     rehearse(hosts)
+    forget_on_a_draining_slot(hosts)
     patch_and_monitor(hosts, monkeypatch)
     start_a_slot(hosts)
     with ctx_host.use(host):

@@ -1,0 +1,92 @@
+"""Test visitors' sessions are neither counted nor left behind; the scripts use a real Redis."""
+
+import subprocess
+
+import pytest
+
+from roles.engine.scripts import script_part, script_text
+from session_cluster.commands.check.redis import local_redis
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.visits.in_redis import forget
+from tests.unit.doubles.examples import cluster
+from tests.unit.doubles.held_lock import hold_lock
+
+SESSIONS = "spring:session:sessions:"
+
+
+@pytest.fixture
+def redis(tmp_path):
+    with local_redis(cluster().settings, tmp_path) as running:
+        yield running
+
+
+@pytest.fixture
+def files(redis, tmp_path):
+    contents = {
+        "redis_password_file": redis.password,
+        "redis_admin_password_file": redis.admin_password,
+        "redis_settings": f"port {redis.port}",
+        "redis_users": "",
+    }
+    for name, content in contents.items():
+        (tmp_path / name).write_text(f"{content}\n")
+    return {name: str(tmp_path / name) for name in (*contents, "redis_tls")}
+
+
+def count(hosts, run, files):
+    """Run the part of the facts that counts, with the variables that the run sends."""
+    member = run.cluster.redis[0]
+    run.refresh(member)
+    parts = [script_part(f"redis/scripts/parts/{name}.sh") for name in ("redis_cli", "facts")]
+    command = ["sh", "-c", "\n".join([*parts, "print_sessions"])]
+    output = subprocess.check_output(command, env=hosts.given["facts"] | files, text=True)
+    return int(output.partition("sessions_in_redis ")[2])
+
+
+@pytest.mark.parametrize("visitors", [0, 3])
+def test_count_leaves_out_the_sessions_of_the_runs_test_visitors(hosts, redis, files, visitors):
+    for session in ("test", *range(visitors)):
+        redis.ask("hset", f"{SESSIONS}{session}", "maxInactiveInterval", "1800")
+    run = hosts.run()
+    assert count(hosts, run, files) == visitors + 1
+    record_of(run).test_sessions.update([f"{SESSIONS}test", f"{SESSIONS}missing"])
+    assert count(hosts, run, files) == visitors
+
+
+@pytest.mark.parametrize(("zero", "other"), [("0", "1800"), (r"xp\0\0\0\0", r"xp\0\0\7\0")])
+def test_count_leaves_out_indexed_sessions_after_a_logout(hosts, redis, files, zero, other):
+    for session, timeout in {"ended": zero, "live": other}.items():
+        store = f"redis.call('HSET', KEYS[1], 'maxInactiveInterval', '{timeout}')"
+        redis.ask("eval", store, "1", SESSIONS + session)
+    assert count(hosts, hosts.run(), files) == 1
+
+
+@pytest.mark.parametrize("script", ["redis_forget_here", "redis_forget_external"])
+def test_session_of_a_draining_slot_is_deleted_where_that_slot_keeps_it(
+    hosts, redis, files, tmp_path, script
+):
+    run = hosts.run(session_profile="sticky", session_namespace="other")
+    address = run.cluster.redis[0].address if script.endswith("here") else "127.0.0.1"
+    store = f"blue_session_store spring:session plain {address}:{redis.port}"
+    hosts.all_facts["app2"] = ["blue_state draining", "blue_profile clustered", store]
+    hosts.all_facts["redis1"] = [f"redis_listens {redis.port}"]
+    (tmp_path / "blue.env").write_text(
+        f'SPRING_DATA_REDIS_USERNAME="{run.settings.app_name}"\n'
+        f'SPRING_DATA_REDIS_PASSWORD="{redis.password}"\n'
+    )
+    redis.ask("mset", f"{SESSIONS}test", "", f"{SESSIONS}real", "")
+    for member in run.members:
+        run.facts(member)
+    forget(run, ["other:sessions:test"])
+    text = script_text(script, hosts.given[script] | files | hold_lock(tmp_path / "state"))
+    text = text.replace(f"{run.paths.configuration}/blue", f"{tmp_path}/blue")
+    subprocess.run(["sh"], input=text, text=True, check=True)
+    assert redis.ask("keys", "*") == f"{SESSIONS}real"
+
+
+def test_sticky_site_is_not_contacted(hosts):
+    run = hosts.run(session_profile="sticky")
+    assert not run.decision.profile.in_redis
+    hosts.given.clear()
+    forget(run, [f"{SESSIONS}test"])
+    assert not hosts.given
