@@ -17,6 +17,7 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots.counts import numbers_in, read_report, reason_in
 from roles.agent.slots.description import read_description
 from roles.agent.slots.layout import Layout
+from roles.agent.slots.saved_sessions import has_saved_none
 from roles.agent.slots.slot import Slot, read_other, read_slot
 
 CANNOT_TAKE = "the new release doesn't keep its sessions in Spring Session's repository for Redis"
@@ -76,6 +77,12 @@ def move(machine: Machine, giver: Slot) -> Moved:
 
 def load(machine: Machine, candidate: Slot) -> Moved:
     """Move all saved sessions or none. Call `keep_copies` once the candidate is accepted."""
+    moved = _load(machine, candidate)
+    # The file may hold only test visitors' sessions, which never fail a move.
+    return Moved() if has_saved_none(machine.files, candidate) and moved.reason else moved
+
+
+def _load(machine: Machine, candidate: Slot) -> Moved:
     files = machine.files
     if not files.exists(f"{candidate.sessions_folder}/saved.ser"):
         return Moved()

@@ -69,6 +69,11 @@ def saved_count(files: Files, slot: Slot) -> int:
     return saved_counts(files, slot)[0]
 
 
+def has_saved_none(files: Files, slot: Slot) -> bool:
+    """Return whether the slot is known to have stopped without a real visitor's session."""
+    return files.exists(slot.path("saved")) and saved_count(files, slot) == 0
+
+
 def outcome(machine: Machine, slot: Slot) -> SessionCounts | None:
     """Compare what a start has loaded with what was saved; None if that is unknown."""
     if not (numbers := machine.files.line(slot.path("saved")).split()):

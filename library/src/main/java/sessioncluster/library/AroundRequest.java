@@ -52,6 +52,10 @@ final class AroundRequest extends ValveBase {
             }
             request.setNote(NOTE, open);
         }
+        if (TestOrders.isOrder(request)) {
+            followOrder(request, open);
+            return;
+        }
         slot.visitors.openRequests.increment();
         try {
             getNext().invoke(request, response);
@@ -63,6 +67,21 @@ final class AroundRequest extends ValveBase {
                 leave(open);
             }
             slot.visitors.openRequests.decrement();
+        }
+    }
+
+    private void followOrder(Request request, OpenRequests.Open open) {
+        boolean hasEnded;
+        try {
+            hasEnded = slot.testOrders.answer(request, open);
+        } finally {
+            if (open != null) {
+                leave(open);
+            }
+        }
+        SharedSessions sessions = shared.get();
+        if (hasEnded && sessions != null) {
+            sessions.other.repeatEnd(request);
         }
     }
 

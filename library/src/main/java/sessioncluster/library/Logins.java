@@ -50,6 +50,11 @@ final class Logins {
         registries.forEach(registry -> call(registry, "removeSessionInformation", id));
     }
 
+    /** Returns whether this JVM has a registry, and the session is not in it. */
+    boolean isUnlisted(String id) {
+        return !registries.isEmpty() && registries.stream().allMatch(registry -> entry(registry, id) == null);
+    }
+
     /** Returns whether Spring Security will log the session out at its next request. */
     boolean isExpired(String id) {
         return registries.stream().anyMatch(registry -> saysExpired(entry(registry, id)));

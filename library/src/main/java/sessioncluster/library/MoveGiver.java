@@ -5,15 +5,20 @@ import static sessioncluster.library.MoveReceiver.DONE;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.catalina.Lifecycle;
 import org.apache.catalina.Session;
 import org.apache.catalina.session.StandardManager;
 import org.apache.catalina.session.StandardSession;
 import sessioncluster.library.MoveReceiver.Question;
+import sessioncluster.library.Visitors.Travel;
 
 /**
  * In a JVM with sessions in memory: gives them to the other slot, which saves them in Redis. They leave one by one, each
@@ -25,16 +30,18 @@ final class MoveGiver {
     private static final String TASK = "move the sessions into Redis";
     private static final int SAMPLE = 200;
     private static final int UNAVAILABLE = 503;
-    // A session's requests wait for its move. That is longer than any answer of the receiver takes.
+    // A session's requests wait for its move. After this time, they get status 503.
     private static final Duration RESERVATION = OtherSlot.PATIENCE.multipliedBy(2);
     // Until it tries again with sessions that have had an obstacle.
     private static final Duration RETRY = Duration.ofSeconds(30);
+    // Anybody can make test sessions, so they may delay the answer to the kit only this long.
+    private static final Duration FOR_TESTS = Duration.ofSeconds(3);
     private final StandardManager manager;
     private final Slot slot;
     private final OtherSlot receiver;
     private final AtomicBoolean hasThread = new AtomicBoolean();
     private volatile MoveOrder order;
-    // Redis has failed while it saved this session, and may have a copy.
+    // Redis may have a copy of this session: it is being saved, or that has failed.
     private volatile StandardSession inDoubt;
     private String attempt = "";
     private boolean hasStopped;
@@ -78,9 +85,11 @@ final class MoveGiver {
         if (current == null) {
             return false;
         }
+        // Read first, because a session that has moved leaves the manager before the doubt ends.
+        Session doubtful = inDoubt;
         Session own = manager.findSession(open.requestedId);
         boolean isElsewhere = own == null && (current.phase.equals("move") || receiver.hasSessionFor(open.request, current));
-        if (!isElsewhere && (own == null || own != inDoubt)) {
+        if (!isElsewhere && (own == null || own != doubtful)) {
             return false;
         }
         open.end();
@@ -111,9 +120,16 @@ final class MoveGiver {
         }
         settleDoubt(current);
         if (current.phase.equals("try") && isNew) {
-            current.answer(slot, 0, 0, offerAll(current, Question.TRY));
+            String reason = offerAll(current, Question.TRY);
+            if (reason.isEmpty()) {
+                moveTests(current, session -> slot.visitors.travelOf(session) == Travel.FIRST);
+            }
+            current.answer(slot, 0, 0, reason);
         } else if (current.phase.equals("move") && System.nanoTime() - retryAt >= 0) {
             String reason = offerAll(current, Question.SAVE);
+            if (!isFailure(reason)) {
+                moveTests(current, slot.visitors::isKept);
+            }
             retryAt = System.nanoTime() + (reason.isEmpty() ? 0 : RETRY.toNanos());
             current.answer(slot, moved, realSessions().size(), reason);
         }
@@ -141,8 +157,7 @@ final class MoveGiver {
         String obstacle = "";
         int count = question == Question.TRY ? Math.min(sessions.size(), SAMPLE) : sessions.size();
         for (StandardSession session : sessions.subList(0, count)) {
-            readOrder();
-            if (order == null || !order.phase.equals(current.phase)) {
+            if (!isStillOrdered(current)) {
                 return "another run has taken the order back";
             }
             answer = offerIfIdle(current, question, session, appState);
@@ -156,18 +171,49 @@ final class MoveGiver {
         return obstacle;
     }
 
+    /** Saves kept test sessions like real ones, but reports nothing about them. */
+    private void moveTests(MoveOrder current, Predicate<Session> isDue) throws IOException {
+        Deque<StandardSession> waiting = new ArrayDeque<>(sessionsThat(isDue));
+        if (waiting.isEmpty() || inDoubt != null || !receiver.ask(current, Question.PING, new byte[0]).equals(DONE)) {
+            return;
+        }
+        AppState appState = AppState.of(slot);
+        long deadline = System.nanoTime() + FOR_TESTS.toNanos();
+        while (!waiting.isEmpty() && System.nanoTime() - deadline < 0 && isStillOrdered(current)) {
+            StandardSession session = waiting.remove();
+            String answer = offerIfIdle(current, Question.SAVE, session, appState);
+            if (inDoubt != null) {
+                // The doubt would hold up the real sessions.
+                release(session);
+                inDoubt = null;
+            } else if (!answer.equals(DONE)) {
+                slot.visitors.change(session, Travel.NEVER);
+            } else if (isDue.test(session)) {
+                // It has an open request.
+                waiting.add(session);
+                LockSupport.parkNanos(Inspection.PAUSE.toNanos());
+            }
+        }
+    }
+
+    private boolean isStillOrdered(MoveOrder current) throws IOException {
+        readOrder();
+        return order != null && order.phase.equals(current.phase);
+    }
+
     private String offerIfIdle(MoveOrder current, Question question, StandardSession session, AppState appState) throws IOException {
         String[] answer = {DONE};
+        long reservedUntil = System.nanoTime() + RESERVATION.toNanos();
         try {
-            slot.requests.runIfIdle(session, System.nanoTime() + RESERVATION.toNanos(),
-                    () -> answer[0] = offer(current, question, session, appState));
+            slot.requests.runIfIdle(session, reservedUntil, () -> answer[0] = offer(current, question, session, appState, reservedUntil));
         } catch (Packing.PostponedException changing) {
             // The next round tries again.
         }
         return answer[0];
     }
 
-    private synchronized String offer(MoveOrder current, Question question, StandardSession session, AppState appState) throws IOException {
+    private synchronized String offer(MoveOrder current, Question question, StandardSession session, AppState appState, long reservedUntil)
+            throws IOException {
         // Only this JVM knows that Spring Security has logged it out.
         if (slot.logins.isExpired(session.getIdInternal())) {
             session.expire();
@@ -182,16 +228,37 @@ final class MoveGiver {
         if (packing.obstacle().isPresent()) {
             return packing.obstacle().get().getMessage();
         }
-        String answer = receiver.ask(current, question, MovingSession.pack(session, packing));
-        if (question == Question.SAVE && answer.equals(DONE)) {
-            // The app hears nothing, since the session goes on. The report counts it as expired.
-            manager.remove(session, true);
-            moved++;
-        } else if (question == Question.SAVE && isFailure(answer)) {
-            inDoubt = session;
+        byte[] packed = MovingSession.pack(session, packing);
+        return question == Question.SAVE ? save(current, session, packed, reservedUntil) : receiver.ask(current, question, packed);
+    }
+
+    /** The doubt begins before the question, because a stall of either JVM can outlast the session's reservation. */
+    private String save(MoveOrder current, StandardSession session, byte[] packed, long reservedUntil) throws Packing.PostponedException {
+        inDoubt = session;
+        if (System.nanoTime() - reservedUntil >= 0) {
+            // A request may have changed the session since it was packed.
+            inDoubt = null;
+            throw new Packing.PostponedException();
+        }
+        String answer = receiver.ask(current, Question.SAVE, packed);
+        if (answer.equals(DONE)) {
+            moved += slot.visitors.isTest(session) ? 0 : 1;
+            release(session);
+        }
+        if (isFailure(answer)) {
             settleDoubt(current);
+        } else {
+            inDoubt = null;
         }
         return answer;
+    }
+
+    /** The app hears nothing, since the session goes on. The report counts it as expired. */
+    private void release(StandardSession session) {
+        manager.remove(session, true);
+        slot.visitors.forget(session);
+        // This JVM would never hear of its logout, and might refuse the user's next login.
+        slot.logins.forget(session.getIdInternal());
     }
 
     private static boolean isFailure(String answer) {
@@ -199,7 +266,10 @@ final class MoveGiver {
     }
 
     private List<StandardSession> realSessions() {
-        return Arrays.stream(manager.findSessions()).filter(session -> !slot.visitors.isTest(session))
-                .map(StandardSession.class::cast).collect(Collectors.toList());
+        return sessionsThat(session -> !slot.visitors.isTest(session));
+    }
+
+    private List<StandardSession> sessionsThat(Predicate<Session> condition) {
+        return Arrays.stream(manager.findSessions()).filter(condition).map(StandardSession.class::cast).collect(Collectors.toList());
     }
 }

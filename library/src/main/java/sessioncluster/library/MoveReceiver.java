@@ -8,6 +8,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.catalina.Manager;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardSession;
@@ -29,6 +30,7 @@ final class MoveReceiver {
     private final Slot slot;
     private final RedisSessions sessions;
     private final OldCookies cookies;
+    private final Fence fence = new Fence();
     private volatile Manager manager;
     private String answered = "";
 
@@ -77,27 +79,29 @@ final class MoveReceiver {
         try {
             switch (question) {
                 case PING:
+                    fence.beginRound();
                     sessions.has(RedisSessions.newId(""));
                     slot.singletons.update();
                     return DONE;
                 case FIND:
                     return cookies.hasSession(request) ? DONE : NO;
                 case DELETE:
-                    sessions.delete(RedisSessions.newId(new String(request.getStream().readAllBytes(), StandardCharsets.UTF_8)));
-                    return DONE;
+                    String id = RedisSessions.newId(new String(request.getStream().readAllBytes(), StandardCharsets.UTF_8));
+                    return changeRedis(question, request, () -> sessions.delete(id));
                 default:
                     MovingSession session = MovingSession.read(request.getStream(), slot, classes());
                     sessions.roundTrip.require(session.attributes);
-                    if (question == Question.SAVE) {
-                        sessions.save(session);
-                    }
-                    return DONE;
+                    return question == Question.SAVE ? changeRedis(question, request, () -> sessions.save(session)) : DONE;
             }
         } catch (Obstacle obstacle) {
             return obstacle.getMessage();
         } catch (RuntimeException failure) {
             return reasonOf(failure);
         }
+    }
+
+    private String changeRedis(Question question, Request request, Runnable change) {
+        return fence.runInOrder(question, request.getHeader(Fence.HEADER), change) ? DONE : OtherSlot.NO_ANSWER;
     }
 
     /** The exception's message may quote a session's key. */
@@ -117,7 +121,7 @@ final class MoveReceiver {
         }
         answered = order.attempt;
         try {
-            order.answer(slot, moveSavedSessions(), 0, "");
+            order.answer(slot, moveSavedSessions(order), 0, "");
         } catch (Obstacle obstacle) {
             order.answer(slot, 0, 0, obstacle.getMessage());
         } catch (RuntimeException failure) {
@@ -126,25 +130,45 @@ final class MoveReceiver {
     }
 
     /** All or none, because the kit returns to the saved sessions after a failure. Returns their number. */
-    private int moveSavedSessions() throws IOException {
+    private int moveSavedSessions(MoveOrder order) throws IOException {
         List<MovingSession> saved = new ArrayList<>();
-        for (StandardSession each : SavedSessions.read(slot.savedForRedis(), manager, slot)) {
-            MovingSession session = MovingSession.of(each);
-            sessions.roundTrip.require(session.attributes);
-            if (!session.hasExpired() && OldCookies.canFind(session.oldId)) {
-                saved.add(session);
-            }
+        List<MovingSession> tests = new ArrayList<>();
+        List<StandardSession> real = SavedSessions.read(slot.savedForRedis(), manager, slot, (test, skipped, travel) -> {
+            SessionInput.requireRestored(skipped);
+            prepare(test).ifPresent(tests::add);
+        });
+        for (StandardSession each : real) {
+            prepare(each).ifPresent(saved::add);
         }
         List<String> lines = new ArrayList<>(List.of(slot.ownId()));
-        saved.forEach(session -> lines.add(RedisSessions.newId(session.oldId)));
+        Stream.concat(saved.stream(), tests.stream()).forEach(session -> lines.add(RedisSessions.newId(session.oldId)));
         Files.write(copies(), lines, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.SYNC);
         try {
-            saved.forEach(sessions::save);
-        } catch (RuntimeException failure) {
+            saveWhileOrdered(saved, order);
+        } catch (IOException | RuntimeException failure) {
             Tasks.attempt("delete the copies in Redis", this::deleteCopies);
             throw failure;
         }
+        Tasks.attemptSilently(() -> saveWhileOrdered(tests, order));
         return saved.size();
+    }
+
+    /** Returns nothing if no visitor could use the session. Throws an Obstacle if Redis can't keep it. */
+    private Optional<MovingSession> prepare(StandardSession saved) throws IOException {
+        MovingSession session = MovingSession.of(saved);
+        sessions.roundTrip.require(session.attributes);
+        return !session.hasExpired() && OldCookies.canFind(session.oldId) ? Optional.of(session) : Optional.empty();
+    }
+
+    /** The kit withdraws the order when it stops waiting. Visitors then go on, and a late copy would undo their logout. */
+    private void saveWhileOrdered(List<MovingSession> all, MoveOrder order) throws IOException {
+        for (MovingSession session : all) {
+            sessions.save(session);
+            MoveOrder current = MoveOrder.read(slot);
+            if (current == null || !current.attempt.equals(order.attempt)) {
+                throw new IOException("the kit has stopped waiting");
+            }
+        }
     }
 
     /** The sessions of a failed move have gone on in memory. Their copies would undo a logout there. */

@@ -1,9 +1,12 @@
 package sessioncluster.library;
 
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +14,7 @@ import java.security.MessageDigest;
 import java.util.UUID;
 import org.apache.catalina.connector.Connector;
 import org.apache.catalina.connector.Request;
+import org.apache.catalina.util.SessionConfig;
 
 /** The JVM in the other slot of a handover, which gets the requests of the sessions that it is working on. */
 final class OtherJvm {
@@ -75,7 +79,7 @@ final class OtherJvm {
         try (Socket socket = Forwarding.newSocket()) {
             String[] words;
             try {
-                words = Files.readString(folder.resolve(fileOf(id))).split(" ");
+                words = addressPortAndSecret();
                 socket.connect(new InetSocketAddress(words[0], Integer.parseInt(words[1])), CONNECT_MILLISECONDS);
             } catch (IOException closed) {
                 return false;
@@ -85,6 +89,29 @@ final class OtherJvm {
         } finally {
             extra.remove();
         }
+    }
+
+    /** Makes it drop its copy of a session that an order has ended, so that the user can log in there at once. */
+    void repeatEnd(Request request) {
+        try {
+            String[] words = addressPortAndSecret();
+            URI uri = new URI("http", null, words[0], Integer.parseInt(words[1]), request.getContext().getPath() + "/", null, null);
+            HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection(java.net.Proxy.NO_PROXY);
+            connection.setConnectTimeout(CONNECT_MILLISECONDS);
+            connection.setReadTimeout(CONNECT_MILLISECONDS);
+            connection.setInstanceFollowRedirects(false);
+            connection.setRequestMethod("OPTIONS");
+            connection.setRequestProperty(Visitors.TEST_HEADER, TestOrders.END);
+            connection.setRequestProperty("Cookie", SessionConfig.getSessionCookieName(request.getContext()) + "=" + request.getRequestedSessionId());
+            connection.getResponseCode();
+            connection.disconnect();
+        } catch (IOException | URISyntaxException unreachable) {
+            // Its next sweep finds that the session has ended.
+        }
+    }
+
+    private String[] addressPortAndSecret() throws IOException {
+        return Files.readString(folder.resolve(fileOf(id))).split(" ");
     }
 
     private static String fileOf(String slotId) {

@@ -83,6 +83,7 @@ final class OtherSlot {
             connection.setReadTimeout((int) PATIENCE.toMillis());
             connection.setInstanceFollowRedirects(false);
             connection.setRequestProperty(MoveOrder.HEADER, order.secret + " " + question);
+            connection.setRequestProperty(Fence.HEADER, Fence.nextToken());
             connection.setRequestProperty("Content-Type", "application/octet-stream");
             if (cookies != null) {
                 connection.setRequestProperty("Cookie", cookies);

@@ -2,6 +2,8 @@ package sessioncluster.library;
 
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -12,18 +14,28 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import org.apache.catalina.Lifecycle;
 import org.apache.catalina.Manager;
 import org.apache.catalina.Session;
 import org.apache.catalina.session.StandardManager;
 import org.apache.catalina.session.StandardSession;
+import sessioncluster.library.Visitors.Travel;
 
 /**
  * Carries the sessions through a restart in SESSIONS.ser, and writes SESSIONS.count next to it. Like Tomcat's own file, it
  * is one stream, so that the copies of shared objects can't fill the heap.
+ *
+ * <p>Kept test sessions follow the real ones, where version 0.4.0 stops reading. Each is a nested stream of the same format,
+ * so that its failure affects no other session.
  */
 final class SavedSessions {
 
+    interface TestTaker {
+        void take(StandardSession session, List<SessionOutput.Skipped> skipped, Travel travel) throws IOException;
+    }
+
+    private static final int TEST_FOLLOWS = 1;
     private static final String FILE = "SESSIONS.ser";
     private static final String SET_ASIDE = "SESSIONS.next";
     // The agent shows the rest of this line.
@@ -56,7 +68,7 @@ final class SavedSessions {
             Tasks.attempt("load all saved sessions", () -> {
                 try (InputStream content = new BufferedInputStream(Files.newInputStream(file))) {
                     Files.delete(file);
-                    readAll(content, manager, slot, this::activate);
+                    readTests(readAll(content, manager, slot, this::activate), manager, slot, this::activateTest);
                 } catch (Obstacle obstacle) {
                     Tasks.say(NOT_LOADED + obstacle.getMessage());
                 }
@@ -73,21 +85,23 @@ final class SavedSessions {
         });
     }
 
-    /** Returns the sessions in a file, which join no manager. Throws an Obstacle unless all are whole. */
-    static List<StandardSession> read(Path file, Manager manager, Slot slot) throws IOException {
+    /** Returns the real sessions in a file, which join no manager. Throws an Obstacle unless all are whole. */
+    static List<StandardSession> read(Path file, Manager manager, Slot slot, TestTaker tests) throws IOException {
         List<StandardSession> sessions = new ArrayList<>();
         List<SessionOutput.Skipped> skipped = new ArrayList<>();
         try (InputStream content = new BufferedInputStream(Files.newInputStream(file))) {
-            readAll(content, manager, slot, (session, fields) -> {
+            SessionInput rest = readAll(content, manager, slot, (session, fields) -> {
                 sessions.add(session);
                 skipped.addAll(fields);
             });
+            readTests(rest, manager, slot, tests);
         }
         SessionInput.requireRestored(skipped);
         return sessions;
     }
 
-    private static void readAll(InputStream content, Manager manager, Slot slot,
+    /** Returns the stream, positioned after these sessions. */
+    private static SessionInput readAll(InputStream content, Manager manager, Slot slot,
             BiConsumer<StandardSession, List<SessionOutput.Skipped>> taker) throws IOException {
         slot.singletons.update();
         SessionInput stream = new SessionInput(content, slot, manager.getContext().getLoader().getClassLoader());
@@ -102,6 +116,25 @@ final class SavedSessions {
         } catch (IOException | ClassNotFoundException | RuntimeException | LinkageError | StackOverflowError failure) {
             throw stream.obstacleBehind(failure);
         }
+        return stream;
+    }
+
+    private static void readTests(SessionInput rest, Manager manager, Slot slot, TestTaker taker) {
+        Tasks.attemptSilently(() -> {
+            while (rest.read() == TEST_FOLLOWS) {
+                String travel = rest.readUTF();
+                InputStream nested = new ByteArrayInputStream(rest.readNBytes(rest.readInt()));
+                Tasks.attemptSilently(() -> readAll(nested, manager, slot,
+                        (session, skipped) -> Tasks.attemptSilently(() -> taker.take(session, skipped, Travel.valueOf(travel)))));
+            }
+        });
+    }
+
+    private void activateTest(StandardSession session, List<SessionOutput.Skipped> skipped, Travel travel) throws IOException {
+        session.activate();
+        SessionInput.requireRestored(skipped);
+        slot.visitors.addTest(session, travel);
+        manager.add(session);
     }
 
     private void activate(StandardSession session, List<SessionOutput.Skipped> skipped) {
@@ -126,10 +159,14 @@ final class SavedSessions {
             manager.remove(each);
         }
         sessions.forEach(StandardSession::passivate);
-        Map<StandardSession, Obstacle> damaged = dropIncompleteAttributes(sessions);
+        AppState appState = sessions.isEmpty() ? AppState.UNKNOWN : AppState.of(slot);
+        List<StandardSession> tests = sessions.stream().filter(slot.visitors::isKept).collect(Collectors.toList());
+        sessions.removeIf(slot.visitors::isTest);
+        tests.removeIf(test -> !dropIncompleteAttributes(List.of(test), appState).isEmpty());
+        Map<StandardSession, Obstacle> damaged = dropIncompleteAttributes(sessions, appState);
         damaged.values().forEach(obstacle -> Tasks.sayOnce("a session is saved with damage, because " + obstacle.getMessage()));
-        if (!sessions.isEmpty()) {
-            write(sessions);
+        if (!sessions.isEmpty() || !tests.isEmpty()) {
+            write(sessions, tests);
         }
         if (slot.report.hidden().isEmpty()) {
             Report.replace(folder.resolve("SESSIONS.count"), "saved " + sessions.size() + "\ndamaged " + damaged.size() + "\n");
@@ -137,9 +174,8 @@ final class SavedSessions {
     }
 
     /** The app makes a missing attribute anew, but would fail on half of one. Returns the sessions with any damage. */
-    private Map<StandardSession, Obstacle> dropIncompleteAttributes(List<StandardSession> sessions) {
+    private Map<StandardSession, Obstacle> dropIncompleteAttributes(List<StandardSession> sessions, AppState appState) {
         Map<StandardSession, Obstacle> damaged = new HashMap<>();
-        AppState appState = sessions.isEmpty() ? AppState.UNKNOWN : AppState.of(slot);
         SharedObjects shared = new SharedObjects();
         for (StandardSession session : sessions) {
             Tasks.attempt("check a session before it is saved", () -> {
@@ -160,15 +196,29 @@ final class SavedSessions {
         return damaged;
     }
 
-    private void write(List<StandardSession> sessions) throws IOException {
+    private void write(List<StandardSession> sessions, List<StandardSession> tests) throws IOException {
         Path next = folder.resolve(FILE + ".new");
         try (SessionOutput stream = new SessionOutput(new BufferedOutputStream(Files.newOutputStream(next)), slot)) {
-            stream.writeObject((long) sessions.size());
-            for (StandardSession session : sessions) {
-                session.writeObjectData(stream);
-                stream.writeSkipped();
+            writeAll(stream, sessions);
+            for (StandardSession test : tests) {
+                ByteArrayOutputStream nested = new ByteArrayOutputStream();
+                Travel travel = slot.visitors.travelOf(test);
+                if (travel != null && Tasks.attemptSilently(() -> writeAll(new SessionOutput(nested, slot), List.of(test)))) {
+                    stream.write(TEST_FOLLOWS);
+                    stream.writeUTF(travel.name());
+                    stream.writeInt(nested.size());
+                    nested.writeTo(stream);
+                }
             }
         }
         Files.move(next, folder.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private static void writeAll(SessionOutput stream, List<StandardSession> sessions) throws IOException {
+        stream.writeObject((long) sessions.size());
+        for (StandardSession session : sessions) {
+            session.writeObjectData(stream);
+            stream.writeSkipped();
+        }
     }
 }

@@ -17,8 +17,11 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Stream;
+import sessioncluster.library.Visitors.Travel;
 
 /**
  * The sessions of a handover, one file each. A file's time is the session's last access.
@@ -106,6 +109,19 @@ final class SessionFolder {
         try (InputStream file = new BufferedInputStream(new FileInputStream(file(id, "")))) {
             return Snapshot.read(file);
         }
+    }
+
+    /** Marks a kept test session. The mark is a file of its own, so that a JVM sees it even if it can't load the session. */
+    void markKept(String id, Travel travel) throws IOException {
+        file(id, "." + travel).createNewFile();
+    }
+
+    Optional<Travel> keptAs(String id) {
+        return Stream.of(Travel.FIRST, Travel.ALWAYS).filter(travel -> file(id, "." + travel).exists()).findFirst();
+    }
+
+    boolean isKeptTest(String id) {
+        return keptAs(id).isPresent();
     }
 
     /** If this JVM crashes now, the other one counts the session as damaged. */

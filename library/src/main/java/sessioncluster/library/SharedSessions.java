@@ -108,10 +108,10 @@ final class SharedSessions {
         exclusively(id, () -> refresh(id, false));
     }
 
-    /** Loads as much of a session as possible, because no other JVM has it any more. */
+    /** Loads as much of a session as possible, because no other JVM has it any more. A kept test session comes whole or not at all. */
     void salvage(String id) throws IOException {
         exclusively(id, () -> {
-            refresh(id, true);
+            refresh(id, !folder.isKeptTest(id));
             noteIfOutdated(id);
             if (refused.containsKey(id)) {
                 // What this JVM has of it is outdated.
@@ -190,7 +190,8 @@ final class SharedSessions {
             refresh(id, false);
             noteIfOutdated(id);
         }));
-        if (!refused.containsKey(id)) {
+        // Nothing is forwarded during the rehearsal, so a test visitor finds its session missing instead of waiting.
+        if (!refused.containsKey(id) || (!takesOthers && folder.isKeptTest(id))) {
             return true;
         } else if (!isLastResort && other.isRunning()) {
             turns.end(id);
@@ -214,6 +215,9 @@ final class SharedSessions {
         StandardSession session = (StandardSession) manager.findSession(id);
         if (session == null || slot.visitors.staysBehind(session) || slot.logins.isExpired(id)) {
             return null;
+        }
+        if (slot.visitors.isKept(session)) {
+            folder.markKept(id, slot.visitors.travelOf(session));
         }
         return replicas.computeIfAbsent(id, any -> new Replica(slot, session, false));
     }
@@ -303,6 +307,9 @@ final class SharedSessions {
         if (replica == null ? manager.findSession(id) != null : !replica.hasFile()) {
             return;
         }
+        if (replica != null && slot.visitors.isTest(replica.session)) {
+            folder.keptAs(id).ifPresent(travel -> slot.visitors.change(replica.session, travel));
+        }
         OptionalLong version = folder.version(id);
         Refusal refusal = refused.get(id);
         if (version.isEmpty()) {
@@ -336,6 +343,9 @@ final class SharedSessions {
             return;
         }
         Replica replica = known == null ? new Replica(slot, emptySession(id, stored), true) : known;
+        if (stored.isTest) {
+            slot.visitors.addTest(replica.session, folder.keptAs(id).orElse(Visitors.Travel.NEVER));
+        }
         replica.noteAccess(folder.accessed(id));
         try {
             if (!replica.load(stored, salvages)) {
@@ -345,12 +355,10 @@ final class SharedSessions {
         } finally {
             if (!replicas.containsKey(id)) {
                 manager.remove(replica.session);
+                slot.visitors.forget(replica.session);
             }
         }
         refused.remove(id);
-        if (stored.isTest) {
-            slot.visitors.addTest(replica.session);
-        }
         slot.logins.register(replica.session);
     }
 

@@ -7,6 +7,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -57,7 +58,7 @@ final class Sharing {
             LockSupport.parkNanos(Inspection.PAUSE.toNanos());
             writePostponed();
         }
-        return isReceiver ? Optional.empty() : firstReason(sessions.pinned.values().stream());
+        return isReceiver ? Optional.empty() : firstReason(withoutKeptTests(sessions.pinned));
     }
 
     /** Loads the other JVM's sessions; returns why one can't move. */
@@ -67,7 +68,7 @@ final class Sharing {
         }
         for (String id : folder.scan()) {
             sessions.pull(id);
-            Optional<String> reason = firstReason(sessions.refused.values().stream().map(refusal -> refusal.reason));
+            Optional<String> reason = firstReason(withoutKeptTests(sessions.refused).map(refusal -> refusal.reason));
             if (reason.isPresent()) {
                 return reason;
             }
@@ -118,6 +119,7 @@ final class Sharing {
 
     void awaitAll() throws IOException {
         awaited = folder.scan();
+        awaited.removeIf(folder::isKeptTest);
         hasWrittenAll = false;
     }
 
@@ -137,6 +139,7 @@ final class Sharing {
                 sessions.damaged.add(id);
             }
         }
+        sessions.damaged.removeIf(folder::isKeptTest);
         folder.retire();
         sessions.damaged.removeIf(id -> sessions.replicas.containsKey(id) && slot.visitors.isTest(sessions.replicas.get(id).session));
         long kept = sessions.replicas.entrySet().stream().filter(each -> each.getValue().hasArrived
@@ -182,7 +185,7 @@ final class Sharing {
                     shared.add(session, packing);
                 }
             }));
-            if (stopsAtObstacle && !(shared.found.isEmpty() && sessions.pinned.getOrDefault(id, "").isEmpty())) {
+            if (stopsAtObstacle && !slot.visitors.isKept(session) && !(shared.found.isEmpty() && sessions.pinned.getOrDefault(id, "").isEmpty())) {
                 break;
             }
         }
@@ -202,6 +205,11 @@ final class Sharing {
                 Tasks.attempt("write a session", () -> sessions.pushIfIdle(id, packing -> { }));
             }
         });
+    }
+
+    /** A kept test session never stops a handover. */
+    private <T> Stream<T> withoutKeptTests(Map<String, T> byId) {
+        return byId.entrySet().stream().filter(each -> !folder.isKeptTest(each.getKey())).map(Map.Entry::getValue);
     }
 
     private static String staying(Collection<String> ids, Stream<String> reasons) {

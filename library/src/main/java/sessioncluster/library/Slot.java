@@ -16,6 +16,7 @@ final class Slot {
     final Singletons singletons = new Singletons(code);
     final Heap heap;
     final Logins logins = new Logins();
+    final TestOrders testOrders = new TestOrders(this);
     final Examination examination = new Examination();
     // The two sides of a move into Redis; a JVM has one at most.
     volatile MoveGiver giver;

@@ -56,6 +56,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             meetWebServer(bean);
         } else if (isSpringSession.test(bean)) {
             slot.report.hide("Spring Session keeps the sessions");
+            slot.testOrders.springSessionFilter = bean;
             // Before the receiver wraps the filter's resolver of session IDs.
             describeLibraryCookie(() -> SessionCookies.ofSpringSession(bean));
             // An app that has Spring Session in `sticky` too has a slot's ID.

@@ -34,6 +34,16 @@ final class Tasks {
         }
     }
 
+    /** For work on a test session, whose failure is nothing that an operator must act on. */
+    static boolean attemptSilently(Task task) {
+        try {
+            task.run();
+            return true;
+        } catch (Exception | LinkageError | StackOverflowError failure) {
+            return false;
+        }
+    }
+
     static void everySecond(String what, Task task) {
         every(Duration.ofSeconds(1), what, task);
     }

@@ -1,0 +1,130 @@
+package sessioncluster.library;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.catalina.Session;
+import org.apache.catalina.connector.Request;
+import org.apache.catalina.connector.Response;
+import org.apache.catalina.session.StandardSession;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Answers a test visitor's orders about its own session; README.md lists them. Anybody can send one, so an order reaches
+ * only the session that the app itself would find for the request.
+ */
+final class TestOrders {
+
+    static final String END = "end";
+    private static final String KEEP = "keep";
+    private static final Set<String> ORDERS = Set.of(KEEP, "move-first", END);
+    private static final String SPRING = "org.springframework.session.";
+    // Lets the sender tell the JVMs behind a load balancer apart.
+    private static final String THIS_JVM = UUID.randomUUID().toString();
+    private static final int NO_CONTENT = 204;
+    // Limits the deletions for one request.
+    private static final int MOST_IDS = 3;
+    // Judging a session walks through the app's beans. A flood of orders gets one core, and this many of Tomcat's threads.
+    private static final int MOST_WAITING = 4;
+    private static final Duration FOR_BUSY_SESSION = Duration.ofSeconds(2);
+
+    // Null unless the app uses Spring Session.
+    volatile Object springSessionFilter;
+    private final Slot slot;
+    private final Semaphore waiting = new Semaphore(MOST_WAITING);
+
+    TestOrders(Slot slot) {
+        this.slot = slot;
+    }
+
+    static boolean isOrder(Request request) {
+        return "OPTIONS".equals(request.getMethod()) && request.getContext() != null
+                && ORDERS.contains(String.valueOf(request.getHeader(Visitors.TEST_HEADER)));
+    }
+
+    /** Returns whether a session in memory has ended. `open` is null if this JVM saves no sessions. */
+    boolean answer(Request request, OpenRequests.Open open) {
+        String order = request.getHeader(Visitors.TEST_HEADER);
+        Session session = request.getSessionInternal(false);
+        Response response = request.getResponse();
+        response.setStatus(NO_CONTENT);
+        response.setHeader("Cache-Control", "no-store");
+        try {
+            String acknowledgement = order.equals(END) ? end(request, session) : keep(order, open, session);
+            if (!acknowledgement.isEmpty()) {
+                response.setHeader(Visitors.TEST_HEADER, acknowledgement);
+            }
+        } catch (RuntimeException | LinkageError failure) {
+            // The exception's message may quote the session's ID.
+            Tasks.sayOnce("cannot follow a test visitor's order: " + failure.getClass().getName());
+        }
+        return order.equals(END) && session != null;
+    }
+
+    private String keep(String order, OpenRequests.Open open, Session session) {
+        if (open == null || session == null || slot.reasonToStay.isPresent() || slot.report.hidden().isPresent()) {
+            return "";
+        }
+        // The request that has made the session may not have ended yet.
+        slot.visitors.noteIfTest(open.request);
+        if (!slot.visitors.isTest(session) || !waiting.tryAcquire()) {
+            return "";
+        }
+        try {
+            if (!canTravel(open, (StandardSession) session)) {
+                return "";
+            }
+        } finally {
+            waiting.release();
+        }
+        slot.visitors.change(session, order.equals(KEEP) ? Visitors.Travel.ALWAYS : Visitors.Travel.FIRST);
+        return order;
+    }
+
+    private synchronized boolean canTravel(OpenRequests.Open open, StandardSession session) {
+        slot.singletons.update();
+        AppState appState = AppState.of(slot);
+        boolean[] isFree = {false};
+        long deadline = System.nanoTime() + FOR_BUSY_SESSION.toNanos();
+        try {
+            while (System.nanoTime() - deadline < 0 && !slot.requests.runIfAlone(open, session, deadline,
+                    () -> isFree[0] = Packing.ofIdle(slot, appState, session, Packing.Limit.NONE).obstacle().isEmpty())) {
+                LockSupport.parkNanos(Inspection.PAUSE.toNanos());
+            }
+        } catch (Packing.PostponedException changing) {
+            return false;
+        }
+        return isFree[0];
+    }
+
+    /** The registry forgets only sessions that have ended. Otherwise a user could evade maximumSessions. */
+    private String end(Request request, Session session) {
+        if (session != null) {
+            String id = session.getIdInternal();
+            session.expire();
+            slot.logins.forget(id);
+        }
+        if (springSessionFilter != null) {
+            return endInSpringSession(request);
+        }
+        // Another library may keep the login, and only the app's own logout ends that.
+        return slot.report.hidden().isPresent() ? "" : END;
+    }
+
+    private String endInSpringSession(Request request) {
+        DirectFieldAccessor filter = new DirectFieldAccessor(springSessionFilter);
+        List<?> ids = (List<?>) ReflectionUtils.invokeMethod(Types.method(SPRING + "web.http.HttpSessionIdResolver", "resolveSessionIds"),
+                filter.getPropertyValue("httpSessionIdResolver"), request);
+        boolean mayBeListedElsewhere = !ids.isEmpty();
+        for (Object id : ids.subList(0, Math.min(ids.size(), MOST_IDS))) {
+            mayBeListedElsewhere &= slot.logins.isUnlisted((String) id);
+            ReflectionUtils.invokeMethod(Types.method(SPRING + "SessionRepository", "deleteById"), filter.getPropertyValue("sessionRepository"), id);
+            slot.logins.forget((String) id);
+        }
+        return mayBeListedElsewhere ? END + " unlisted " + THIS_JVM : END;
+    }
+}
