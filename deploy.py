@@ -15,7 +15,7 @@ from roles.redis.sentinel_steps import follow_redis
 from roles.system import needrestart
 from roles.virtual_ip import steps as virtual_ip
 from session_cluster.adoption import steps as adoption
-from session_cluster.commands.deploy import firewall, front, hosts, network, rollout
+from session_cluster.commands.deploy import firewall, front, hosts, network, rollout, session_check
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import DEPLOY
 from session_cluster.shared.cluster.peers import unit_patterns
@@ -39,6 +39,7 @@ if "lb" in roles:
     acme.forget(run, member)
     self_signed.make_certificate(run, member)
     front.prepare(run, member)
+session_check.begin_before_redis(run, member)
 if "redis" in roles:
     redis.apply(run.redis, member)
 if "app" in roles:
@@ -66,5 +67,6 @@ firewall.shut_out(run, member)
 baseline.apply(run, member)
 monitoring.apply(run, member, hosts.metrics_script(run, member))
 
+session_check.finish(run, member)
 locking.release(run, member)
 network.show_site_at_end(run)

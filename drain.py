@@ -6,7 +6,7 @@ pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # stop these slot
 
 from roles.engine.steps import locking
 from session_cluster.adoption import steps as adoption
-from session_cluster.commands.deploy import front, hosts, rollout
+from session_cluster.commands.deploy import front, hosts, rollout, session_check
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import DRAIN
 
@@ -20,4 +20,5 @@ if member in run.cluster.lb:
     front.prepare(run, member)
 rollout.apply(run, member)
 adoption.end_old_app(run, member)
+session_check.finish(run, member)
 locking.release(run, member)

@@ -9,7 +9,7 @@ from roles.app import steps as app
 from roles.app.revisions import ORIGINAL
 from roles.engine.steps import locking
 from session_cluster.adoption import way_back
-from session_cluster.commands.deploy import firewall, front, hosts, rollout
+from session_cluster.commands.deploy import firewall, front, hosts, rollout, session_check
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import ROLLBACK
 from session_cluster.shared.hooks import steps as hooks
@@ -33,4 +33,5 @@ else:
 
     hooks.run_command_before_roll(run, member)
     rollout.apply(run, member)
+session_check.finish(run, member)
 locking.release(run, member)

@@ -33,6 +33,11 @@ class RedisRestart:
         return {reason.split()[0] for reason in self.reasons}
 
     @property
+    def leaves_data(self) -> bool:
+        """Whether Redis starts empty, because its files get another location."""
+        return bool(self.directives & FOLDERS)
+
+    @property
     def seconds(self) -> int | None:
         """The expected downtime in seconds on a slow host, if known."""
         if self.keys is None or self.size is None:
@@ -58,7 +63,7 @@ def restart_sentences(host: str, restart: RedisRestart) -> list[str]:
         f"Redis on {host} restarts ({', '.join(restart.reasons)}): requests that need a session "
         f"fail until {_end(restart)}."
     ]
-    if restart.directives & FOLDERS and restart.keys != 0:
+    if restart.leaves_data and restart.keys != 0:
         sentences.append(
             f"It leaves {_data(restart)} in the old location: sessions there are lost."
         )
@@ -77,7 +82,7 @@ def several_restart(restarts: Mapping[str, RedisRestart]) -> str:
 def _end(restart: RedisRestart) -> str:
     if "port" in restart.directives:
         return "every app server is updated"
-    if restart.directives & FOLDERS or restart.keys == 0:
+    if restart.leaves_data or restart.keys == 0:
         return "it responds again"
     limit = f", which takes up to {restart.seconds} s" if restart.seconds else ""
     return f"it has loaded {_data(restart)}{limit}"

@@ -1,5 +1,6 @@
 """Sets up the Redis hosts."""
 
+from collections.abc import Callable
 from functools import cache
 from io import StringIO
 
@@ -18,7 +19,7 @@ from roles.redis import tls_steps as redis_tls
 from roles.redis.cache_eviction import keep_room
 from roles.redis.password_rotation import forget_passwords, renew_passwords
 from roles.redis.primary import announced_mixture
-from roles.redis.restart import read_restart, restart_sentences, several_restart
+from roles.redis.restart import RedisRestart, read_restart, restart_sentences, several_restart
 from roles.redis.run import RedisRun
 from roles.redis.sentinel_steps import leave_sentinel, shared_secrets
 from roles.redis.variables import RedisAction, redis_variables
@@ -61,14 +62,23 @@ def _is_due(redis: RedisRun, member: Member, earlier_visits: int) -> bool:
     return redis.facts(member).redis_secrets != primary.redis_secrets
 
 
-def announced_restart(redis: RedisRun) -> list[str]:
-    """Return sentences about the restarts of Redis in this run; nothing if there are none."""
-    restarts = {
+def planned_restarts(redis: RedisRun) -> dict[str, RedisRestart]:
+    """Return the restarts in the run's first plan, by host."""
+    return _restarts(redis, lambda member: _start_check(redis, member, StateStage.Prepare, 0).get())
+
+
+def _restarts(redis: RedisRun, check: Callable[[Member], ScriptResult]) -> dict[str, RedisRestart]:
+    return {
         member.name: restart
         for member in redis.group.members
         if redis.group.deploys(member)
-        if (restart := read_restart(_check(redis, member).lines))
+        if (restart := read_restart(check(member).lines))
     }
+
+
+def announced_restart(redis: RedisRun) -> list[str]:
+    """Return sentences about the restarts of Redis in this run; nothing if there are none."""
+    restarts = _restarts(redis, lambda member: _check(redis, member))
     if restarts and redis.group.replicates and _has_replica(redis):
         return [several_restart(restarts)]
     return [

@@ -1,6 +1,7 @@
 """The health checks from this machine: test visitors, the rehearsal, and the watch."""
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
 from math import ceil
 from time import monotonic
@@ -12,18 +13,27 @@ from roles.lb.backends import ADOPTED
 from roles.profile import Profile
 from session_cluster.rollout.model import Problem, Slot, keys_of
 from session_cluster.rollout.parallel import problems_of
+from session_cluster.rollout.planner import unfit_for_redis
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.rehearsal.pages import AppAddress
 from session_cluster.rollout.rehearsal.plan import Verdict
+from session_cluster.rollout.returning.visitors import ReturningVisitors
 from session_cluster.rollout.watch.watching import Watch
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf
 from session_cluster.shared.cluster.old_apps import OldApp
-from session_cluster.shared.visits import moving
 from session_cluster.shared.visits.health_checks import SESSIONS, Visits
 from session_cluster.shared.visits.journeys import Journeys
+from session_cluster.shared.visits.orders import move_session_first
+from session_cluster.shared.visits.returning import MOVED, SHARED, failed_return, get_session
 from session_cluster.shared.visits.visitor import Visitor
+from session_cluster.shared.visits.walk import StepFailedError
+
+NOT_SHAREABLE = (
+    "Round robin needs sessions that work on every server. Keep what only one JVM has, such as a "
+    "proxy or a local file, out of the session, or use `--data session_profile=sticky`."
+)
 
 
 @dataclass
@@ -32,6 +42,7 @@ class Checks:
 
     cluster: Cluster
     visitors: "Visitors"
+    returning: ReturningVisitors
     rehearse: Callable[[AppAddress, AppAddress | None], Verdict]
     begin_watch: Callable[[Sequence[Watched], Sequence[Watched], int], Watch]
     log: Callable[[Slot, int], tuple[str, ...]]
@@ -70,7 +81,54 @@ class Checks:
             self.progress.say(new.server, self._verdict.lines)
         if self._verdict.error:
             return {new: f"rehearsal: {self._verdict.error} {self._verdict.advice}".rstrip()}
-        return {} if self._verdict.tolerates else failures
+        if not self._verdict.tolerates:
+            return failures
+        self.returning.excuse_loss_in_redis()
+        return {}
+
+    def check_shared_session(self, slots: Sequence[Slot]) -> list[Problem]:
+        """Check that a session from the first of these slots works on the others, and back."""
+        began, first = monotonic(), slots[0]
+        with self.visitors.session_on(first) as visitor:
+            if visitor is None:
+                return []
+            for slot in [*slots[1:], first]:
+                if error := self.visitors.failed_return(visitor, slot, SHARED):
+                    reason = (
+                        f"{SHARED}: a session from {first.server} fails on {slot.server} at "
+                        f"{error}. {NOT_SHAREABLE}"
+                    )
+                    return [self._with_cause(slot, reason, began)]
+        return []
+
+    def check_moved_session(
+        self, giver: Slot, receivers: Sequence[Slot], try_move: Callable[[], list[Problem]]
+    ) -> list[Problem]:
+        """Let `try_move` move one test session into Redis, and use it on all new slots."""
+        began = monotonic()
+        with self.visitors.session_on(giver) as visitor:
+            will_move = visitor is not None and self.visitors.move_first(visitor, giver)
+            if (problems := try_move()) or visitor is None or not will_move:
+                return problems
+            for slot in receivers:
+                if error := self.visitors.failed_return(visitor, slot, MOVED):
+                    reason = f"a test session that has moved fails on {slot.server} at {error}"
+                    return [self._with_cause(slot, unfit_for_redis(giver, reason), began)]
+        return []
+
+    def try_handover(
+        self, giver: Slot, receiver: Slot, offer: Callable[[], Problem | None]
+    ) -> Problem | str | None:
+        """Let `offer` copy a test session; return its problem, or why the copy doesn't work."""
+        with self.visitors.session_on(giver) as visitor:
+            if (problem := offer()) or visitor is None:
+                return problem
+            error = self.visitors.failed_return(visitor, receiver, MOVED)
+        return error and f"a test visitor's session fails on the new release at {error}"
+
+    def _with_cause(self, slot: Slot, reason: str, began: float) -> Problem:
+        """Add only the cause from the slot's log, because other lines may be about visitors."""
+        return Problem(slot.server, reason, self.log(slot, _seconds_since(began))[-1:])
 
     def watch(
         self, slots: Sequence[Slot], replaced: Sequence[Slot], old: Sequence[OldApp] = ()
@@ -108,6 +166,8 @@ class Visitors:
     progress: Progress
     journeys: Journeys
     _prepared: dict[Slot, Visits] = field(default_factory=dict)
+    # The slots that the visitor of `session_on` has been to.
+    _visited: list[Visits] = field(default_factory=list)
     _is_broken: bool = False
     # The revisions that have failed today's journey before a migration.
     _unfit: set[str] = field(default_factory=set)
@@ -188,19 +248,35 @@ class Visitors:
         """Return why a previous release fails its journey, unless it has done so before."""
         return None if slot.revision in self._unfit else self.failed_journey(slot)
 
-    def begin_move(self, old: Slot) -> Visitor | None:
-        """Return a visitor whose session the next handover moves, if the journey makes one."""
-        visits = self._visits(old)
-        visitor = moving.begin_move(visits)
-        self.progress.say(old.server, visits.said)
-        return visitor
+    @contextmanager
+    def session_on(self, slot: Slot) -> Iterator[Visitor | None]:
+        """Provide a visitor whose session other JVMs will get, if the journey makes one."""
+        visits = self._visits(slot)
+        self._visited, visitor = [visits], None
+        try:
+            visitor = get_session(visits, self.cluster.settings.session_gate_timeout)
+        except StepFailedError as error:
+            self.progress.say(slot.server, [f"no test session to try on another JVM: {error}"])
+        try:
+            yield visitor
+        finally:
+            # Each JVM of this server may have a copy of the session, and list its login.
+            for each in self._visited:
+                if each.member == visits.member:
+                    each.forget()
 
-    def failed_move(self, visitor: Visitor, new: Slot) -> str | None:
-        """Return why a visitor of `begin_move` can't go on after the handover."""
-        visits = self._visits(new)
-        reason = moving.failed_move(visitor, visits)
-        self.progress.say(new.server, visits.said)
-        return reason
+    def move_first(self, visitor: Visitor, slot: Slot) -> bool:
+        """Ask a slot to move a visitor's session before the others; return whether it will."""
+        self._visits(slot).receive(visitor, self.cluster.settings.session_gate_timeout)
+        with closing(visitor.client):
+            return move_session_first(visitor)
+
+    def failed_return(self, visitor: Visitor, slot: Slot, check: str) -> str | None:
+        """Return the step at which the visitor of `session_on` fails on another slot."""
+        self._visited.append(visits := self._visits(slot))
+        error = failed_return(visitor, visits, check)
+        self.progress.say(slot.server, visits.said)
+        return error
 
     def session_of_old_app(self, app: OldApp) -> Visitor | None:
         """Return a visitor with a session of an app that was started by hand, if it gives one."""

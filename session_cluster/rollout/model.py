@@ -11,10 +11,11 @@ from roles.profile import Profile
 
 # A time that is set when its step runs, because the steps before it may take minutes.
 AFTER_LINGER = -1
-# No plan has "visit": it stands for the requests to the site that follow the cutover.
+# No plan has "visit" or "return". They stand for the checks between its steps: the requests to the
+# site after the cutover, and those of the returning visitors.
 Action = Literal[
     "route", "probe", "suspend", "start", "check", "accept", "recheck", "revert", "drain", "stop",
-    "watch", "share", "try_move", "move", "visit",
+    "watch", "share", "try_move", "move", "visit", "return",
 ]  # fmt: skip
 # How a slot becomes the active one. One that is "running" has the revision already.
 Method = Literal["blue-green", "in place", "running", "first"]

@@ -145,6 +145,8 @@ class Progress:
                 self.say(slot.server, [text])
             else:
                 self.warn(slot.server, [text])
+        if action == "start":
+            self.record.candidate_cookies.update(output["cookie"])
         if action == "accept":
             self.record.cookies[slot.id] = "".join(output["cookie"])
         count_lost_sessions(self.record, action, slot, before, output)

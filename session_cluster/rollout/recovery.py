@@ -46,7 +46,7 @@ class Recovery:
 
     def _recover_slots(self, failed: Goal, error: StepError) -> Iterator[str]:
         action, stays = error.step.action, error.problems[0].stays
-        has_had_visitors = action in ("watch", "visit")
+        has_had_visitors = action in ("watch", "visit", "return")
         goes_back = has_had_visitors or (
             action != "route" and self.settings.rollback_on_failure == "fleet"
         )

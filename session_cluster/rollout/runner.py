@@ -2,7 +2,8 @@
 
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
-from functools import cached_property
+from functools import cached_property, partial
+from time import time
 from typing import TYPE_CHECKING
 
 from gevent import spawn
@@ -46,6 +47,10 @@ WOULD_END_SESSIONS = (
     "would end them. Wait until that slot has stopped, or stop it: "
     "`session-cluster drain --data allow_session_loss=true`."
 )
+MOVE_IS_FINAL = (
+    "the sessions have moved into Redis, and going back would leave them there. To give new "
+    "visitors sessions in memory again, deploy with `--data session_profile=sticky`"
+)
 NO_SLOT_IS_FREE = (
     "it can't load the active slot's sessions, and the other slot is still draining. Wait until "
     "that has stopped, or stop it: `session-cluster drain --data allow_session_loss=true`."
@@ -85,23 +90,30 @@ class Runner:
         if self.start_pages:
             self.start_pages.look_before()
         self.revert_unfinished()
+        began, returning = int(time()), self.checks.returning
+        returning.arrive(self.site, self.plan)
         done = 0
         while done < len(self.plan.steps):
             step = self.plan.steps[done]
             self.progress.step_begins(step, self.plan)
+            self._check_sessions(returning.before, step)
             problems = self._take(step)
             if not problems:
+                returning.note(step)
                 self._check_start_pages(step)
+                self._check_sessions(returning.after, step)
                 done += 1
             elif step.action in ("share", "move"):
                 self._plan_without_handover(step, problems)
                 # The new plan has this step only for the servers where it has worked.
                 if len(problems) < len(step.slots):
+                    returning.note(self.plan.steps[done])
                     done += 1
             else:
                 self._plan_another_way(step, problems)
                 self.revert_unfinished()
                 done = 0
+        self._watch_moved_sessions(began)
         if IN_REDIS in self.plan.losses:
             self.progress.record.lost_sessions.append(self.plan.losses[IN_REDIS])
 
@@ -131,7 +143,7 @@ class Runner:
             case "share":
                 return self._hand_over(step)
             case "try_move":
-                return _as_unfit(step, self._act(Actions.try_move, step.slots))
+                return self._try_move(step)
             case "move":
                 return self._act(Actions.move, step.slots)
             case "drain":
@@ -193,7 +205,38 @@ class Runner:
         rehearses = bool(older) and step.slots[0].state == "active"
         old = next(filter(self._still_answers, older), None)
         problems = self.checks.check(step.slots, keys_of(self.plan.held), rehearses, old)
-        return problems or unreached.get()
+        return problems or unreached.get() or self._check_shared_session(step)
+
+    def _check_shared_session(self, step: Step) -> list[Problem]:
+        """Only a deploy is stopped by this: a rollback or a recovery is too urgent."""
+        slots = self._updated_in_redis(step)
+        is_deploy = bool(self.goal.revisions) and self.goal.draining == "keep"
+        if not is_deploy or len(slots) < 2 or step.slots[0] not in slots:
+            return []
+        return self.checks.check_shared_session(slots)
+
+    def _try_move(self, step: Step) -> list[Problem]:
+        def try_move() -> list[Problem]:
+            return _as_unfit(step, self._act(Actions.try_move, step.slots))
+
+        # Without real sessions, it doesn't matter whether the new release could read them.
+        giver = next((slot for slot in step.slots if slot.sessions != 0), None)
+        if giver is None:
+            return try_move()
+        return self.checks.check_moved_session(giver, self._updated_in_redis(step), try_move)
+
+    def _updated_in_redis(self, step: Step) -> list[Slot]:
+        """Return the slots that run the desired revision with Redis at a step, candidates too."""
+        so_far = Plan(self.plan.steps[: self.plan.steps.index(step) + 1])
+        slots = {
+            s.server: s for s in self.site.slots + so_far.slots("check") if s.state == "active"
+        }
+        return [
+            slot
+            for slot in slots.values()
+            if slot.answers and slot.profile.in_redis
+            if (slot.revision, slot.profile) == self.goal.revisions.get(slot.server)
+        ]
 
     def _accept(self, step: Step) -> list[Problem]:
         # A recovery must end with a running revision, even if that costs the saved sessions.
@@ -212,7 +255,6 @@ class Runner:
         """
         earlier = Plan(self.plan.steps[: self.plan.steps.index(step)])
         receivers = {slot.server: slot for slot in self.final_slots(earlier)}
-        visitors = self.checks.visitors
         # Why a moved session has failed; None if it has worked.
         verdicts: dict[tuple[str, str], str | None] = {}
 
@@ -226,11 +268,11 @@ class Runner:
             return self.slots.act(Actions.share, giver)
 
         def with_proof(giver: Slot) -> Problem | None:
-            visitor = visitors.begin_move(giver)
-            if problem := self.slots.act(Actions.offer, giver):
-                return problem
-            new = receivers[giver.server]
-            verdicts[revisions(giver)] = visitors.failed_move(visitor, new) if visitor else None
+            offer = partial(self.slots.act, Actions.offer, giver)
+            result = self.checks.try_handover(giver, receivers[giver.server], offer)
+            if isinstance(result, Problem):
+                return result
+            verdicts[revisions(giver)] = result
             return conclude(giver)
 
         def without_proof(giver: Slot) -> Problem | None:
@@ -265,6 +307,26 @@ class Runner:
                 raise _would_end_sessions(step, problem)
         others = [each for each in problems if not each.is_refusal]
         return others or self._act(Actions.stop, needed)
+
+    def _check_sessions(self, check: Callable[[Step], None], step: Step) -> None:
+        try:
+            check(step)
+        except StepError:
+            self.progress.step_failed()
+            raise
+
+    def _watch_moved_sessions(self, began: int) -> None:
+        """Watch again after a swap: during the first watch, these visitors were on the old JVM."""
+        has_moved = self.plan.slots("move") and any(self.progress.record.moved_sessions.values())
+        if not (self.goal.watches and has_moved):
+            return
+        # The watch compares with the requests from before `unwatched_since`.
+        slots = tuple(replace(s, unwatched_since=began) for s in self.final_slots(self.plan))
+        self.progress.phase_begins(f"Watch the moved sessions: {listed(slots)}")
+        if problems := self.checks.watch(slots, ()):
+            self.progress.step_failed()
+            staying = [replace(each, stays=each.stays or MOVE_IS_FINAL) for each in problems]
+            raise StepError(Step("watch", slots), staying)
 
     def _check_start_pages(self, step: Step) -> None:
         if self.start_pages and (step.is_final or step.action == "watch"):
@@ -301,6 +363,7 @@ class Runner:
 
     def _continue_with(self, plan: Plan) -> None:
         known, self.plan = self.plan.losses, plan
+        self.checks.returning.follow(self.site, plan)
         for where in self.plan.losses.keys() - known.keys():
             logger.warning(f"    Sessions that end {where}: {self.plan.losses[where] or 'all'}.")
 

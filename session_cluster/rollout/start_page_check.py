@@ -126,7 +126,10 @@ class StartPageCheck:
         facts = self.observer.facts
         changed = [s for s in self._sites if facts(s.lb).own_site_sum != s.facts.own_site_sum]
         has_failed_here = error.step.action == "visit"
-        if not has_failed_here and not (changed and any(self._lasting_failures().values())):
+        # nginx_site can rewrite or drop cookies.
+        has_lost_session = error.step.action == "return"
+        may_be_cause = changed and (has_lost_session or any(self._lasting_failures().values()))
+        if not (has_failed_here or may_be_cause):
             return
         if changed and self._running_revisions() != self._revisions:
             yield "nginx keeps the new nginx_site, which may belong to the release that runs."
@@ -135,7 +138,7 @@ class StartPageCheck:
         failures = self._lasting_failures()
         if failing := [lb.name for lb, failed in failures.items() if failed]:
             yield f"The start page still fails on {' and '.join(failing)}."
-        elif len(failures) == len(self._sites):
+        elif len(failures) == len(self._sites) and not has_lost_session:
             yield "The start page works again."
 
     def _restore(

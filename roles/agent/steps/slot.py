@@ -18,7 +18,7 @@ from roles.agent.slots.candidate import (
     write_new_revision,
 )
 from roles.agent.slots.counts import count_sessions
-from roles.agent.slots.description import read_description
+from roles.agent.slots.description import read_description, reported_cookie
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.readiness import Readiness, await_readiness, probe
 from roles.agent.slots.revisions import (
@@ -265,6 +265,8 @@ class Actions:
         if app := read_description(machine.files, candidate):
             machine.say(f"server {app.server}")
             machine.say(f"store {app.sessions}")
+            if cookie := reported_cookie(machine.files, candidate):
+                machine.say(f"cookie {cookie}")
             for location in app.locations:
                 machine.say(f"location {location}")
         if not self._order.takes_saved:

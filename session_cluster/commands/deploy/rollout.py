@@ -26,6 +26,7 @@ from session_cluster.commands.deploy.accidents import announced_old_revision, an
 from session_cluster.commands.deploy.differences import show_differences
 from session_cluster.commands.deploy.firewall import announced_firewall
 from session_cluster.commands.deploy.redis_moves import replaced_at_once
+from session_cluster.commands.deploy.session_check import SESSION_LOST
 from session_cluster.commands.deploy.surroundings import announced_surroundings
 from session_cluster.commands.deploy.warnings import announced_doubts, announced_edits
 from session_cluster.commands.deploy.wiring import (
@@ -138,12 +139,14 @@ def _what_has_failed(runner: Runner, error: StepError) -> str:
     names = " and ".join(dict.fromkeys(each.host for each in error.problems))
     if error.step.action == "visit" and isinstance(runner, AdoptingRunner):
         return f"The new site differs from the old one on {names}."
+    if error.step.action == "return":
+        return SESSION_LOST
     subjects = {"route": "nginx", "visit": "The start page"}
     return f"{subjects.get(error.step.action, 'The release')} failed on {names}."
 
 
 def _log_of(run: Run, error: StepError) -> str:
-    if error.step.action == "visit":
+    if error.step.action in ("visit", "return"):
         return f"`session-cluster logs`, and nginx's in {dirname(run.paths.error_log)}"
     return f"`journalctl -u {'nginx' if error.step.action == 'route' else run.paths.unit}`"
 
@@ -166,6 +169,8 @@ def _roll_out(run: Run, runner: Runner) -> None:
         reason = f"health check failed: {first.reason}" if is_check else first.reason
         details = [reason, *first.lines]
         state = "\n".join(_recover(run, runner, error))
+        # The last line says whether the test sessions have survived the recovery.
+        runner.checks.returning.finish()
         advice = f"{state} Read the log: {_log_of(run, error)} on {first.host}."
         raise RefusedError(
             "\n".join([what, *(f"    {line}" for line in details), advice])

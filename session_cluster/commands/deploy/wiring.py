@@ -33,6 +33,7 @@ from session_cluster.shared.visits.in_redis import clear_caches, fresh_caches
 
 if TYPE_CHECKING:
     from session_cluster.rollout.checks import Checks
+    from session_cluster.rollout.returning.visitors import ReturningVisitors
 
 
 def goal_of(run: Run) -> Goal:
@@ -149,7 +150,14 @@ def checks_of(run: Run, slots: Slots) -> "Checks":
         journeys_of(run),
     )
     rehearsal, watch = partial(rehearse, run), partial(Watch, run)
-    return Checks(cluster, visitors, rehearsal, watch, slots.log, progress)
+    return Checks(cluster, visitors, returning_of(run), rehearsal, watch, slots.log, progress)
+
+
+def returning_of(run: Run) -> "ReturningVisitors":
+    # A run with nothing to do needs no HTTP client, which takes long to load.
+    from session_cluster.rollout.returning.visitors import returning_visitors_of
+
+    return returning_visitors_of(run)
 
 
 def _progress(run: Run) -> Progress:

@@ -15,6 +15,7 @@ from roles.engine.ssh.sudo import reconnect
 from roles.engine.steps.changes import command, required
 from roles.system.steps import FETCH_TIMEOUT
 from roles.virtual_ip.moving import move_address
+from session_cluster.commands.deploy.session_check import get_sessions, require_sessions
 from session_cluster.commands.deploy.wiring import goal_of, observer_of, runner_of
 from session_cluster.commands.patch.facts import Updates, read_updates
 from session_cluster.commands.patch.plan import is_primary, restart_error, shares_address
@@ -77,6 +78,8 @@ class HostPatch:
 
     def _update_and_return(self) -> None:
         run, member, is_resumed = self.run, self.member, self.updates.unfinished
+        observer_of(run).read_again()
+        get_sessions(run)
         command(run, member, f"touch {run.paths.state}/patching")
         self._update(self.updates)
         has_app_left = "app" in self._left or ("app" in self.roles and is_resumed)
@@ -88,6 +91,7 @@ class HostPatch:
         if self._left:
             self._require_health(peers(run, member), "has affected other hosts")
         command(run, member, f"rm {run.paths.state}/patching")
+        require_sessions(run)
 
     def _update(self, updates: Updates) -> None:
         self._leave(filter(updates.replaces, self.roles))

@@ -3,7 +3,7 @@
 Defaults and explanations are in group_data/.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Annotated
 
 from pydantic import BeforeValidator, StringConstraints
@@ -82,9 +82,10 @@ class Settings(
     @property
     def public_journey(self) -> list[Step]:
         """The journey with the paths that visitors use, which nginx_site may change for the app."""
-        return [
-            step.model_copy(update={"path": self.public_path(step.path)}) for step in self.journey
-        ]
+        return self.with_public_paths(self.journey)
+
+    def with_public_paths(self, steps: Iterable[Step]) -> list[Step]:
+        return [step.model_copy(update={"path": self.public_path(step.path)}) for step in steps]
 
     @property
     def left_behind(self) -> list[str]:

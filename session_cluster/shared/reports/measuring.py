@@ -15,7 +15,7 @@ from roles.lb.access_log import BASELINE_BYTES, AccessLog
 from roles.profile import Profile
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.redis_sessions import count_redis_sessions
-from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.reports.record import ReturningResults, record_of
 from session_cluster.shared.reports.requests import (
     Visited,
     counts_of,
@@ -157,6 +157,21 @@ def _requests(visited: Visited, gaps: Iterable[str]) -> str:
     )
 
 
+def returning_sentences(results: ReturningResults) -> Iterator[str]:
+    """Yield what test visitors have seen of sessions, as opposed to what the hosts have counted."""
+    if results.lost:
+        yield "A returning visitor lost its session."
+    elif len(results.survived) > 1:
+        yield f"{len(results.survived)} returning visitors kept their sessions."
+    elif results.survived:
+        yield "A returning visitor kept its session."
+    elif results.has_passed_cutover:
+        yield "A returning visitor kept its session through the cutover."
+    for reason in dict.fromkeys(results.gaps.values()):
+        extent = "fully " if results.survived or results.lost or results.has_passed_cutover else ""
+        yield f"Sessions were not {extent}checked: {reason}."
+
+
 def sentence(run: Run, measured: Measured) -> str:
     """Return the numbers that a run ends with."""
     record, before = record_of(run), measured.before.values()
@@ -174,4 +189,5 @@ def sentence(run: Run, measured: Measured) -> str:
     return (
         f"Requests: {_requests(measured.visited, gaps)}. "
         f"Sessions: {_sessions(run, measured, [*record.lost_sessions, *uncounted])}.{left_out}"
+        f"{''.join(f' {each}' for each in returning_sentences(record.returning))}"
     )

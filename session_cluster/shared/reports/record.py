@@ -27,6 +27,18 @@ class Phase:
 
 
 @dataclass
+class ReturningResults:
+    """What the returning visitors have seen, by the place of each one's session."""
+
+    survived: set[str] = field(default_factory=set)
+    lost: set[str] = field(default_factory=set)
+    # A session has worked right after the cutover, whatever became of it later.
+    has_passed_cutover: bool = False
+    # Why a session was not followed to the end; the place "" stands for the whole site.
+    gaps: dict[str, str] = field(default_factory=dict)
+
+
+@dataclass
 class Record:
     """The events of a rollout, and the exercises of a drill."""
 
@@ -47,6 +59,9 @@ class Record:
     changed: set[tuple[str, str]] = field(default_factory=set)
     # The name of the session cookie of each slot that it has accepted, by slot ID; "" is unknown.
     cookies: dict[str, str] = field(default_factory=dict)
+    # The same names from the JVMs that it has started, which test visitors need before that.
+    candidate_cookies: set[str] = field(default_factory=set)
+    returning: ReturningResults = field(default_factory=ReturningResults)
     # The Redis keys that may belong to test visitors. The run shares this set: change it in place.
     test_sessions: set[str] = field(default_factory=set)
     # What the watch has found: a crash, and pages that refuse their visitors.

@@ -96,6 +96,23 @@ def server_client(
     )
 
 
+def nginx_client(cluster: Cluster, transport: Transport, seconds: float) -> httpx.Client:
+    """Return a client that connects to nginx through its load balancer's SSH connection."""
+    settings, context = cluster.settings, trusting(None)
+    # SSH has authenticated the host, and the connection doesn't leave it.
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    begins_with = PROXY_PROTOCOL if settings.proxy_protocol else b""
+    forwarding = Forwarding(transport, "127.0.0.1", settings.visitor_port, begins_with)
+    return httpx.Client(
+        # The same URL for each load balancer, so that a visitor's cookies apply to all of them.
+        base_url=site_url(settings, cluster.lb[0].url_address),
+        headers=AS_TEST,
+        cookies=cookie_jar(),
+        transport=ForwardedTransport(forwarding, context),
+        timeout=seconds,
+    )
+
+
 def lb_client(
     settings: Settings,
     address: str,

@@ -1,11 +1,13 @@
-"""HTTP to an app server through its host's SSH connection, so that no other port must be open."""
+"""HTTP to an app or nginx through its host's SSH connection, so that no other port must be open."""
 
 import ssl
 from collections.abc import Iterable
-from typing import Any
+from socket import socket
+from typing import Any, cast
 
 import httpcore
 import httpx
+from httpcore._backends.sync import TLSinTLSStream
 from paramiko import Channel, ChannelException, SSHException, Transport
 
 # SSH requires a source address for forwarded connections, but it has no effect here.
@@ -46,8 +48,16 @@ class ForwardedStream(httpcore.NetworkStream):
         server_hostname: str | None = None,
         timeout: float | None = None,
     ) -> httpcore.NetworkStream:
-        """Do nothing: app servers get plain HTTP, as from the load balancers."""
-        return self
+        """With NO_TLS, do nothing: app servers get plain HTTP, as from the load balancers."""
+        if ssl_context is NO_TLS:
+            return self
+        try:
+            # Unlike the ssl module's sockets, this stream needs no file descriptor.
+            channel = cast(socket, self._channel)
+            return TLSinTLSStream(channel, ssl_context, server_hostname, timeout)
+        except (OSError, SSHException) as error:
+            self.close()
+            raise httpcore.ConnectError(str(error)) from None
 
     def close(self) -> None:
         """Close the channel; the SSH connection stays."""
@@ -62,8 +72,11 @@ class ForwardedStream(httpcore.NetworkStream):
 class Forwarding(httpcore.NetworkBackend):
     """Opens every connection from the SSH host to one address, regardless of the URL's host."""
 
-    def __init__(self, transport: Transport, address: str, port: int) -> None:
+    def __init__(
+        self, transport: Transport, address: str, port: int, begins_with: bytes = b""
+    ) -> None:
         self._transport, self._destination = transport, (address, port)
+        self._begins_with = begins_with
 
     def connect_tcp(
         self,
@@ -79,9 +92,12 @@ class Forwarding(httpcore.NetworkBackend):
             )
         except ChannelException as error:
             raise httpcore.ConnectError(_why(error)) from None
-        except (OSError, SSHException) as error:
+        except (OSError, EOFError, SSHException) as error:
             raise httpcore.ConnectError(str(error)) from None
-        return ForwardedStream(channel)
+        stream = ForwardedStream(channel)
+        if self._begins_with:
+            stream.write(self._begins_with, timeout)
+        return stream
 
 
 def forwarding_refusal(transport: Transport, address: str, port: int) -> str | None:
@@ -105,7 +121,7 @@ def _why(error: ChannelException) -> str:
 class ForwardedTransport(httpx.HTTPTransport):
     """Sends httpx's requests through an SSH connection."""
 
-    def __init__(self, forwarding: Forwarding) -> None:
-        super().__init__(verify=NO_TLS)
+    def __init__(self, forwarding: Forwarding, context: ssl.SSLContext = NO_TLS) -> None:
+        super().__init__(verify=context)
         # httpx has no argument for a network backend, and only uses this pool to send requests.
-        self._pool = httpcore.ConnectionPool(network_backend=forwarding, ssl_context=NO_TLS)
+        self._pool = httpcore.ConnectionPool(network_backend=forwarding, ssl_context=context)

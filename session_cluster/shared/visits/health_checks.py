@@ -5,7 +5,9 @@ which must be in Redis if the profile stores sessions there.
 """
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import closing
+from copy import copy
 from dataclasses import replace
 from functools import partial
 from time import monotonic
@@ -22,8 +24,10 @@ from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.clients import server_client
 from session_cluster.shared.visits.in_redis import Forgotten, clear_caches, forget, refused_sessions
 from session_cluster.shared.visits.journeys import journeys_of
+from session_cluster.shared.visits.orders import log_out
 from session_cluster.shared.visits.retrying import Tried, keep_trying, within
 from session_cluster.shared.visits.sessions import expects_session, session_cookies, session_keys
+from session_cluster.shared.visits.shared_user import shared_user_of
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
 
@@ -71,10 +75,10 @@ class Visits:
         self.has_timed_out = False
         self._since = monotonic()
         self._secrets = journey_secrets(self.settings.journey)
-        self._visitors: list[Visitor] = []
+        # Each visitor who may have to log out, and the port at which it does.
+        self._visitors: list[tuple[Visitor, int]] = []
+        self._session_keys = set[str]()
         self._probe: Visitor | None = None
-        # The probe may get another session later.
-        self._probe_keys = set[str]()
         self._probe_cookies = dict[str, str]()
 
     @property
@@ -85,38 +89,46 @@ class Visits:
         settings = self.settings.model_copy(update={"journey": visitor.journey})
         return expects_session(settings, visitor.cookies)
 
+    def session_cookies(self, cookies: Mapping[str, str]) -> dict[str, str]:
+        """Return the session cookies among these, also by the names that JVMs have reported."""
+        slots = (slot for facts in self.run.first_facts.values() for slot in facts.slots)
+        reported = {*(slot.cookie for slot in slots), *record_of(self.run).candidate_cookies}
+        named = {name: value for name, value in cookies.items() if name in reported}
+        return named | session_cookies(self.settings, cookies)
+
     def write_probe(self) -> None:
         """Create a session with the running release, for the next one to read."""
         facts, seconds = self.run.facts(self.member), self.settings.session_gate_timeout
         if not facts.active or not may_have_session(self.journeys[0]):
             return
-        probe = self.visitor(facts.port or self.settings.app_port, seconds, self.journeys[0])
+        port = facts.port or self.settings.app_port
         try:
-            within(seconds, probe.arrive)
-            if self.expects_session(probe):
-                self._probe, self._probe_keys = probe, set(self._keys(probe))
-                self._probe_cookies = session_cookies(self.settings, probe.cookies)
+            probe = self._arrived(self.journeys[0], Visitor.arrive, seconds, port)
         except StepFailedError as error:
             self.said.append(f"no test session from the running release: {error}")
-        finally:
-            self.run.test_sessions.update(self._keys(probe))
-            # The server is drained next, which waits for open connections.
-            probe.client.close()
+            return
+        # The server is drained next, which waits for open connections.
+        probe.client.close()
+        if self.expects_session(probe):
+            self._probe, self._probe_cookies = probe, session_cookies(self.settings, probe.cookies)
 
     def failed_check(self, keeps_in_redis: bool, warms_up: bool = True) -> str | None:
         """Return the check that the server fails, with the error; None if it passes all.
 
-        The old session is checked first, because an app may end it at the next login of the same
-        user. A server that fails both checks reports smoke, since no visitor can use it.
+        The old session is checked and ended first, because an app may allow its user only
+        one. A server that fails both checks reports smoke, since no visitor can use it.
         """
         unread = self._session_check()
+        self._log_out()
         began = monotonic()
         smoke, failed = self._smoke_check()
         if smoke and warms_up and not unread:
             self._warm_up(smoke)
+        # The logout may delete the cookies.
+        cookies = smoke.cookies if smoke and self.expects_session(smoke) else None
         forgotten = self.forget()
-        if smoke and keeps_in_redis and self.expects_session(smoke):
-            failed = self._redis_check(smoke, forgotten)
+        if keeps_in_redis and cookies is not None:
+            failed = self._redis_check(cookies, forgotten)
         record_of(self.run).note_check(self.member.name, SMOKE, began, not failed)
         return failed or unread
 
@@ -126,9 +138,7 @@ class Visits:
             return None
         seconds = self.settings.session_gate_timeout
         self._probe, self._probe_cookies = visitor, session_cookies(self.settings, visitor.cookies)
-        self._probe_keys = set(self._keys(visitor))
-        visitor.client.close()
-        visitor.move_to(self.visitor(self.port, seconds))
+        self.receive(visitor, seconds)
         try:
             within(seconds, self._look_again)
         except StepFailedError as error:
@@ -138,23 +148,62 @@ class Visits:
         return None
 
     def forget(self) -> Forgotten:
-        """Delete the sessions of these visitors, if they are in Redis."""
-        keys = self._probe_keys | {key for each in self._visitors for key in self._keys(each)}
-        for each in self._visitors:
-            each.client.close()
-        self._visitors.clear()
-        return forget(self.run, keys)
+        """End the sessions of these visitors; the result has those that were in Redis."""
+        keys = self._session_keys | {key for each, _ in self._visitors for key in self._keys(each)}
+        forgotten = forget(self.run, keys)
+        self._log_out()
+        # Without the library, the app may have answered the logout with a new session.
+        forget(self.run, self._session_keys - keys)
+        self._session_keys.clear()
+        return forgotten
+
+    def _log_out(self, only: Visitor | None = None) -> None:
+        """Log visitors out, so that an app with one session per user accepts the next login."""
+        leaving = [each for each in self._visitors if only is None or each[0] is only]
+        self._visitors = [each for each in self._visitors if only and each[0] is not only]
+        for visitor, port in leaving:
+            self._connect(visitor, port, self.settings.smoke_timeout)
+            with closing(visitor.client):
+                log_out(visitor)
+            self._session_keys.update(self._keys(visitor))
 
     def _keys(self, visitor: Visitor) -> dict[str, str]:
         return session_keys(self.settings, visitor.cookies)
 
-    def visitor(self, port: int, seconds: int, journey: Sequence[Step] = ()) -> Visitor:
-        """Return a new visitor; one who only lends its client needs no journey."""
+    def client(self, port: int, seconds: int) -> httpx.Client:
         transport = transport_of(self.run.host(self.member))
-        client = server_client(self._cluster, self.member, port, transport, seconds)
-        visitor = Visitor(client, journey, self._secrets)
-        self._visitors.append(visitor)
+        return server_client(self._cluster, self.member, port, transport, seconds)
+
+    def set_journey(self, visitor: Visitor, journey: Sequence[Step]) -> None:
+        visitor.change_journey(journey)
+
+    def visitor(self, port: int, seconds: int, journey: Sequence[Step]) -> Visitor:
+        """Return a new visitor, whom `forget` logs out."""
+        visitor = Visitor(self.client(port, seconds), journey, self._secrets)
+        self.set_journey(visitor, journey)
+        self._visitors.append((visitor, port))
         return visitor
+
+    def receive(self, visitor: Visitor, seconds: int) -> None:
+        """Let a visitor from elsewhere continue here, with its cookies."""
+        self._connect(visitor, self.port, seconds)
+        self._visitors.append((visitor, self.port))
+
+    def receive_copy(self, visitor: Visitor, seconds: int) -> Visitor:
+        """Return a copy of a visitor who has come through nginx, which may rewrite cookie paths."""
+        twin = copy(visitor)
+        twin.walk = copy(visitor.walk)
+        twin.client = twin.walk.client = self.client(self.port, seconds)
+        twin.client.cookies.update(visitor.cookies)
+        self.set_journey(twin, twin.journey)
+        return twin
+
+    def _connect(self, visitor: Visitor, port: int, seconds: int) -> None:
+        # The visitor may get another session with its next request.
+        self._session_keys.update(self._keys(visitor))
+        visitor.client.close()
+        visitor.move_to(self.client(port, seconds))
+        self.set_journey(visitor, visitor.journey)
 
     def attempt(self, arrive: Callable[[Visitor], None], seconds: int, port: int) -> Visitor:
         """Return a visitor who has completed a journey; raises the first one's StepFailedError."""
@@ -180,9 +229,18 @@ class Visits:
     def _arrived(
         self, journey: Sequence[Step], arrive: Callable[[Visitor], None], seconds: int, port: int
     ) -> Visitor:
-        visitor = self.visitor(port, seconds, journey)
+        visitor, user = self.visitor(port, seconds, journey), shared_user_of(self.run)
+        user.logins += 1
         try:
             within(seconds, partial(arrive, visitor))
+        except StepFailedError as error:
+            self._log_out(visitor)
+            # The app may have refused the login because a returning visitor is logged in.
+            may_be_refused = not error.is_passing and error.status != httpx.codes.NOT_FOUND
+            may_log_in = any(step.login or step.method != "GET" for step in journey)
+            if may_be_refused and may_log_in and user.free_sessions():
+                return self._arrived(journey, arrive, seconds, port)
+            raise
         finally:
             self.run.test_sessions.update(self._keys(visitor))
         return visitor
@@ -192,7 +250,7 @@ class Visits:
             return None
         seconds, probe = self.settings.session_gate_timeout, self._probe
         # The new release may use another port.
-        probe.move_to(self.visitor(self.port, seconds))
+        self.receive(probe, seconds)
         began = monotonic()
         check = f"{SESSIONS}: {OLD_SESSION}"
         tried = keep_trying(
@@ -273,7 +331,7 @@ class Visits:
 
     def answer(self, path: str) -> Answer:
         """Return what a visitor without a session gets."""
-        client = self.visitor(self.port, self.settings.smoke_timeout).client
+        client = self.visitor(self.port, self.settings.smoke_timeout, self.settings.journey).client
         try:
             # The path is from the log: it must not be taken for another host's URL.
             with client.stream(
@@ -287,12 +345,12 @@ class Visits:
         finally:
             self.forget()
 
-    def _redis_check(self, smoke: Visitor, forgotten: Forgotten) -> str | None:
+    def _redis_check(self, cookies: Mapping[str, str], forgotten: Forgotten) -> str | None:
         if forgotten.trouble:
             return f"{SMOKE}: {forgotten.trouble}"
-        if forgotten.keys.intersection(self._keys(smoke)):
+        if forgotten.keys.intersection(session_keys(self.settings, cookies)):
             return None
-        names = ", ".join(sorted(smoke.cookies)) or "none"
+        names = ", ".join(sorted(cookies)) or "none"
         return (
             f"{SMOKE}: the test visitor has no session in the kit's Redis under "
             f"{self.settings.session_namespace}:sessions: (its cookies: {names}). Check that the "

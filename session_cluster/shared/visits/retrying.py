@@ -30,6 +30,7 @@ class Tried:
     failed: str | None = None
     said: list[str] = field(default_factory=list)
     has_timed_out: bool = False
+    error: StepFailedError | None = None
 
 
 def keep_trying(
@@ -72,7 +73,7 @@ def keep_trying(
     except StepFailedError as error:
         tried = f"tried {len(errors) + 1} times in {monotonic() - began:.0f} s"
         times = f"; {tried} ({setting} is {seconds} s)" if errors else ""
-        return Tried(f"{check}: {error}{times}", has_timed_out=error.is_passing)
+        return Tried(f"{check}: {error}{times}", has_timed_out=error.is_passing, error=error)
     if not errors:
         return Tried()
     attempt_number = len(errors) + 1

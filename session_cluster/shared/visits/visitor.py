@@ -68,10 +68,10 @@ class Visitor:
         """Continue with other steps, but keep the cookies and the placeholders' values."""
         self.journey = self.walk.journey = journey
 
-    def move_to(self, other: "Visitor") -> None:
-        """Continue with another visitor's client, but keep the cookies."""
-        other.client.cookies = self.client.cookies.jar
-        self.client = self.walk.client = other.client
+    def move_to(self, client: httpx.Client) -> None:
+        """Continue with another client, but keep the cookies."""
+        client.cookies = self.client.cookies.jar
+        self.client = self.walk.client = client
 
     @property
     def cookies(self) -> dict[str, str]:

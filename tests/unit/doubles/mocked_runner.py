@@ -6,13 +6,16 @@ from session_cluster.rollout.runner import Runner
 
 
 def runner_for(goal, read_site, checks=None, **parts):
-    passing = {"check.return_value": [], "watch.return_value": []}
-    checks = checks or Mock(**passing, **{"visitors.failed_move.return_value": None})
+    checks = checks or Mock(
+        **{f"{name}.return_value": [] for name in ("check", "check_shared_session", "watch")},
+        try_handover=lambda giver, receiver, offer: offer(),
+        check_moved_session=lambda giver, receivers, try_move: try_move(),
+    )
     mocks = {
         "observer": Mock(site=read_site),
         "slots": Mock(**{"act.return_value": None}),
         "router": Mock(timed=lambda slot: slot),
         "lbs": Mock(**{"load.return_value": [], "unreached.return_value": []}),
-        "progress": Mock(),
+        "progress": Mock(**{"record.moved_sessions": {}}),
     }
     return Runner(goal=goal, make_checks=lambda: checks, **mocks | parts)

@@ -85,17 +85,16 @@ def test_slot_that_is_needed_stops_for_open_requests_but_ends_no_uncounted_sessi
 
 @pytest.mark.parametrize(("failure", "last"), [(None, "share"), (REASON, "withdraw")])
 def test_one_moved_test_session_decides_for_all_servers(failure, last):
-    events = Mock(**{"act.return_value": None, "failed_move.return_value": failure})
+    events = Mock(**{"act.return_value": None})
+    events.try_handover.side_effect = lambda giver, receiver, offer: offer() or failure
     names = ("app1", "app2")
     givers = tuple(Slot(name, "blue", "draining", "old") for name in names)
     servers = tuple(Server(name, name, (Slot(name, "green", "active", "new"),)) for name in names)
-    runner = runner_for(
-        Goal("run", PORTS), site_after("sticky").site, Mock(visitors=events), slots=events
-    )
+    runner = runner_for(Goal("run", PORTS), site_after("sticky").site, events, slots=events)
     runner.site, runner.plan = Site(servers, (), 0), Plan([Step("share", givers)])
     problems = runner._take(runner.plan.steps[0])
     done = [given[0].__name__ if name == "act" else name for name, given, _ in events.mock_calls]
-    assert done == ["begin_move", "offer", "failed_move", last, "offer", last]
+    assert done == ["try_handover", "offer", last, "offer", last]
     assert [each.reason for each in problems] == ([failure, failure] if failure else [])
 
 

@@ -19,7 +19,6 @@ from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.visits import health_checks
 from session_cluster.shared.visits.in_redis import Forgotten
 from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
-from tests.unit.doubles.loopback_transport import LoopbackTransport
 from tests.unit.doubles.mocked_runner import runner_for
 
 CART = [{"get": "/"}, {"get": "/offers"}, {"get": "/cart", "shows": "mine"}]
@@ -63,7 +62,7 @@ class Site:
         self.new = Slot(
             "app1", "green", "active", "", Profile.STICKY, port=self.new_app.server_port
         )
-        patch.setattr(health_checks, "transport_of", lambda host: LoopbackTransport())
+        patch.setattr(health_checks, "transport_of", lambda host: self.hosts.transport)
         patch.setattr(health_checks, "forget", lambda run, keys: Forgotten(frozenset()))
         patch.setattr(health_checks, "clear_caches", lambda run: [])
         for name in ("log", "log_styled"):
@@ -76,6 +75,15 @@ class Site:
         self.checks = checks_of(self.run, slots_of(self.run))
         self.run.command = command_for(work)
         return self.checks.visitors
+
+    def hand_over(self, own, today=BASKET):
+        def assert_no_connection_is_open():
+            assert all(each.closed for each in self.hosts.transport.channels)
+
+        self.visitors(own, today)
+        found = self.checks.try_handover(self.old, self.new, assert_no_connection_is_open)
+        assert_no_connection_is_open()
+        return found
 
     def recheck(self, own, migrated, migrates="compatible"):
         """Return the problems after a migration that changes the old release's pages."""
@@ -163,24 +171,21 @@ def test_rollback_passes_by_its_own_journey_or_names_the_way_through(site, own):
     ],
 )
 def test_moved_visitor_continues_on_the_new_release(site, pages, reason):
-    visitors = site.visitors(CART)
     site.new_app.pages |= pages
-    visitor = visitors.begin_move(site.old)
-    assert visitor.client.is_closed
-    found = visitors.failed_move(visitor, site.new)
+    found = site.hand_over(CART)
     assert found.startswith(REASON + reason) if reason else found is None
-    assert site.old_app.marks == site.new_app.marks == {"moving"} and visitor.client.is_closed
+    assert site.old_app.marks == site.new_app.marks == {"moving"}
     (check,) = record_of(site.run).checks
     assert (check.check, check.passed) == ("moved session", not reason)
 
 
 @pytest.mark.parametrize(("own", "today"), [(CART, BASKET), (None, [])])
 def test_session_that_has_not_moved_is_noticed(site, own, today):
-    visitors, site.new_app.session = site.visitors(own, today), "second"
-    assert "found a new one" in visitors.failed_move(visitors.begin_move(site.old), site.new)
+    site.new_app.session = "second"
+    assert "found a new one" in site.hand_over(own, today)
 
 
 def test_no_visitor_moves_without_a_session(site):
-    assert site.visitors(None, [{"get": "/"}]).begin_move(site.old) is None and site.said == []
-    assert site.visitors(None).begin_move(site.old) is None
-    assert site.said[0].startswith("no test session could be moved: step 2 (GET /basket)")
+    assert site.hand_over(None, [{"get": "/"}]) is None and site.said == []
+    assert site.hand_over(None) is None
+    assert site.said[0].startswith("no test session to try on another JVM: step 2 (GET /basket)")

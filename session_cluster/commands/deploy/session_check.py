@@ -1,0 +1,58 @@
+"""The steps that begin and end the returning visitors' stay; every host calls them.
+
+In between, the rollout calls the visitors itself (session_cluster/rollout/returning/).
+"""
+
+from pyinfra.api import FunctionCommand
+from pyinfra.api.state import StateStage
+
+from roles.engine.errors import RefusedError
+from roles.engine.member import Member
+from roles.engine.steps.changes import Commands, refuse, step
+from roles.engine.steps.run import Failure
+from roles.redis.steps import planned_restarts
+from session_cluster.commands.deploy.wiring import observer_of, returning_of
+from session_cluster.rollout.model import Plan
+from session_cluster.shared.run.run import Run
+
+SESSION_LOST = "A returning visitor has lost its session."
+
+
+def get_sessions(run: Run) -> None:
+    """Let the visitors arrive before a change that is no part of a rollout."""
+    returning_of(run).arrive(observer_of(run).site(), Plan())
+
+
+def require_sessions(run: Run) -> None:
+    """Let the visitors return and leave; raises RefusedError if a promised session is lost."""
+    if losses := returning_of(run).finish():
+        run.failure = Failure(losses[0].host, SESSION_LOST, losses[0].reason)
+        advice = (
+            "Real visitors have probably lost theirs too. The run's changes stay. Read the app's "
+            "log: `session-cluster logs`."
+        )
+        raise RefusedError("\n".join([SESSION_LOST, *(f"    {e.reason}" for e in losses), advice]))
+
+
+def _acts_for_all(run: Run, member: Member) -> bool:
+    return member == run.members[0] and run.stage == StateStage.Execute
+
+
+@step("Get a test session before Redis changes")
+def begin_before_redis(run: Run, member: Member) -> Commands:
+    if _acts_for_all(run, member):
+        restarts = planned_restarts(run.redis).values() if run.command.installs_jar else ()
+        if restarts or run.command.renews_passwords:
+            get_sessions(run)
+        if any(restart.leaves_data for restart in restarts):
+            returning_of(run).excuse_loss_in_redis()
+    yield from ()
+
+
+@step("Check that the test sessions have survived")
+def finish(run: Run, member: Member) -> Commands:
+    if _acts_for_all(run, member):
+        try:
+            require_sessions(run)
+        except RefusedError as error:
+            yield FunctionCommand(refuse, (str(error),), {})

@@ -1,0 +1,105 @@
+"""Where a test visitor can go after a rollout's steps so far."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from roles.engine.member import Member
+from roles.lb.backends import Backend
+from session_cluster.rollout.model import Site, Slot, Step
+from session_cluster.shared.comparison.front import desired_front, running_front
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.health_checks import Visits
+from session_cluster.shared.visits.through_nginx import VisitsThroughNginx
+
+# A rollback must not wait long for the release that it replaces.
+ROLLBACK_SECONDS = 3
+
+
+@dataclass
+class Routes:
+    """The slots and nginx's backends, kept up to date without reading the hosts again."""
+
+    run: Run
+    # The load balancers that test visitors use.
+    lbs: Sequence[Member] = ()
+    has_cut_over: bool = False
+    _slots: dict[str, Slot] = field(default_factory=dict)
+    _backends: Sequence[Backend] = ()
+
+    def read(self, site: Site) -> None:
+        self._slots = {slot.key: slot for slot in site.slots}
+        self._backends = next(filter(None, site.loaded), ())
+
+    def choose_load_balancers(self) -> None:
+        """Leave out those with other names or ports, where the login might reach another site."""
+        settings, facts = self.run.settings, self.run.facts
+        self.lbs = [
+            lb
+            for lb in self.run.cluster.lb
+            if facts(lb).sends_to
+            if running_front(settings.paths, facts(lb)) == desired_front(settings)
+        ]
+
+    def note(self, step: Step) -> None:
+        if step.action == "route":
+            self._backends = step.backends
+            self.has_cut_over |= step.is_final
+        elif step.action in ("start", "accept", "stop"):
+            self._slots |= {slot.key: slot for slot in step.slots}
+
+    @property
+    def timeout(self) -> int:
+        """The seconds that a visitor waits for a response."""
+        is_urgent = self.run.command.goes_back and not self.has_cut_over
+        return ROLLBACK_SECONDS if is_urgent else self.run.settings.session_gate_timeout
+
+    @property
+    def servers_in_round_robin(self) -> int:
+        return sum(each.profile.in_redis and each.in_rotation for each in self._backends)
+
+    def is_routed(self, slot: Slot) -> bool:
+        """Return whether nginx sends a slot the visitors who have their session there."""
+        keeps_sessions = slot.profile.in_redis or slot.profile.pins_visitors
+        return keeps_sessions and any(
+            each.id == slot.id and each.state in ("active", "draining") and not each.held_by
+            for each in self._backends
+        )
+
+    def holds_visitors_of(self, slot: Slot) -> bool:
+        """Return whether a request with a session from this slot may have to wait for a restart."""
+        held = [each for each in self._backends if each.held_by]
+        if slot.profile.in_redis:
+            is_mixed = any(each.profile.pins_visitors for each in self._backends)
+            return bool(held) and (is_mixed or not self.servers_in_round_robin)
+        return any(each.host == self._server(slot).url_address for each in held)
+
+    def active_slot_near(self, slot: Slot) -> Slot:
+        """Return a slot that gets new visitors, if possible on the same server."""
+        ids = {each.id for each in self._backends if each.in_rotation}
+        active = (each for each in self._slots.values() if each.id in ids)
+        return max(active, key=lambda each: each.server == slot.server, default=slot)
+
+    def slots_with_sessions_of(self, slot: Slot) -> list[Slot]:
+        """Return the running slots that may have a session from this slot, or list its login."""
+        running = [each for each in self._slots.values() if each.runs]
+        if slot.profile.in_redis:
+            return [each for each in running if each.profile.in_redis]
+        return [each for each in running if each.server == slot.server]
+
+    def direct(self, slot: Slot) -> Visits:
+        return Visits(self.run, self._server(slot), slot.port, revision=slot.revision)
+
+    def for_new_visitors(self, slot: Slot) -> Visits:
+        """Return visits that reach a slot's store of sessions, through nginx where possible."""
+        if slot.profile.in_redis and not self.servers_in_round_robin:
+            # nginx sends no new visitor to a draining slot that uses Redis.
+            return self.direct(slot)
+        slot_id = slot.id if slot.profile.pins_visitors else ""
+        return VisitsThroughNginx(self.run, self.lbs[0], self._server(slot), slot.revision, slot_id)
+
+    def for_returning_visitors(self, slot: Slot) -> list[Visits]:
+        """Return visits through each load balancer, which routes by the visitor's own cookies."""
+        return [VisitsThroughNginx(self.run, lb, self._server(slot)) for lb in self.lbs]
+
+    def _server(self, slot: Slot) -> Member:
+        return self.run.cluster.member(slot.server)

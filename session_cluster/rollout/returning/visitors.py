@@ -1,0 +1,307 @@
+"""Sends the returning visitors of a run, and fails the run if one loses a promised session.
+
+There is one visitor for each slot with sessions in memory, and one for Redis.
+"""
+
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from functools import cache, partial
+from time import monotonic
+
+from gevent.pool import Group
+
+from roles.engine.steps.interruption import at_interruption
+from session_cluster.rollout.model import Plan, Problem, Site, Slot, Step, StepError
+from session_cluster.rollout.parallel import problems_of
+from session_cluster.rollout.returning.promises import (
+    ANNOUNCED,
+    excuse_in_memory,
+    keeps_sessions_of,
+)
+from session_cluster.rollout.returning.routes import Routes
+from session_cluster.rollout.returning.session import (
+    CHECKED_ACTIONS,
+    FollowedSession,
+    UncheckableError,
+    place_of,
+)
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.returning import RETURNING
+from session_cluster.shared.visits.shared_user import shared_user_of
+from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
+
+# Each continues "Sessions were not checked: …".
+NOTHING_TO_KEEP = "no slot was serving sessions that the plan keeps"
+IN_MAINTENANCE = "maintenance mode turns the test visitor away"
+OTHER_FRONT = "nginx was not serving the site with the configured names and ports"
+ONE_LOGIN = "the test visitor made way for another, as the app may allow one session per user"
+TIMED_OUT = "the test session was idle for longer than session_timeout"
+OTHER_JOURNEY = "the two releases have different journeys"
+LOST_EARLIER = "the running release lost the test session before the run had changed its slot"
+ENDED_EARLY = "the run ended before the test visitor could return"
+
+CANNOT_UNDO = "going back would not restore the sessions"
+ACCEPT_LOSS = "If these sessions may end, add `--data allow_session_loss=true`."
+
+
+class ReturningVisitors:
+    """The returning visitors of one run. Their results go into the run's record.
+
+    During the recovery from a failure they only take note of the steps, so that they delay nothing.
+    """
+
+    def __init__(self, run: Run) -> None:
+        self._run, self._routes, self._record = run, Routes(run), record_of(run)
+        self._results = self._record.returning
+        self._site, self._plan = Site((), (), 0), Plan()
+        self._sessions: list[FollowedSession] = []
+        self._has_arrived = False
+        # The steps since the visitors have arrived.
+        self._done: list[Step] = []
+        # The slots whose visitor needs a new session, through no fault of the run.
+        self._vacated: list[Slot] = []
+        # The losses that don't stop the rollout, but fail the run at its end.
+        self._losses: list[Problem] = []
+        self._is_visiting = False
+
+    # What a run calls, in this order.
+
+    def arrive(self, site: Site, plan: Plan) -> None:
+        """Get a session in each place where the plan keeps sessions, unless that is done."""
+        self.follow(site, plan)
+        if self._has_arrived or self._run.failure:
+            return
+        self._has_arrived, self._done = True, []
+        self._routes.choose_load_balancers()
+        routed = [slot for slot in site.slots if slot.answers and self._routes.is_routed(slot)]
+        # Of the slots that use Redis, the last one counts, so an active one is preferred.
+        routed.sort(key=lambda slot: slot.state == "active")
+        slots = {place_of(slot): slot for slot in routed if keeps_sessions_of(slot, site, plan)}
+        if reason := self._obstacle() if slots else NOTHING_TO_KEEP:
+            self._results.gaps[""] = reason
+        else:
+            self._get_sessions(slots.values())
+
+    def follow(self, site: Site, plan: Plan) -> None:
+        """Continue with another plan."""
+        if site is not self._site:
+            self._routes.read(site)
+        self._site, self._plan = site, plan
+        for session in self._sessions:
+            has_stayed = not any(step.action in ("share", "move") for step in session.steps)
+            if has_stayed and not keeps_sessions_of(session.slot, site, plan):
+                session.excuse = ANNOUNCED
+
+    def excuse_loss_in_redis(self) -> None:
+        """Note that the run has announced that sessions in Redis end, or can't be read."""
+        for session in self._sessions:
+            if session.slot.profile.in_redis:
+                session.excuse = ANNOUNCED
+
+    def before(self, step: Step) -> None:
+        """Make sure that a loss after this step is the step's fault; raises StepError."""
+        if step.action in CHECKED_ACTIONS and not self._run.failure:
+            self._check(each for each in self._sessions if not each.is_confirmed)
+            self._replace_vacated()
+        # A slot loses its JVM even if its start fails.
+        if step.action in ("suspend", "start"):
+            self.note(step)
+
+    def note(self, step: Step) -> None:
+        """Note that a step has changed the site."""
+        self._routes.note(step)
+        self._done.append(step)
+        for each in self._sessions:
+            each.steps.append(step)
+            if each.excuse or each.slot.profile.in_redis:
+                continue
+            each.excuse = excuse_in_memory(
+                each.slot, self._site, self._plan, self._done, each.is_carried
+            )
+            # The host has counted sessions that the restarted release could not load.
+            if self._record.lost_by_candidate.get(each.slot.key):
+                each.excuse = ANNOUNCED
+
+    def after(self, step: Step) -> None:
+        """Check the effect of a step that has been noted; raises StepError."""
+        if step.action in CHECKED_ACTIONS and not self._run.failure:
+            self._check(self._sessions, can_undo=step.action == "route")
+            if step is self._plan.cutover and self._plan.methods:
+                self._results.has_passed_cutover = any(e.is_confirmed for e in self._sessions)
+
+    def finish(self) -> list[Problem]:
+        """Use the sessions for the last time, and end them; return the broken promises."""
+        for session in self._sessions:
+            if self._routes.holds_visitors_of(session.slot):
+                self._give_up(session, ENDED_EARLY)
+        losses = self._losses + self._losses_of(self._sessions, is_last=True)
+        self._results.survived |= {each.place for each in self._sessions}
+        Group().map(self._end, self._sessions)
+        self._has_arrived, self._vacated, self._losses = False, [], []
+        return losses
+
+    def log_out(self) -> None:
+        """Free the test user when a run ends early. This needs no deploy lock."""
+        sessions, self._sessions = self._sessions, []
+        self._results.gaps |= {each.place: ENDED_EARLY for each in sessions}
+        Group().map(FollowedSession.log_out, sessions)
+
+    def make_way(self) -> bool:
+        """Log out for another test visitor whose login has failed; return whether any did."""
+        if self._is_visiting or not self._sessions:
+            return False
+        Group().map(partial(self._vacate, reason=ONE_LOGIN), self._sessions)
+        return True
+
+    # Getting and ending sessions.
+
+    def _obstacle(self) -> str:
+        lbs = self._routes.lbs
+        if self._run.settings.maintenance or any(self._run.facts(lb).maintenance for lb in lbs):
+            return IN_MAINTENANCE
+        return "" if lbs else OTHER_FRONT
+
+    @contextmanager
+    def _visiting(self) -> Iterator[None]:
+        """Returning visitors don't make way for each other, or for the tests of their own loss."""
+        self._is_visiting = True
+        try:
+            yield
+        finally:
+            self._is_visiting = False
+
+    def _get_sessions(self, slots: Iterable[Slot]) -> None:
+        with self._visiting():
+            sessions = list(filter(None, Group().map(self._get_session, slots)))
+            self._sessions = self._sessions + sessions
+            # Only after all logins, because one may have ended another's session.
+            Group().map(self._calibrate, sessions)
+
+    def _get_session(self, slot: Slot) -> FollowedSession | None:
+        try:
+            return FollowedSession(self._routes, slot)
+        except UncheckableError as error:
+            self._results.gaps[place_of(slot)] = str(error)
+            return None
+
+    def _calibrate(self, session: FollowedSession) -> None:
+        try:
+            session.calibrate()
+        except UncheckableError as error:
+            self._give_up(session, str(error))
+
+    def _replace_vacated(self) -> None:
+        slots, self._vacated = list(filter(self._routes.is_routed, self._vacated)), []
+        # After the cutover the gap stays: a new session says nothing about earlier steps.
+        if not self._routes.has_cut_over:
+            for slot in slots:
+                del self._results.gaps[place_of(slot)]
+        self._get_sessions(slots)
+
+    def _vacate(self, session: FollowedSession, reason: str) -> None:
+        """Give a session up, and get another before the next change, if its JVM still runs."""
+        if not session.has_restarted:
+            self._vacated.append(session.slot)
+        self._give_up(session, reason)
+
+    def _give_up(self, session: FollowedSession, reason: str) -> None:
+        self._results.gaps[session.place] = reason
+        self._end(session)
+
+    def _end(self, session: FollowedSession) -> None:
+        # A new list, because callers are iterating over the old one.
+        self._sessions = [each for each in self._sessions if each is not session]
+        session.end()
+
+    # Judging them.
+
+    def _check(self, sessions: Iterable[FollowedSession], can_undo: bool = False) -> None:
+        routes, command = self._routes, self._run.command
+        losses = self._losses_of(e for e in sessions if not routes.holds_visitors_of(e.slot))
+        if not losses:
+            return
+        if command.goes_back:
+            # A rollback is too urgent to be stopped.
+            self._losses += losses
+        elif command.installs_jar and routes.has_cut_over and not can_undo:
+            raise StepError(Step("return"), [replace(each, stays=CANNOT_UNDO) for each in losses])
+        else:
+            advice = (ACCEPT_LOSS,) if command.installs_jar else ()
+            raise StepError(Step("return"), [replace(each, lines=advice) for each in losses])
+
+    def _losses_of(
+        self, sessions: Iterable[FollowedSession], is_last: bool = False
+    ) -> list[Problem]:
+        with self._visiting():
+            return problems_of(partial(self._loss_of, is_last=is_last), list(sessions))
+
+    def _loss_of(self, session: FollowedSession, is_last: bool) -> Problem | None:
+        """Use a session; return a problem if it is lost although the plan has promised it."""
+        began, logins = monotonic(), session.other_logins
+        error = self._own_error(session, is_last)
+        is_lost = error is not None and not self._is_excused(session, error, logins)
+        if is_lost or (is_last and session in self._sessions):
+            self._record.note_check(session.slot.server, RETURNING, began, not is_lost)
+        if not is_lost:
+            return None
+        self._results.lost.add(session.place)
+        self._record.lost_sessions.append(None)
+        self._end(session)
+        if self._run.settings.allow_session_loss:
+            return None
+        reason = f"a test session that had worked {session.place} fails through nginx at {error}"
+        return Problem(session.slot.server, reason)
+
+    def _own_error(self, session: FollowedSession, is_last: bool) -> StepFailedError | None:
+        """Return a session's error, unless it is a fault of the whole site.
+
+        The watch judges such faults, and an outage may pass, so the visitor comes back later. Only
+        server errors that last until the end of the run count against the session.
+        """
+        error = session.failed_use()
+        if error is None or session.excuse:
+            return error
+        if session.is_untouched and not is_last:
+            # Redis still has the session if the release that is being replaced is down.
+            return None if error.is_passing and session.slot.profile.in_redis else error
+        is_general = session.new_visitor_fails_too()
+        if is_general and not is_last:
+            return None
+        if is_general and (self._run.failure or 0 < error.status < SERVER_FAULT):
+            self._give_up(session, f"a new test visitor fails like the returning one, at {error}")
+            return None
+        if not error.is_passing:
+            return error
+        # After a restart of Redis, the app may take half a minute to connect again.
+        return session.failed_retries("readiness_timeout" if is_general else "session_gate_timeout")
+
+    def _is_excused(self, session: FollowedSession, error: StepFailedError, logins: int) -> bool:
+        """Give a failed session up if its failure says nothing about real visitors' sessions."""
+        if session.excuse:
+            self._give_up(session, session.excuse)
+        elif session.has_timed_out:
+            self._vacate(session, TIMED_OUT)
+        elif session.is_untouched and not session.slot.profile.in_redis:
+            # A release must be able to replace one that keeps crashing.
+            self._vacate(session, LOST_EARLIER)
+        elif error.is_passing:
+            return False
+        elif session.is_explained_by_logins(logins):
+            self._vacate(session, ONE_LOGIN)
+        elif session.has_outdated_journey():
+            self._give_up(session, OTHER_JOURNEY)
+        else:
+            return False
+        return True
+
+
+@cache
+def returning_visitors_of(run: Run) -> ReturningVisitors:
+    visitors = ReturningVisitors(run)
+    shared_user_of(run).free_sessions = visitors.make_way
+    at_interruption(visitors.log_out)
+    # Before the report, which counts the sessions.
+    run.at_end.insert(0, lambda outcome: visitors.log_out())
+    return visitors

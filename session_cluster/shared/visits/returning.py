@@ -1,0 +1,137 @@
+"""A returning visitor: a test visitor who gets a session before a change, and uses it afterwards.
+
+The `Visits` that these functions get decide where the visitor goes: to a slot, or through nginx.
+"""
+
+from collections.abc import Mapping
+from contextlib import closing
+from functools import partial
+from time import monotonic
+
+from roles.agent.machine.network import TEST_HEADER
+from session_cluster.shared.cluster.journey import UNIQUE, StartPage, may_have_session
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.visits.health_checks import Visits
+from session_cluster.shared.visits.retrying import keep_trying, within
+from session_cluster.shared.visits.visitor import Visitor
+from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
+
+# The names of the checks in a run's report.
+MOVED, SHARED, RETURNING = "moved session", "shared session", "returning visitor"
+# The library hands such a test session over, unlike others.
+AS_MOVING = {TEST_HEADER: "moving"}
+
+
+def get_session(visits: Visits, seconds: int) -> Visitor | None:
+    """Return a visitor with a session, or None if the journey makes none.
+
+    Raises StepFailedError if the journey fails.
+    """
+    if not may_have_session(visits.journeys[0]):
+        return None
+
+    def arrive(visitor: Visitor) -> None:
+        visitor.client.headers.update(AS_MOVING)
+        # An open connection would delay the slot's stop.
+        with closing(visitor.client):
+            visitor.arrive()
+
+    visitor = visits.attempt(arrive, seconds, visits.port)
+    if isinstance(visitor.journey[-1], StartPage):
+        return visitor if visits.session_cookies(visitor.cookies) else None
+    return visitor if may_have_session(visitor.journey) else None
+
+
+def shows_own_content(visitor: Visitor) -> bool:
+    """Return whether the journey's last step looks for what this very visitor has sent."""
+    last = visitor.journey[-1]
+    return UNIQUE in f"{last.shows}{last.gives}"
+
+
+def use_session(
+    visitor: Visitor, visits: Visits, cookies: Mapping[str, str], needs_same_cookie: bool = False
+) -> None:
+    """Repeat the journey's last step; raises StepFailedError.
+
+    `cookies` are those that the visitor had when its session last worked.
+    """
+    try:
+        visitor.look()
+    except StepFailedError as error:
+        # The page may have another path or text in this release.
+        journey = visits.journeys[0]
+        if error.is_passing or journey == visitor.journey or not visitor.walk.can_take(journey[-1]):
+            raise
+        visits.set_journey(visitor, journey)
+        visitor.look()
+        needs_same_cookie = True
+    step = visitor.journey[-1]
+    is_replaced = visits.session_cookies(visitor.cookies) != visits.session_cookies(cookies)
+    # A start page works with any session, so only a new cookie shows that the old one is lost.
+    if is_replaced and (needs_same_cookie or isinstance(step, StartPage)):
+        number = len(visitor.journey)
+        raise StepFailedError(number, step, "the same session", "a new one", is_passing=False)
+
+
+def failed_return(visitor: Visitor, visits: Visits, check: str) -> str | None:
+    """Return the step at which a visitor from another JVM fails on a slot; None if none fails."""
+    began, seconds = monotonic(), visits.settings.session_gate_timeout
+    visits.receive(visitor, seconds)
+    visitor.client.headers.update(AS_MOVING)
+    with closing(visitor.client):
+        last_step = partial(use_session, visitor, visits, visitor.cookies)
+        tried = keep_trying(check, seconds, "session_gate_timeout", last_step)
+        error = tried.failed or _server_error(visitor, seconds)
+    visits.said += tried.said
+    record_of(visits.run).note_check(visits.member.name, check, began, not error)
+    return error and error.removeprefix(f"{check}: ")
+
+
+def _server_error(visitor: Visitor, seconds: int) -> str | None:
+    """Repeat the other pages. They may differ now, as a login page does after the login."""
+    for number, step in enumerate(visitor.journey[:-1], 1):
+        if step.method == "GET" and not step.login and visitor.walk.can_take(step):
+            try:
+                within(seconds, partial(visitor.repeat, number))
+            except StepFailedError as error:
+                if error.status >= SERVER_FAULT:
+                    return str(error)
+    return None
+
+
+def passes_without_session(visitor: Visitor, visits: Visits, seconds: int) -> bool:
+    """Return whether the visitor could not notice the loss of its session.
+
+    That is so if the journey's last step passes without cookies, and starts no new session either.
+    """
+    last = visitor.journey[-1]
+    stranger = visits.visitor(visits.port, seconds, [last])
+    if isinstance(last, StartPage) or shows_own_content(visitor):
+        return False
+    if not stranger.walk.can_take(last):
+        return False
+    try:
+        within(seconds, stranger.look)
+    except StepFailedError:
+        return False
+    finally:
+        visits.forget()
+    return not visits.session_cookies(stranger.cookies)
+
+
+def is_ended_by_logins(visits: Visits, logins: int) -> bool:
+    """Find out whether a session ends when its user logs in again so many times."""
+    seconds = visits.settings.session_gate_timeout
+    try:
+        first, *_ = (
+            visits.attempt(Visitor.arrive, seconds, visits.port) for _ in range(1 + logins)
+        )
+        try:
+            within(seconds, first.look)
+        except StepFailedError as error:
+            return not error.is_passing
+    except StepFailedError:
+        return False
+    finally:
+        visits.forget()
+    return False

@@ -1,0 +1,42 @@
+"""Test visitors who take a real visitor's path: through a load balancer's nginx to some slot."""
+
+from collections.abc import Sequence
+
+import httpx
+
+from roles.engine.member import Member
+from roles.engine.pyinfra_internals import transport_of
+from roles.lb.upstream import variable_name
+from session_cluster.shared.cluster.journey import Step
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.clients import nginx_client
+from session_cluster.shared.visits.health_checks import Visits
+from session_cluster.shared.visits.visitor import Visitor
+
+
+class VisitsThroughNginx(Visits):
+    """The test visitors of a load balancer; they take the journey of a `server`'s `revision`.
+
+    With `slot_id`, new visitors bring that slot's affinity cookie. They all have one address, so
+    ip_hash would send them to the same server.
+    """
+
+    def __init__(
+        self, run: Run, lb: Member, server: Member, revision: str = "", slot_id: str = ""
+    ) -> None:
+        super().__init__(run, server, run.settings.visitor_port, revision=revision)
+        self.lb, self._slot_id = lb, slot_id
+
+    def client(self, port: int, seconds: int) -> httpx.Client:
+        client = nginx_client(self.run.cluster, transport_of(self.run.host(self.lb)), seconds)
+        if self._slot_id:
+            # As a response's cookie, so that nginx can replace it.
+            cookie = f"{variable_name(self.settings)}_server={self._slot_id}; Path=/"
+            request = client.build_request("GET", "/")
+            response = httpx.Response(200, headers={"Set-Cookie": cookie}, request=request)
+            client.cookies.extract_cookies(response)
+        return client
+
+    def set_journey(self, visitor: Visitor, journey: Sequence[Step]) -> None:
+        """A journey has the app's paths, which nginx_site may publish under another prefix."""
+        visitor.journey, visitor.walk.journey = journey, self.settings.with_public_paths(journey)

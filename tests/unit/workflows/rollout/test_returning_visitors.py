@@ -1,0 +1,273 @@
+"""Returning visitors in a real plan and runner, on a site in memory that loses sessions on cue."""
+
+from dataclasses import replace
+from http.cookies import SimpleCookie
+from unittest.mock import Mock
+from uuid import uuid4
+
+import httpx
+import pytest
+
+from roles.agent.machine.network import TEST_HEADER
+from roles.lb.backends import Backend
+from roles.profile import Profile
+from session_cluster.commands.deploy.wiring import checks_of, slots_of
+from session_cluster.rollout.model import Goal, Problem, Server, Site, Slot, StepError
+from session_cluster.rollout.returning import routes, session
+from session_cluster.shared.reports.measuring import returning_sentences
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.visits import health_checks, retrying, through_nginx
+from session_cluster.shared.visits.in_redis import Forgotten
+from session_cluster.shared.visits.journeys import Journeys
+from tests.unit.doubles.answering_hosts import AnsweringHosts, command_for
+from tests.unit.doubles.examples import SENDING
+from tests.unit.doubles.mocked_runner import runner_for
+from tests.unit.doubles.role import FRESH_HOST
+
+LOGIN = [{"post": "/login"}, {"get": "/me", "shows": "Hello"}]
+KEPT, LOST = "A returning visitor kept its session.", "A returning visitor lost its session."
+SIDE_BY_SIDE, IN_PLACE = (8080, 18080), (8080,)
+CHANGES = [
+    ("sticky", "sticky"),
+    ("sticky", "clustered"),
+    ("clustered", "clustered"),
+    ("clustered", "sticky"),
+]
+
+
+class App:
+    """All JVMs of a site. `sessions` has the server or the affinity cookie where each began."""
+
+    def __init__(self):
+        self.sessions, self.cookie = {}, "JSESSIONID"
+        self.second_login = "allowed"
+        self.has_library, self.is_bound_to_server = True, False
+        self.status_of_nginx = None
+
+    def lose_sessions(self):
+        self.sessions.clear()
+
+    def client(self, server=""):
+        transport = httpx.MockTransport(lambda request: self.answer(request, server))
+        return httpx.Client(base_url="http://shop.example", transport=transport)
+
+    def answer(self, request, server):
+        cookies = {k: v.value for k, v in SimpleCookie(request.headers.get("Cookie", "")).items()}
+        own, path = cookies.get(self.cookie), request.url.path
+        if self.status_of_nginx and not server:
+            return httpx.Response(self.status_of_nginx)
+        if request.method == "OPTIONS":
+            order = request.headers[TEST_HEADER]
+            if order == "end":
+                self.sessions.pop(own, None)
+            return httpx.Response(204, headers={TEST_HEADER: order} if self.has_library else {})
+        if path == "/login" or (path == "/" and own not in self.sessions):
+            return self.log_in(server or cookies.get("image_studio_server"))
+        if self.is_bound_to_server and server and self.sessions.get(own, server) != server:
+            return httpx.Response(500)
+        if path not in ("/", "/me", "/static"):
+            return httpx.Response(404)
+        return httpx.Response(
+            200, text="Hello" if own in self.sessions or path != "/me" else "Who?"
+        )
+
+    def log_in(self, place):
+        if self.sessions and self.second_login == "is refused":
+            return httpx.Response(401)
+        if self.second_login == "ends the first":
+            self.sessions.clear()
+        self.sessions[own := uuid4().hex] = place
+        return httpx.Response(200, headers={"Set-Cookie": f"{self.cookie}={own}; Path=/"})
+
+
+class Rollout:
+    """`events` happen in the step with that action, or in the "cutover"."""
+
+    def __init__(self, patch):
+        self.app, self.hosts, self.events, self.done = App(), AnsweringHosts(patch), {}, []
+        patch.setattr(health_checks, "server_client", lambda _, m, *__: self.app.client(m.name))
+        patch.setattr(through_nginx, "nginx_client", lambda *_: self.app.client())
+        for module in (health_checks, through_nginx):
+            patch.setattr(module, "transport_of", lambda host: None)
+        for module in (health_checks, session):
+            patch.setattr(module, "forget", lambda run, keys: Forgotten(frozenset(keys)))
+        patch.setattr(routes, "running_front", lambda *_: routes.desired_front(self.run.settings))
+        patch.setattr(Journeys, "_own_journey", lambda journeys, *_: journeys.today)
+        patch.setattr(retrying, "RETRY_SECONDS", 0.1)
+
+    def plan(
+        self,
+        old="sticky",
+        new="sticky",
+        ports=SIDE_BY_SIDE,
+        servers=1,
+        visitors=3,
+        work="deploy",
+        **data,
+    ):
+        lines = FRESH_HOST.splitlines()
+        self.hosts.all_facts["192.0.2.1"] = [*lines, *SENDING]
+        self.hosts.all_facts["app1"] = [*lines, f"blue_cookie {self.app.cookie}"]
+        timeouts = dict.fromkeys(("smoke_timeout", "session_gate_timeout", "readiness_timeout"), 1)
+        self.run = self.hosts.run(**{"journey": LOGIN, "session_profile": new, **timeouts, **data})
+        self.checks = checks_of(self.run, slots_of(self.run))
+        self.checks.log, self.checks.watch = lambda *_: (), Mock(return_value=[])
+        self.run.command = command_for(work)
+        members = self.run.cluster.app[:servers]
+        revisions = {each.name: ("new", Profile(new)) for each in members}
+        goal = Goal("run", ports, revisions, watches=True)
+        if work == "rollback":
+            goal = replace(goal, watches=False, draining="move")
+        site = site_of(members, Profile(old), visitors)
+        self.runner = runner_for(goal, lambda: site, self.checks)
+        self._take, self.runner._take = self.runner._take, self.take
+        return self
+
+    def take(self, step):
+        self.done.append("cutover" if step is self.runner.plan.cutover else step.action)
+        self.events.get(self.done[-1], lambda: None)()
+        return self._take(step)
+
+    def go(self):
+        """Return the losses that fail the run at its end."""
+        self.runner.roll_out()
+        return self.checks.returning.finish()
+
+    def failure(self):
+        with pytest.raises(StepError) as error:
+            self.go()
+        return error.value.problems[0]
+
+    @property
+    def last_line(self):
+        return " ".join(returning_sentences(record_of(self.run).returning))
+
+
+def site_of(members, profile, visitors):
+    servers, backends, in_memory = [], [], not profile.in_redis
+    for member in members:
+        slot = Slot(member.name, "blue", "active", "old", profile, member.name[-1] * 10, 8080)
+        slot = replace(slot, runs=True, answers=True, sessions=visitors * in_memory)
+        slot = replace(slot, can_share=in_memory, can_give=in_memory)
+        servers.append(Server(member.name, member.url_address, (slot, Slot(member.name, "green"))))
+        backends.append(Backend(slot.id, f"{member.url_address}:8080", profile))
+    return Site(tuple(servers), (tuple(backends),), 0, visitors * profile.in_redis)
+
+
+@pytest.fixture
+def rollout(monkeypatch):
+    return Rollout(monkeypatch)
+
+
+@pytest.mark.parametrize("second_login", ["allowed", "is refused", "ends the first"])
+@pytest.mark.parametrize(("old", "new"), CHANGES)
+def test_session_is_seen_to_survive_and_all_visitors_log_out(rollout, old, new, second_login):
+    rollout.app.second_login = second_login
+    assert rollout.plan(old, new).go() == []
+    assert rollout.last_line == KEPT and rollout.app.sessions == {}
+
+
+@pytest.mark.parametrize("second_login", ["allowed", "is refused", "ends the first"])
+@pytest.mark.parametrize(("old", "new"), CHANGES)
+def test_loss_in_the_cutover_stops_the_run_and_lets_it_go_back(rollout, old, new, second_login):
+    rollout.app.second_login = second_login
+    rollout.events["cutover"] = rollout.app.lose_sessions
+    problem = rollout.plan(old, new).failure()
+    assert "fails through nginx at step 2 (GET /me)" in problem.reason and not problem.stays
+    assert rollout.done[-1] == "cutover" and rollout.last_line == LOST
+    assert record_of(rollout.run).lost_sessions == [None]
+
+
+@pytest.mark.parametrize(("new", "action"), [("sticky", "stop"), ("clustered", "move")])
+def test_run_does_not_go_back_if_that_would_restore_nothing(rollout, new, action):
+    rollout.events[action] = rollout.app.lose_sessions
+    assert rollout.plan("sticky", new).failure().stays
+
+
+def test_release_that_empties_redis_gets_no_visitors(rollout):
+    rollout.events["start"] = rollout.app.lose_sessions
+    assert rollout.plan("clustered", "clustered").failure() and "cutover" not in rollout.done
+
+
+def test_release_may_replace_one_that_crashes_meanwhile(rollout):
+    rollout.events["start"] = rollout.app.lose_sessions
+    assert rollout.plan().go() == [] and rollout.last_line == KEPT
+
+
+def test_each_sticky_server_has_its_own_visitor(rollout):
+    def lose_second_server():
+        sessions = rollout.app.sessions
+        rollout.app.sessions = {k: place for k, place in sessions.items() if place != "2" * 10}
+
+    rollout.events["cutover"] = lose_second_server
+    assert rollout.plan(servers=2).failure().host == "app2"
+
+
+def test_rollback_is_completed_before_it_fails(rollout):
+    rollout.events["cutover"] = rollout.app.lose_sessions
+    assert rollout.plan(work="rollback").go() and rollout.done[-1] == "stop"
+
+
+def test_allowed_loss_is_reported_but_fails_nothing(rollout):
+    rollout.events["cutover"] = rollout.app.lose_sessions
+    assert rollout.plan(allow_session_loss=True).go() == [] and rollout.last_line == LOST
+
+
+@pytest.mark.parametrize("cookie", ["JSESSIONID", "NAMED_IN_THE_JAR"])
+def test_start_page_shows_a_loss_by_its_new_cookie(rollout, cookie):
+    rollout.app.cookie, rollout.events["cutover"] = cookie, rollout.app.lose_sessions
+    assert "expected the same session" in rollout.plan(journey=[]).failure().reason
+
+
+@pytest.mark.parametrize(
+    ("data", "reason"),
+    [
+        ({"journey": [{"get": "/me"}]}, "Set a journey that logs in"),
+        ({"journey": [LOGIN[0], {"get": "/static", "shows": "Hello"}]}, "passes without one"),
+        ({"maintenance": True}, "maintenance mode"),
+        ({"old": "clustered", "ports": IN_PLACE}, "sessions that the plan keeps"),
+        ({"visitors": 0, "ports": IN_PLACE}, "no real visitor had a session"),
+    ],
+)
+def test_last_line_says_why_sessions_were_not_checked(rollout, data, reason):
+    rollout.events["cutover"] = rollout.app.lose_sessions
+    assert rollout.plan(**data).go() == []
+    assert rollout.last_line.startswith("Sessions were not checked: ")
+    assert reason in rollout.last_line
+
+
+def test_restart_in_place_must_keep_a_session_that_the_library_has_agreed_to_save(rollout):
+    rollout.events["start"] = rollout.app.lose_sessions
+    assert rollout.plan(ports=IN_PLACE).failure()
+    rollout.app.has_library = False
+    assert rollout.plan(ports=IN_PLACE).go() == [] and "0.4.0" in rollout.last_line
+
+
+@pytest.mark.parametrize("second_login", ["is refused", "ends the first"])
+def test_login_of_the_health_check_is_not_blamed_on_a_restart(rollout, second_login):
+    rollout.app.second_login = second_login
+    assert rollout.plan(ports=IN_PLACE).go() == [] and "one session per user" in rollout.last_line
+
+
+@pytest.mark.parametrize(
+    ("status", "later", "result"),
+    [(502, None, KEPT), (429, None, KEPT), (401, 401, "not checked"), (500, 500, LOST)],
+)
+def test_fault_that_hits_everybody_is_left_to_the_watch(rollout, status, later, result):
+    rollout.events["cutover"] = lambda: setattr(rollout.app, "status_of_nginx", status)
+    rollout.events["watch"] = lambda: setattr(rollout.app, "status_of_nginx", later)
+    assert bool(rollout.plan().go()) == (result == LOST) and result in rollout.last_line
+
+
+@pytest.mark.parametrize("ports", [SIDE_BY_SIDE, IN_PLACE])
+@pytest.mark.parametrize("old", ["sticky", "clustered"])
+def test_one_session_must_work_on_all_servers_before_the_cutover(rollout, old, ports):
+    rollout.app.is_bound_to_server = True
+    problem = rollout.plan(old, "clustered", ports, servers=2).failure()
+    assert "a session from app1 fails on app2" in problem.reason and "cutover" not in rollout.done
+
+
+def test_swap_is_watched_again_when_sessions_have_moved(rollout):
+    rollout.plan("sticky", "clustered").runner.progress.record.moved_sessions["app1"] = 3
+    rollout.checks.watch.side_effect = [[], [Problem("app1", "watch: errors")]]
+    assert "moved into Redis" in rollout.failure().stays and rollout.done[-1] == "stop"
