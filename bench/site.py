@@ -22,6 +22,8 @@ class Kit:
     """The kit's commands on a lab."""
 
     topology: Topology
+    # The folder of another version of the kit.
+    folder: Path | None = None
 
     def deploy(self, *arguments: str) -> tuple[Measured, bool]:
         """Deploy; return the measurement and whether a host has changed."""
@@ -77,7 +79,10 @@ class Kit:
         return measure(self._command(*arguments), lab_environment(self.topology))
 
     def _command(self, *arguments: str) -> list[str]:
-        return [str(BIN / "pyinfra"), "-y", str(_inventory(self.topology)), *arguments]
+        command = [str(BIN / "pyinfra"), "-y", str(_inventory(self.topology)), *arguments]
+        if self.folder:
+            return ["env", f"--chdir={self.folder}", f"PYTHONPATH={self.folder}", *command]
+        return command
 
 
 @dataclass(frozen=True)

@@ -18,6 +18,7 @@ from bench.new_release import release_figures
 from bench.profiles import profile_figures
 from bench.rehearsal import rehearsal_figures
 from bench.repeating import repeat, round_title
+from bench.session_checks import session_check_figures
 from bench.site import Site, bare_site
 from bench.slots import slot_figures
 from bench.swap import swap_figures
@@ -122,6 +123,7 @@ PARTS: Mapping[str, Callable[[Phases], list[Figure]]] = {
     "slots": slot_figures,
     "handover": handover_figures,
     "into-redis": swap_figures,
+    "session-checks": session_check_figures,
     "library": library_figures,
     "services": service_figures,
     "watch": watch_figures,

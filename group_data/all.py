@@ -10,8 +10,9 @@ from roles.engine.ssh.transport import prompt_transport
 
 # How the site keeps its sessions. "clustered": round robin, sessions in Redis. "sticky": nginx
 # ip_hash, sessions in each server's memory. "local": round robin with sessions in memory, which
-# loses them; it exists only for comparison and needs allow_session_loss. With that, `drain` stops
-# the draining slots.
+# loses them; it exists only for comparison and needs allow_session_loss. allow_session_loss also
+# lets `drain` stop slots that still have sessions, and lets a run go on if its returning visitor
+# loses its session.
 session_profile = "clustered"
 allow_session_loss = False
 

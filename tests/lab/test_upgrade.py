@@ -15,6 +15,7 @@ from lab import commands
 from lab.inventory import lab_groups
 from lab.light import JAVA, JOURNEY
 from lab.topology import PROJECT, Topology
+from lab.versions import export
 from roles.engine.version import VERSION
 from session_cluster.shared.cluster.paths import Paths
 from tests.apps.library_releases import library
@@ -29,19 +30,6 @@ ONE_OF_EACH = {"counts": {"lb": 1, "app": 1, "redis": 1}}
 LIGHT = {"counts": {"lb": 1, "app": 2, "redis": 1}, "light": True}
 STICKY, CLUSTERED = "session_profile=sticky", "session_profile=clustered"
 NO_WATCH = "watch_seconds=0"
-
-
-def export(commit: str, folder: Path) -> Path:
-    """Export a version of the kit; it runs with this checkout's packages."""
-    folder.mkdir()
-    archive = ["git", "archive", commit]
-    files = subprocess.run(archive, cwd=PROJECT, check=True, capture_output=True).stdout
-    subprocess.run(["tar", "-x", "-C", folder], input=files, check=True)
-    # The kit moves the current folder to the end of Python's path, behind this checkout. Under
-    # another name, it stays in front.
-    link = folder.with_name(f"{folder.name}-link")
-    link.symlink_to(folder)
-    return link
 
 
 @dataclass(frozen=True)
