@@ -41,7 +41,7 @@ def revision_to_stay_with(all_facts: Mapping[str, AppFacts], profile: Profile) -
         if found[0].profile != profile:
             raise RefusedError(
                 f"{name} runs with session_profile {found[0].profile}, but {profile} is "
-                "configured: deploy first."
+                f"configured: deploy first, or add --data session_profile={found[0].profile}."
             )
         running += found
     return running[0]

@@ -45,6 +45,14 @@ def redis_share_mb(
     return min(max(wanted, found_mb or 0), most)
 
 
+def planned_room_kb(group: RedisGroup, member: Member, facts: RedisFacts) -> int | None:
+    """Return how much Redis can take once a deploy has set its memory limit; None if unknown."""
+    if facts.redis_room_kb is None or facts.redis_memory_mb is None:
+        return facts.redis_room_kb
+    limit_mb = redis_share_mb(group, member, facts.memory_mb, facts.redis_memory_mb)
+    return max(0, facts.redis_room_kb + (limit_mb - facts.redis_memory_mb) * 1024)
+
+
 def memory_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
     """Report too little memory for Redis, or for Redis and the app; None if there is enough."""
     if not group.deploys(member):

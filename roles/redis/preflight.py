@@ -6,6 +6,7 @@ from roles.engine.member import Member
 from roles.redis.facts import FoundRedis, RedisFacts, RedisUser
 from roles.redis.group import RedisGroup
 from roles.redis.memory import memory_error, redis_memory_mb
+from roles.redis.primary import RETIRE
 from roles.redis.settings import overlap
 from roles.redis.tls_plan import redis_tls_error
 
@@ -13,10 +14,6 @@ from roles.redis.tls_plan import redis_tls_error
 NAMED = 5
 ADMINISTRATOR = "default"
 AS_EXTERNAL = "keep its sessions: leave the group redis empty, and set redis_address to use it"
-ELSEWHERE = (
-    f"If it is this app's, {AS_EXTERNAL}. "
-    'Otherwise use another Redis host, or session_profile = "sticky".'
-)
 
 
 def redis_errors(group: RedisGroup, member: Member, facts: RedisFacts) -> list[str]:
@@ -37,14 +34,18 @@ def existing_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -
         return None
     found, files = facts.found_redis, foreign_settings(group, facts)
     password_file = group.settings.paths.redis_admin_password_file
+    elsewhere = (
+        f"If it is this app's, {AS_EXTERNAL}. "
+        f"Otherwise use another Redis host, or deploy with {group.settings.options_without_redis}."
+    )
     if found and found.state == "stopped":
         return (
-            f"it has a stopped Redis with data that the kit has not set up. {ELSEWHERE} Or start "
+            f"it has a stopped Redis with data that the kit has not set up. {elsewhere} Or start "
             "it, so that the deploy can see who uses it."
         )
     if found and found.state == "closed":
         return (
-            f"it has a Redis that the kit has not set up and that requires a password. {ELSEWHERE} "
+            f"it has a Redis that the kit has not set up and that requires a password. {elsewhere} "
             f"Only if no running app needs it: write its password into {password_file} there, "
             "readable only by root, and set adopt_redis=true."
         )
@@ -65,7 +66,7 @@ def existing_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -
         return None
     use = _use(found) if found and is_used else f"with its own {' and '.join(files)}"
     return (
-        f"it has a Redis that the kit has not set up, {use}. {ELSEWHERE} Only if no running app "
+        f"it has a Redis that the kit has not set up, {use}. {elsewhere} Only if no running app "
         "needs it, set adopt_redis=true: it gets the kit's settings, and locks out all clients "
         f"without the password in {password_file} there."
     )
@@ -99,7 +100,8 @@ def renewal_error(group: RedisGroup) -> str | None:
     if group.without:
         return (
             f"{' and '.join(sorted(group.without))} would keep the old passwords: run this "
-            "without `without` once all hosts are back, or remove retired hosts from the inventory."
+            "without `without` once all hosts are back, or remove retired hosts from the inventory "
+            "and deploy. The group redis needs one host, or at least three."
         )
     return None
 
@@ -174,10 +176,12 @@ def moved_ports(group: RedisGroup, member: Member, facts: RedisFacts) -> str | N
     }
     for name, (configured, found) in ports.items():
         if found not in (None, configured):
+            drain = " The sessions must drain for a new redis_port: that deploy lists the steps."
             return (
                 f"{name} is {configured}, but the Redis hosts use {found}: set {name}={found}. To "
-                "change it, deploy with only one of them in the inventory, retire the others "
-                "(`session-cluster retire`), then deploy with the new port and all of them."
+                f"change it, deploy with {name}={found} and only one of them in the inventory, run "
+                f"{RETIRE} for the others, then deploy with the new port and all of them."
+                f"{drain if name == 'redis_port' else ''}"
             )
     return None
 

@@ -21,6 +21,7 @@ DEFAULT_REDIS: Mapping[tuple[str, str], Version] = {
 }
 # Sentinel promotes the replica with the lowest number; 0 would mean never.
 PRIORITY, PRIORITY_OF_NEWER = 100, 110
+RETIRE = "`session-cluster retire HOST --data app_name=NAME`"
 
 
 def redis_version(facts: RedisFacts) -> Version | None:
@@ -41,9 +42,9 @@ def replication_error(facts: RedisFacts, primary: str, primaries: RedisFacts) ->
         return None
     return (
         f"its Redis is {_text(own)}, but the primary {primary} has {_text(its)}: it can't "
-        "replicate from a newer version, and would lose its data. Upgrade its system first; until "
-        "then, deploy without it (--data without=…). If you replace hosts one by one, keep an old "
-        "one as the primary until the end."
+        "replicate from a newer version, and would lose its data. Upgrade its system first. Until "
+        "then, you can deploy with --data without=HOST if most Redis hosts have the newer version. "
+        "If you replace hosts one by one, keep an old one as the primary until the end."
     )
 
 
@@ -132,7 +133,7 @@ def find_primary(states: Sequence[RedisState], apps_at: Collection[str], majorit
         raise RefusedError(
             f"The app servers keep their sessions on {' and '.join(sorted(used))}, but the "
             f"Sentinels of {stray} have another primary, {' and '.join(sorted(elected))}, from an "
-            f"earlier cluster: run `session-cluster retire` on {stray} first."
+            f"earlier cluster: run {RETIRE} for {stray} first."
         )
     for found in (used, elected):
         if len(found) == 1:
@@ -145,7 +146,7 @@ def find_primary(states: Sequence[RedisState], apps_at: Collection[str], majorit
             raise RefusedError(
                 f"{' and '.join(state.name for state in full)} each have their own sessions, and "
                 "no majority of Sentinels agrees on a primary: wait until they agree, or run "
-                "`session-cluster retire` on all but one of these hosts first."
+                f"{RETIRE} for all but one of these hosts first."
             )
         primaries = full or primaries
     return min(primaries or states, key=lambda state: state.version).name
@@ -156,7 +157,7 @@ def _refuse_other_sessions(primaries: Sequence[RedisState], primary: str) -> Non
         if state.name != primary and state.keys and state.sentinel_primary is None:
             raise RefusedError(
                 f"{state.name} has its own Redis with {state.keys} sessions, which would be lost "
-                f"when it becomes a replica of {primary}: run `session-cluster retire` on it "
+                f"when it becomes a replica of {primary}: run {RETIRE} for it "
                 "first, or use another host."
             )
 

@@ -113,6 +113,20 @@ class RedisSettings(SiteSettings):
         return self.session_profile.in_redis or bool(self.redis_key_prefixes)
 
     @property
+    def options_without_redis(self) -> str:
+        """The options with which a deploy needs no Redis; key prefixes need it in every profile."""
+        options = ["--data session_profile=sticky"] if self.session_profile.in_redis else []
+        if self.redis_key_prefixes:
+            options.append("--data 'redis_key_prefixes=[]'")
+        return " ".join(options)
+
+    @property
+    def options_without_tls(self) -> str:
+        """The options that turn TLS off; a certificate without TLS would be refused."""
+        files = ("redis_tls_certificate=", "redis_tls_key=") if self.redis_tls_certificate else ()
+        return " ".join(f"--data {each}" for each in ("redis_tls=false", *files))
+
+    @property
     def cache_prefixes(self) -> list[str]:
         """The prefixes that keep-room.sh takes for caches, except those like "cache-locks:"."""
         return [
@@ -153,13 +167,11 @@ def redis_hosts_error(settings: RedisSettings, hosts: Sequence[str]) -> str | No
         )
     if not hosts:
         reason = f"redis_key_prefixes is {settings.redis_key_prefixes!r}"
-        instead = "remove the prefixes"
         if settings.session_profile.in_redis:
             reason = 'session_profile is "clustered"'
-            instead = "deploy with --data session_profile=sticky"
         return (
             f"{reason}, but the inventory's group redis has no hosts: add one or three, set "
-            f"redis_address to an external Redis, or {instead}."
+            f"redis_address to an external Redis, or deploy with {settings.options_without_redis}."
         )
     if len(hosts) == 2:
         return (
@@ -177,7 +189,7 @@ def external_redis_error(settings: RedisSettings) -> str | None:
         if value and not settings.redis_address:
             return (
                 f"{key} is {value!r}, but redis_address is empty: this setting is only for an "
-                "external Redis."
+                "external Redis. Remove it, or set redis_address."
             )
     if user and not variable:
         return (

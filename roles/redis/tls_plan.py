@@ -18,6 +18,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.redis.facts import FoundRedisTls, RedisFacts
 from roles.redis.group import RedisGroup
+from roles.redis.primary import RETIRE
 from roles.redis.settings import RedisSettings
 
 BEGIN = b"-----BEGIN CERTIFICATE-----"
@@ -77,22 +78,24 @@ def redis_tls_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str
     has_tls = bool(found)
     if several and facts.redis is not None and settings.own_redis_tls != has_tls:
         current = "TLS" if found else "no TLS"
+        as_before = "the TLS settings of the last deploy" if found else settings.options_without_tls
         return (
             f"redis_tls is {settings.own_redis_tls}, but its Redis uses {current}, "
-            "which can only change with a single Redis host: leave only this one in the inventory "
-            f"and deploy with redis_tls={found is not None}, then with redis_tls={found is None}, "
-            "then with all hosts. Visitors won't notice."
+            "which can only change with a single Redis host: leave only one in the inventory and "
+            f"deploy with {as_before}, run {RETIRE} for the others, deploy the new TLS settings, "
+            "and then deploy with all hosts. The sessions stay."
         )
     if settings.own_redis_tls and found and found.port not in (None, settings.redis_tls_port):
         return (
             f"redis_tls_port is {settings.redis_tls_port}, but its Redis uses {found.port}: "
-            f"set redis_tls_port={found.port}, or deploy with redis_tls=false first."
+            f"set redis_tls_port={found.port}, or deploy with {settings.options_without_tls} "
+            f"--data redis_tls_port={found.port} first."
         )
     if settings.own_redis_tls and found and _changes_ca(group, found):
         return (
             "its new certificate would be from a CA that the app servers don't trust until "
-            "they are updated, so they could not connect: deploy with redis_tls=false first, then "
-            "with redis_tls=true."
+            "they are updated, so they could not connect: deploy with "
+            f"{settings.options_without_tls} first, then repeat this run."
         )
     return None
 
@@ -106,10 +109,11 @@ def tls_mismatch(group: RedisGroup, member: Member, facts: RedisFacts) -> str | 
     accepts_only_tls = protocols == ALL
     if protocols == BOTH or wants_tls == accepts_only_tls:
         return None
+    options = group.settings.options_without_tls if wants_tls else "--data redis_tls=true"
     only = "accepts only TLS" if accepts_only_tls else "does not accept TLS yet"
     return (
         f"redis_tls is {wants_tls}, but its Redis {only}, and a rollback does not change Redis. "
-        f"Use --data redis_tls={str(not wants_tls).lower()}, as in the last deploy."
+        f"Use {options}, as in the last deploy."
     )
 
 

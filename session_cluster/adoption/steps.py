@@ -16,6 +16,7 @@ from session_cluster.adoption.state import (
     name_of,
     running_apps,
 )
+from session_cluster.rollout.advice import stop_draining_command
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
@@ -46,7 +47,7 @@ def announced_old_apps(run: Run) -> Iterator[str]:
     if names and keeps_visitors(run):
         yield (
             f"Visitors from before the adoption stay with {names}, whatever this run deploys. "
-            "`drain --data allow_session_loss=true` ends their sessions."
+            f"{stop_draining_command(run.decision.profile)} ends their sessions."
         )
     elif names:
         yield f"Stops {names}."

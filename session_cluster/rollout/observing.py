@@ -12,6 +12,7 @@ from roles.app.heap import heap_mb
 from roles.engine.command import Command
 from roles.engine.member import Member
 from roles.profile import Profile
+from roles.redis.memory import planned_room_kb
 from session_cluster.rollout.model import Server, Site, Slot
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
@@ -65,7 +66,9 @@ class Observer:
             loaded.append(())
         own_redis = () if cluster.settings.redis_address else cluster.redis
         in_redis = count_redis_sessions(cluster, self.facts)
-        rooms = [self.facts(member).redis_room_kb for member in own_redis]
+        rooms = [
+            planned_room_kb(cluster.redis_group, member, self.facts(member)) for member in own_redis
+        ]
         room = min((each for each in rooms if each is not None), default=None)
         servers = tuple(map(self._server, cluster.every_app))
         return Site(servers, tuple(loaded), int(time()), in_redis, room)

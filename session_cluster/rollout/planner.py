@@ -17,6 +17,7 @@ from roles.agent.hold.backends import STANDBY
 from roles.agent.slots.names import FAMILY_LENGTH, State, families_of, other_slot
 from roles.lb.backends import ID_LENGTH, Backend
 from roles.profile import Profile
+from session_cluster.rollout.advice import deploy_command
 from session_cluster.rollout.model import (
     AFTER_LINGER,
     IN_REDIS,
@@ -36,6 +37,10 @@ REDIS_OVERHEAD = 1.25
 WAY_THROUGH = (
     "To swap without moving them, add `--data handover=false`: they then drain, or end if the "
     "server restarts in place."
+)
+RELEASE_FIX_FIRST = (
+    "These sessions hold the running release's objects, so release a fix before the swap: run "
+    f"{deploy_command(Profile.STICKY)}, and wait until the draining slots have stopped"
 )
 
 
@@ -399,7 +404,8 @@ class Planner:
             )
         for slot in givers:
             if slot.redis_obstacle:
-                self.plan.refusal = unfit_for_redis(slot, slot.redis_obstacle)
+                reason = f"{slot.redis_obstacle}. {RELEASE_FIX_FIRST}"
+                self.plan.refusal = unfit_for_redis(slot, reason)
 
     def _try_move(self, slots: Iterable[Slot]) -> None:
         """Only the new JVM knows the app's serializer, so a deploy asks it before the cutover."""

@@ -14,6 +14,8 @@ from roles.agent.steps.slot import HAVE_OPEN_REQUESTS, Actions
 from roles.engine.member import Member
 from roles.lb.backends import Backend
 from roles.lb.steps import Routing
+from roles.profile import Profile
+from session_cluster.rollout.advice import stop_draining_command
 from session_cluster.rollout.load_balancers import LoadBalancers, Router
 from session_cluster.rollout.model import (
     IN_REDIS,
@@ -39,13 +41,11 @@ if TYPE_CHECKING:
 
 OLD_APP_HAS_VISITORS = (
     "The app from before the adoption still has visitors, and may fail after this release's "
-    "migration. Wait until it has stopped, or stop it with their sessions: "
-    "`session-cluster drain --data allow_session_loss=true`."
+    "migration. Wait until it has stopped, or stop it with their sessions: {drain}."
 )
 WOULD_END_SESSIONS = (
     "the draining slot can't hand its sessions over, because {}. The run stops, since going on "
-    "would end them. Wait until that slot has stopped, or stop it: "
-    "`session-cluster drain --data allow_session_loss=true`."
+    "would end them. Wait until that slot has stopped, or stop it with its sessions: {drain}."
 )
 MOVE_IS_FINAL = (
     "the sessions have moved into Redis, and going back would leave them there. To give new "
@@ -53,7 +53,7 @@ MOVE_IS_FINAL = (
 )
 NO_SLOT_IS_FREE = (
     "it can't load the active slot's sessions, and the other slot is still draining. Wait until "
-    "that has stopped, or stop it: `session-cluster drain --data allow_session_loss=true`."
+    "that has stopped, or stop it with its sessions: {drain}."
 )
 
 
@@ -304,7 +304,7 @@ class Runner:
                 logger.warning(f"    {slot} is needed, so {count} visitors wait for its stop.")
                 needed.append(slot)
             else:
-                raise _would_end_sessions(step, problem)
+                raise _would_end_sessions(step, problem, self.site)
         others = [each for each in problems if not each.is_refusal]
         return others or self._act(Actions.stop, needed)
 
@@ -354,7 +354,7 @@ class Runner:
             self.site = self.observer.site()
             plan = plan_rollout(self.site, self.goal)
         if self.goal.migrates == "breaking" and self._old_apps:
-            plan.refusal = OLD_APP_HAS_VISITORS
+            plan.refusal = OLD_APP_HAS_VISITORS.format(drain=_drain_command(self.site))
         return plan
 
     def _plan_again(self) -> None:
@@ -375,7 +375,7 @@ class Runner:
         plan = plan_rollout(self.site, self.goal)
         may_end_sessions = self.is_recovery or self.goal.draining == "stop"
         if plan.losses.keys() - self.plan.losses.keys() and not may_end_sessions:
-            raise _would_end_sessions(step, problems[0])
+            raise _would_end_sessions(step, problems[0], self.site)
         reasons = {each.host: each.reason for each in problems}
         draining = keys_of(plan.lingering + plan.unmoved)
         for slot in step.slots:
@@ -399,7 +399,8 @@ class Runner:
         elif cannot_load and step.is_optional:
             self._leave_draining(step, problems)
         elif cannot_load and self._unannounced & keys_of(step.slots):
-            raise StepError(step, [Problem(first.host, NO_SLOT_IS_FREE)])
+            reason = NO_SLOT_IS_FREE.format(drain=_drain_command(self.site))
+            raise StepError(step, [Problem(first.host, reason)])
         elif not self._change_method(problems):
             raise StepError(step, problems)
         self._plan_again()
@@ -477,8 +478,14 @@ def _as_unfit(step: Step, problems: list[Problem]) -> list[Problem]:
     ]
 
 
-def _would_end_sessions(step: Step, problem: Problem) -> StepError:
-    return StepError(step, [Problem(problem.host, WOULD_END_SESSIONS.format(problem.reason))])
+def _would_end_sessions(step: Step, problem: Problem, site: Site) -> StepError:
+    reason = WOULD_END_SESSIONS.format(problem.reason, drain=_drain_command(site))
+    return StepError(step, [Problem(problem.host, reason)])
+
+
+def _drain_command(site: Site) -> str:
+    profiles = (slot.profile for slot in site.slots if slot.state == "active")
+    return stop_draining_command(next(profiles, Profile.STICKY))
 
 
 def may_decline(step: Step, slot: Slot, site: Site, plan: Plan, goal: Goal) -> bool:

@@ -30,6 +30,7 @@ from session_cluster.rollout.progress import Progress
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf
 from session_cluster.shared.cluster.journey import variables as variables_of_journey
+from session_cluster.shared.cluster.redis_sessions import is_configured_redis
 from session_cluster.shared.cluster.secrets import secrets_in_settings
 from session_cluster.shared.cluster.stored_journey import stored_text
 from session_cluster.shared.run.decision import Decision
@@ -127,7 +128,7 @@ class Slots:
             order,
             readiness_checks(settings, member.url_address),
             self._new_revision(action, member),
-            self._redis_today(),
+            RedisToday("", "") if self._restores_old_redis(slot) else self._redis_today(),
         )
         stop = stop_seconds(*settings.given_properties)
         timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
@@ -156,6 +157,17 @@ class Slots:
             file_lines=file_lines(read_app_files(settings.app_files)),
             journey=stored_text(settings.journey),
         )
+
+    def _restores_old_redis(self, slot: Slot) -> bool:
+        """Return whether a restored revision has its sessions in another Redis than the settings'.
+
+        A `sticky` deploy may name a new Redis for the app's caches. If that deploy fails, the
+        `clustered` revision must return with the address and password that it had.
+        """
+        if self.how != "restore" or self.decision.profile.in_redis:
+            return False
+        store = self.facts(self.cluster.member(slot.server)).session_store_of.get(slot.revision)
+        return store is not None and not is_configured_redis(self.cluster, store)
 
     def _redis_today(self) -> RedisToday:
         """Return today's password and address of Redis, for a revision that a server has kept."""

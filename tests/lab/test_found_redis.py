@@ -1,10 +1,12 @@
 """An existing Redis on the Redis host: refused by default, and taken over with adopt_redis."""
 
+import re
 from collections.abc import Iterator
 
 import pytest
 
 from session_cluster.shared.cluster.paths import Paths
+from tests.lab.following import data_in, refusal_of
 from tests.lab.rig import APP, Rig
 
 pytestmark = [pytest.mark.light, pytest.mark.one_server]
@@ -45,7 +47,11 @@ def test_existing_redis_is_refused_and_then_adopted_with_its_data(
     error = "it has a Redis that the kit has not set up, with 3 keys and clients from 127.0.0.1."
     assert error in refused.output and "adopt_redis=true" in refused.output
     assert cluster.run("redis1", f"sha256sum {Paths.redis_conf}; redis-cli dbsize") == before
-    adopted = cluster.deploy_well("adopt_redis=true")
+    cluster.run("redis1", "redis-cli config set requirepass its-own")
+    advice = refusal_of(cluster, *data_in(refused.output, "needs it, set"))
+    (file,) = re.findall(r"write its password into (\S+)", advice)
+    cluster.run("redis1", f"umask 077 && echo its-own >{file}")
+    adopted = cluster.deploy_well(*data_in(advice, "by root, and set"))
     assert "Redis on redis1 restarts (aclfile from nothing to " in adopted.output
     assert cluster.run("redis1", f"{CLI} mget one two; {CLI} -n 3 get three").split() == [
         *("1", "2", "3"),

@@ -11,6 +11,7 @@ from lab.topology import Topology
 from tests.lab.agreement import NO_LOSS
 from tests.lab.conftest import SEEN
 from tests.lab.counters import counting
+from tests.lab.following import follow, refusal_of
 from tests.lab.rig import WORKER, Rig, wait_until
 
 CLUSTERED = "session_profile=clustered"
@@ -115,3 +116,21 @@ def test_swap_in_trouble_loses_no_session():
         rig.deploy_well(*app, CLUSTERED, script="rollback.py")
         assert rig.slots()["active"]["store"] == "sticky"
         assert user.is_logged_in() and not unfit.is_logged_in()
+
+
+@SWEEP
+def test_swap_works_once_the_fix_of_an_unserializable_attribute_is_released():
+    app, fixed = app_data("2.7"), app_data("2.7", EDITION="fixed")
+    with Rig.of(NAME, "bookworm", servers=1).running() as rig:
+        rig.deploy_well(*app)
+        unfit = User(rig.address("lb1")).log_in()
+        unfit.ask("GET", "/note?text=lock")
+        advice = refusal_of(rig, *fixed, CLUSTERED)
+        follow(rig, advice, "deploy", *fixed, CLUSTERED)
+        user = User(rig.address("lb1")).log_in()
+        assert unfit.is_logged_in()
+        unfit.ask("POST", "/logout")
+        wait_until(lambda: "draining" not in rig.slots())
+        rig.deploy_well(*fixed, CLUSTERED)
+        assert_one_jvm_per_server(rig)
+        assert user.is_logged_in()

@@ -18,7 +18,6 @@ from roles.firewall.plan import has_firewall, lockout_error
 from roles.redis.tls_plan import tls_mismatch
 from roles.system import steps as system
 from roles.system.addresses import address_error
-from roles.system.entries import has_run
 from roles.system.preflight import untested
 from roles.virtual_ip.plan import address_in_use
 from session_cluster.adoption.state import adoption_errors
@@ -79,6 +78,12 @@ def _refusal(run: Run) -> str:
     return "\n".join(lines)
 
 
+def refuse_obstacles(run: Run) -> None:
+    """Raise RefusedError for an obstacle on any host, before a plan promises anything."""
+    if refusal := _refusal(run):
+        raise RefusedError(refusal)
+
+
 @step("Check that each host can take its role")
 def check_host(run: Run, member: Member) -> Commands:
     if run.facts(member).lacks_sftp:
@@ -114,8 +119,8 @@ def check(run: Run, member: Member) -> None:
         error := address_error(member, facts)
     ):
         host.log_styled(error, fg="yellow", log_func=logger.warning)
-    # With -y, steps only run under the lock, whose files would stay on a host that isn't the kit's.
-    if not has_run(run.paths, facts.entries) and _obstacles(run, member):
+    # With -y, the step only runs under the lock, whose files would stay on a refused host.
+    if _obstacles(run, member):
         raise RefusedError(_refusal(run))
     check_host(run, member)
 

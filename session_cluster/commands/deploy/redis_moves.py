@@ -6,11 +6,13 @@ from roles.agent.slots.session_store import SessionStore
 from roles.app.facts import Revision, SlotFacts
 from roles.engine.member import Member
 from roles.profile import Profile
-from roles.redis.access import redis_places
+from session_cluster.rollout.advice import deploy_command, stop_draining_command
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
 from session_cluster.shared.cluster.redis_sessions import (
+    configured_store,
     count_redis_sessions,
+    is_configured_redis,
     slot_with_redis_sessions,
 )
 
@@ -33,11 +35,11 @@ def redis_move_error(cluster: Cluster, member: Member, facts: FactsOf) -> str | 
     if is_harmless:
         return None
     lines = [
-        f"{_found(slot, store)}, but the settings say {_described(_configured_store(cluster))}. "
+        f"{_found(slot, store)}, but the settings say {_described(configured_store(cluster))}. "
         "This run would end those sessions. Let them drain first:",
         *_steps_to_drain(cluster, facts(member), store),
     ]
-    if not _is_configured_redis(cluster, store) and not _reconfigures(cluster, store):
+    if not is_configured_redis(cluster, store) and not _reconfigures(cluster, store):
         lines.append(KEEP_BY_REPLICATION)
     return "\n    ".join(lines)
 
@@ -55,16 +57,17 @@ def rollback_move_error(
     store, restored = slot.session_store, source.session_store_of[target.name]
     if target.name in source.with_own_redis and cluster.redis:
         # A restored revision gets the inventory's Redis hosts, but keeps its namespace.
-        restored = _configured_store(cluster)._replace(namespace=restored.namespace)
-        is_same = restored.namespace == store.namespace and _is_configured_redis(cluster, store)
+        restored = configured_store(cluster)._replace(namespace=restored.namespace)
+        is_same = restored.namespace == store.namespace and is_configured_redis(cluster, store)
     else:
         is_same = restored.has_same_sessions_as(store)
     if is_same:
         return None
     return (
         f"{_found(slot, store)}, but revision {target.name} would use {_described(restored)}. "
-        "The rollback would end those sessions. Deploy that revision's JAR instead "
-        "(--data app_jar=…), with the Redis hosts and settings that the slot uses now."
+        "The rollback would end those sessions. Deploy that revision's JAR instead, with the Redis "
+        "hosts and settings that the slot uses now: "
+        "`session-cluster deploy INVENTORY --data app_jar=JAR`."
     )
 
 
@@ -106,7 +109,7 @@ def _slot_to_protect(cluster: Cluster, member: Member, facts: FactsOf) -> SlotFa
 
 
 def _is_left_over(cluster: Cluster, member: Member, facts: FactsOf) -> bool:
-    """Return whether a server that is down has missed a change that the others have made."""
+    """Return whether a server is down, and another already uses the new Redis or namespace."""
     stores = (facts(server).slot("active").session_store for server in cluster.app)
     has_site_moved = any(store and _is_configured_store(cluster, store) for store in stores)
     return has_site_moved and not facts(member).answers
@@ -128,30 +131,9 @@ def _reconfigures(cluster: Cluster, store: SessionStore) -> bool:
     return any(group.deploys(each) and each.url_address in store.hosts for each in cluster.redis)
 
 
-def _configured_store(cluster: Cluster) -> SessionStore:
-    settings = cluster.settings
-    addresses = redis_places(cluster.redis_group)
-    return SessionStore(settings.session_namespace, addresses, settings.redis_tls)
-
-
 def _is_configured_store(cluster: Cluster, store: SessionStore) -> bool:
     has_same_namespace = store.namespace == cluster.settings.session_namespace
-    return has_same_namespace and _is_configured_redis(cluster, store)
-
-
-def _is_configured_redis(cluster: Cluster, store: SessionStore) -> bool:
-    """Return whether a slot's Redis is the configured one.
-
-    The sessions stay the same if one Redis host becomes several, or several become one, and if only
-    some of several hosts are replaced.
-    """
-    settings, configured = cluster.settings, _configured_store(cluster)
-    if store.uses_sentinel:
-        return not store.hosts.isdisjoint(configured.hosts)
-    if settings.redis_address:
-        return store.addresses == configured.addresses
-    port = settings.redis_tls_port if store.uses_tls else settings.redis_port
-    return any(f"{each.url_address}:{port}" in store.addresses for each in cluster.every_redis)
+    return has_same_namespace and is_configured_redis(cluster, store)
 
 
 def _found(slot: SlotFacts, store: SessionStore) -> str:
@@ -165,13 +147,11 @@ def _described(store: SessionStore) -> str:
 
 def _steps_to_drain(cluster: Cluster, facts: HostFacts, store: SessionStore) -> list[str]:
     has_left_redis = facts.slot("active").session_store is None
-    # `drain` refuses to run with another profile than the active slot's.
     profile = (facts.slot("active").profile if has_left_redis else None) or Profile.STICKY
-    option = f"--data session_profile={profile}"
-    deploy = f"`session-cluster deploy INVENTORY {option}`"
+    deploy = deploy_command(profile)
     drain = (
         "Wait until the draining slots have stopped, or end their sessions now: "
-        f"`session-cluster drain INVENTORY {option} --data allow_session_loss=true`."
+        f"{stop_draining_command(profile)}."
     )
     if has_left_redis:
         steps = [drain, "Repeat this run."]

@@ -25,6 +25,7 @@ from session_cluster.adoption.switch import announced_adoption
 from session_cluster.commands.deploy.accidents import announced_old_revision, announced_warnings
 from session_cluster.commands.deploy.differences import show_differences
 from session_cluster.commands.deploy.firewall import announced_firewall
+from session_cluster.commands.deploy.hosts import refuse_obstacles
 from session_cluster.commands.deploy.redis_moves import replaced_at_once
 from session_cluster.commands.deploy.session_check import SESSION_LOST
 from session_cluster.commands.deploy.surroundings import announced_surroundings
@@ -122,7 +123,9 @@ def print_new_plan(run: Run, member: Member) -> Commands:
     logger.info("    The lock is free now, but the hosts may have changed. The new plan:")
     try:
         # Not with `run`: it decides once, and must do so after its packages are installed.
-        announce(Run(run.inventory, run.command))
+        replanned = Run(run.inventory, run.command)
+        refuse_obstacles(replanned)
+        announce(replanned)
     except RefusedError as error:
         yield FunctionCommand(refuse, (str(error),), {})
 
@@ -214,4 +217,5 @@ def apply(run: Run, member: Member) -> None:
     prepare(run, member)
     roll_out(run, member)
     if member == run.members[0]:
+        refuse_obstacles(run)
         announce(run)

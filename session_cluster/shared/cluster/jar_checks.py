@@ -118,14 +118,14 @@ def version_error(artifact: Artifact, cluster: Cluster) -> str | None:
             uses_kits_redis and settings.redis_tls,
             (3, 1),
             "trust the CA of the kit's Redis",
-            "set redis_tls to False",
+            f"deploy with {settings.options_without_tls}",
         ),
         (cluster.redis_group.replicates, (2, 7), "log in to Sentinel", "use one Redis host"),
         (
             uses_kits_redis,
             (2, 4),
             "log in to Redis with a user name",
-            "set session_profile to sticky",
+            f"deploy with {settings.options_without_redis}",
         ),
         (not settings.readiness_path, (2, 3), "report its readiness", "set readiness_path"),
     )

@@ -3,6 +3,7 @@
 from roles.agent.slots.session_store import SessionStore
 from roles.app.facts import AppFacts, SlotFacts
 from roles.engine.member import Member
+from roles.redis.access import redis_places
 from roles.redis.facts import RedisFacts
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf
@@ -30,6 +31,27 @@ def count_redis_sessions(cluster: Cluster, facts: FactsOf) -> int | None:
     hosts = [member for each in hosts_by_store for member in each] if stores else cluster.redis
     counts = (facts(member).sessions_in_redis for member in hosts)
     return max((count for count in counts if count is not None), default=None)
+
+
+def configured_store(cluster: Cluster) -> SessionStore:
+    settings = cluster.settings
+    addresses = redis_places(cluster.redis_group)
+    return SessionStore(settings.session_namespace, addresses, settings.redis_tls)
+
+
+def is_configured_redis(cluster: Cluster, store: SessionStore) -> bool:
+    """Return whether a slot's Redis is the configured one.
+
+    The sessions stay the same if one Redis host becomes several, or several become one, and if only
+    some of several hosts are replaced.
+    """
+    settings, configured = cluster.settings, configured_store(cluster)
+    if store.uses_sentinel:
+        return not store.hosts.isdisjoint(configured.hosts)
+    if settings.redis_address:
+        return store.addresses == configured.addresses
+    port = settings.redis_tls_port if store.uses_tls else settings.redis_port
+    return any(f"{each.url_address}:{port}" in store.addresses for each in cluster.every_redis)
 
 
 def hosts_of_store(cluster: Cluster, facts: FactsOf, store: SessionStore) -> list[Member]:

@@ -22,7 +22,8 @@ def test_redis_in_use_is_refused_unless_adopted() -> None:
         "it has a Redis that the kit has not set up, with 12 keys and clients from 10.0.0.5, "
         "127.0.0.1. If it is this app's, keep its sessions: leave the group redis empty, and set "
         "redis_address to use it. "
-        'Otherwise use another Redis host, or session_profile = "sticky". Only if no running app '
+        "Otherwise use another Redis host, or deploy with --data session_profile=sticky. "
+        "Only if no running app "
         "needs it, set adopt_redis=true: it gets the kit's settings, and locks out all clients "
         "without the password in "
         f"{RedisPaths.redis_admin_password_file} there."

@@ -77,7 +77,7 @@ def test_sentinels_of_earlier_cluster_are_refused() -> None:
     assert str(refused.value) == (
         "The app servers keep their sessions on redis1, but the Sentinels of redis2 and redis3 "
         "have another primary, redis2, from an earlier cluster: run "
-        "`session-cluster retire` on redis2 and redis3 "
+        "`session-cluster retire HOST --data app_name=NAME` for redis2 and redis3 "
         "first."
     )
 

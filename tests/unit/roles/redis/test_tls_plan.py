@@ -92,10 +92,7 @@ def test_tls_cannot_change_with_several_redis_hosts(wants_tls: bool) -> None:
     ) -> str | None:
         return redis_tls_error(group, REDIS1, redis_facts(redis_tls=found, **others))
 
-    steps = (
-        f"deploy with redis_tls={not wants_tls}, then with redis_tls={wants_tls}, "
-        "then with all hosts"
-    )
+    steps = "--data redis_tls=false, run" if wants_tls else "settings of the last deploy, run"
     assert steps in (error(other, redis="sum") or "")
     assert error(same, redis="sum") is error(other) is None
     one = redis_group(redis_tls=wants_tls)

@@ -10,6 +10,7 @@ from session_cluster.commands.patch.facts import Updates
 from session_cluster.commands.patch.plan import patch_order, restart_error, sentences
 from session_cluster.commands.status.health import refuse_unhealthy
 from session_cluster.shared.cluster.facts import parse_facts
+from tests.advice import settings_in
 from tests.unit.doubles.examples import KEPT_REVISIONS, cluster, facts, site_of
 
 KERNEL = Updates(("linux-image-amd64",))
@@ -39,7 +40,10 @@ def test_restarts_that_would_do_harm_are_refused():
     assert restart_error(SITE, FACTS, SITE.redis[0], "redis", newer) is None
     short = site_of(LB, APP[:1], REDIS, without=REDIS[2])
     assert "reject writes" in restart_error(short, FACTS, short.redis[1], "redis", KERNEL)
-    assert "allow_downtime" in restart_error(short, FACTS, short.app[0], "app", KERNEL)
+    advised = settings_in(restart_error(short, FACTS, short.app[0], "app", KERNEL), "allow that")
+    followed = site_of(LB, APP[:1], REDIS, **advised)
+    assert restart_error(followed, FACTS, followed.app[0], "app", KERNEL) is None
+    assert restart_error(followed, FACTS, followed.redis[1], "redis", KERNEL) is None
 
 
 def test_plan_names_the_cost_of_a_reboot_without_a_spare():

@@ -1,8 +1,14 @@
 """A rehearsal counts the sessions that a release breaks, and only those."""
 
+import re
+
 import pytest
 
+from session_cluster.rollout.goals import rehearses
 from session_cluster.rollout.rehearsal.plan import without_veto
+from session_cluster.shared.catalog import DEPLOY
+from tests.advice import settings_in
+from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.rehearsing_site import CART, SESSIONS
 
 PRIVATE = "shop.Cart of Alice"
@@ -46,6 +52,9 @@ def test_tolerance_decides(site, tolerance, passes):
     releases = site.release(fails_with("Cart", 500)), site.release(fine)
     verdict = site.rehearse(*releases, rehearsal_tolerance=tolerance)
     assert (verdict.error is None, verdict.tolerates) == (passes, passes)
+    if not passes:
+        advised = settings_in(verdict.advice, after="accept the loss with")
+        assert site.rehearse(*releases, **advised).error is None
 
 
 @pytest.mark.parametrize(
@@ -141,3 +150,10 @@ def test_no_release_gets_a_refresh_token_but_the_rest_is_tested(site, field, val
     assert verdict.lines == ("Not rehearsed: attributes with a refresh token, in 1 of the copies.",)
     assert len(seen) > 3 and "sesame" not in "".join(seen)
     assert site.content() == before
+
+
+def test_rehearsal_that_redis_refuses_can_be_skipped_as_advised(site):
+    site.user = cluster().settings.app_name
+    verdict = site.rehearse(site.release(fine), site.release(fine))
+    name, value = re.search(r"set (\w+) to (\d+)", verdict.advice).groups()
+    assert verdict.error and not rehearses(cluster(**{name: int(value)}).settings, DEPLOY)

@@ -10,6 +10,7 @@ from session_cluster.adoption.state import adoption_errors, is_pending
 from session_cluster.adoption.switch import Switch, announced_adoption
 from session_cluster.commands.deploy.wiring import goal_of, runner_of
 from session_cluster.shared.reports.record import record_of
+from tests.advice import settings_in
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST
@@ -69,7 +70,18 @@ def test_later_release_keeps_the_old_apps_unless_it_breaks_the_database(adoption
     run = adoption(DRAINING, RUNNING)
     assert not is_pending(run) and adopted(runner_of(run, goal_of(run))) == OLD
     breaking = replace(goal_of(run), migrates="breaking")
-    assert "still has visitors" in runner_of(run, breaking).plan.refusal
+    refusal = runner_of(run, breaking).plan.refusal
+    assert "still has visitors" in refusal
+
+    advised = settings_in(refusal, after="`session-cluster drain INVENTORY")
+    drain = adoption(
+        DRAINING,
+        [*RUNNING, "revision 0ld.1", "kept 0ld.1 0ld sum1 sticky"],
+        "drain",
+        **{"session_profile": "clustered"} | advised,
+    )
+    assert adopted(runner_of(drain, goal_of(drain))) == []
+    assert not runner_of(adoption(["adoption done"], RUNNING), breaking).plan.refusal
 
 
 @pytest.mark.parametrize(("fails", "lost"), [(False, [3, 3]), (True, [None, None])])

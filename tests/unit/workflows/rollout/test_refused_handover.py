@@ -8,7 +8,6 @@ import pytest
 from roles.agent.steps.slot import HAVE_OPEN_REQUESTS, Actions
 from roles.profile import Profile
 from session_cluster.rollout.model import Goal, Plan, Problem, Server, Site, Slot, Step, StepError
-from session_cluster.rollout.runner import NO_SLOT_IS_FREE
 from tests.unit.doubles.mocked_runner import runner_for
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import site_after
@@ -57,7 +56,7 @@ def test_restart_that_the_plan_did_not_announce_must_load_all_sessions():
     runner.slots.act.side_effect = lambda action, *_, **__: problems.get(action)
     with pytest.raises(StepError) as error:
         runner.roll_out()
-    assert error.value.problems[0].reason == NO_SLOT_IS_FREE
+    assert "the other slot is still draining" in error.value.problems[0].reason
     (action, slot), named = runner.slots.act.call_args
     assert (action, slot.key, named) == (Actions.start, "app1 (green)", {"can_drain": True})
 
