@@ -36,10 +36,15 @@ class ChangedClassTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"final StringBuilder added = new StringBuilder();", "@interface Autowired { } @Autowired transient Object added;"})
-    void newFieldThatAConstructorOrSpringWouldSetIsNamed(String field) {
+    void newFieldThatAConstructorOrSpringWouldSetIsNamed(String field) throws Exception {
         String members = VERSION + field.replace("@interface", "@java.lang.annotation.Retention(java.lang.annotation.RetentionPolicy.RUNTIME) @interface");
         String reason = assertThrows(Obstacle.class, () -> move(VERSION, members)).getMessage();
         assertTrue(reason.startsWith("the release's new field shop.Cart.added would stay empty"), reason);
+        assertTrue(reason.endsWith("Set it in readObject"), reason);
+        // Only a constructor can assign a final field.
+        String remedied = members.replace("final StringBuilder", "StringBuilder")
+                + " private void readObject(java.io.ObjectInputStream in) throws Exception { in.defaultReadObject(); added = new StringBuilder(); }";
+        assertEquals("tea", move(VERSION, remedied).toString());
     }
 
     private Object move(String before, String after) throws Exception {
