@@ -10,6 +10,7 @@ from zipfile import ZipFile
 import pytest
 
 from lab.commands import BIN
+from lab.counting import counter_jar
 from lab.topology import PROJECT
 from session_cluster.commands.check.processes import wait_until
 from tests.apps.old_boot import notes
@@ -62,6 +63,13 @@ def test_app_gets_its_files_and_its_env_file(tmp_path):
     files = json.dumps({"application.yml": str(tmp_path / "own.yml")})
     report = check(FAULTS, NOTES, f"app_files={files}", f"app_env_file={tmp_path}/app.env")
     assert "redirects to http://localhost:8080" in causes(report)[0]
+
+
+@pytest.mark.thorough
+def test_app_may_refuse_a_second_login_of_the_test_user():
+    steps = [{"post": "/login", "login": ["smoke", "secret"]}, {"get": "/", "shows": "Hello smoke"}]
+    report = check(counter_jar("4"), journey(steps), 'app_environment={"LOGINS_REFUSE": "true"}')
+    assert report["passed"] and not failed_stages(report)
 
 
 # For each profile: the stages in which the journey fails, and a pattern for each cause.

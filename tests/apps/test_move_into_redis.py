@@ -3,8 +3,10 @@
 from base64 import b64encode
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from functools import partial
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from itertools import product
-from threading import Event
+from threading import Event, Thread
 from time import time
 from uuid import uuid4
 
@@ -23,6 +25,7 @@ pytestmark = pytest.mark.thorough
 INDEXED = "--spring.session.data.redis.repository-type=indexed"
 OWN_COOKIE = "--server.servlet.session.cookie.name=SHOP"
 ALL_MOVED = "staying 0"
+MOVE = "Session-Cluster-Move"
 TOMCATS_LONGEST_MESSAGE = 8192
 
 
@@ -191,6 +194,53 @@ def test_logout_holds_if_redis_has_saved_a_session_without_saying_so(swap):
     assert not visitor.is_logged_in(swap.new)
 
 
+@contextmanager
+def first_save_delayed(swap, without_header):
+    """Relay the old slot's questions, except its first SAVE. Provide functions that resend each."""
+    receiver, questions = swap.new, {}
+
+    class Relay(BaseHTTPRequestHandler):
+        def do_POST(self):
+            body = self.rfile.read(int(self.headers["Content-Length"]))
+            del self.headers[without_header]
+            send = partial(httpx.post, receiver, content=body, headers=self.headers.items())
+            question = self.headers[MOVE].split()[1]
+            self.send_response(200)
+            if question != "SAVE" or question in questions:
+                self.send_header(MOVE, send(timeout=60).headers[MOVE])
+            questions.setdefault(question, send)
+            self.end_headers()
+
+    with HTTPServer((httpx.URL(receiver).host, 0), Relay) as relay:
+        Thread(target=relay.serve_forever).start()
+        swap.new = str(httpx.URL(receiver, port=relay.server_port))
+        try:
+            yield questions
+        finally:
+            swap.new = receiver
+            relay.shutdown()
+
+
+# Version 0.4.0 doesn't number its questions.
+@pytest.mark.parametrize("without_header", ["", "Session-Cluster-Sequence"])
+def test_save_that_arrives_after_its_time_limit_undoes_no_logout(swap, without_header):
+    visitor = Visitor(swap.old, "ada")
+    with first_save_delayed(swap, without_header) as late:
+        assert "does not answer" in swap.give("move")[2]
+    assert visitor.ask(swap.old, "/logout", "POST").is_redirect
+    late["SAVE"](timeout=60)
+    assert not visitor.is_logged_in(swap.new)
+
+
+def test_deletion_that_arrives_late_ends_no_session_that_has_moved_since(swap):
+    visitor = Visitor(swap.old, "ada")
+    with first_save_delayed(swap, "") as late:
+        assert "does not answer" in swap.give("move")[2]
+    assert swap.give("move") == ["moved 1", ALL_MOVED]
+    late["DELETE"](timeout=60)
+    assert visitor.is_logged_in(swap.new)
+
+
 def test_inspection_names_what_redis_cannot_keep_and_what_may_change_in_place(swap):
     Visitor(swap.old, "ada").ask(swap.old, "/count", "POST")
     assert swap.inspect()[-1] == "changeable tally"
@@ -205,8 +255,8 @@ def test_inspection_names_what_redis_cannot_keep_and_what_may_change_in_place(sw
 def test_only_the_other_slot_can_ask_for_a_move(swap):
     swap.give("try")
     for secret, answer in ((SECRET, "done"), ("guessed", None)):
-        response = httpx.post(swap.new, headers={"Session-Cluster-Move": f"{secret} PING"})
-        assert response.headers.get("Session-Cluster-Move") == answer
+        response = httpx.post(swap.new, headers={MOVE: f"{secret} PING"})
+        assert response.headers.get(MOVE) == answer
 
 
 def test_apps_own_serializer_is_tried_before_the_cutover(tmp_path):

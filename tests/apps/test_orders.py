@@ -47,7 +47,7 @@ def full_redis(swap):
 
 
 # Boot 2 has the indexed repository.
-@pytest.fixture(scope="module", params=[("4",), ("2", "--logins.events=true")], ids=["4", "2"])
+@pytest.fixture(scope="module", params=[("4",), ("2.7", "--logins.events=true")], ids=["4", "2.7"])
 def swap(request, tmp_path_factory):
     boot, *options = request.param
     folder = tmp_path_factory.mktemp("swap")

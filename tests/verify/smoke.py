@@ -9,6 +9,7 @@ import httpx
 from roles.engine.member import Member
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.visits.clients import AS_TEST, lb_client
+from session_cluster.shared.visits.orders import log_out
 from session_cluster.shared.visits.sessions import session_keys
 from session_cluster.shared.visits.site import site_url
 from session_cluster.shared.visits.visitor import Visitor
@@ -38,6 +39,11 @@ class SmokeVisitor:
     def rule_out_error_page(self) -> None:
         """Compare the journey's pages with a missing one."""
         self._go(self.visitor.rule_out_error_page)
+
+    def log_out(self) -> None:
+        """End the session, because the app may allow its user only one."""
+        log_out(self.visitor)
+        self.visitor.client.cookies.clear()
 
     @property
     def name(self) -> str:
@@ -97,4 +103,8 @@ def smoke_visitor(target: Target, lb: Member, source: str | None = None) -> Iter
     address, certificate = target.visible_address(lb), target.certificate(lb)
     with lb_client(settings, address, source, SECONDS, certificate) as client:
         client.headers.update(AS_TEST)
-        yield SmokeVisitor(target, lb, Visitor(client, settings.public_journey, secrets))
+        visitor = SmokeVisitor(target, lb, Visitor(client, settings.public_journey, secrets))
+        try:
+            yield visitor
+        finally:
+            visitor.log_out()

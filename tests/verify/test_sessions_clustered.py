@@ -51,6 +51,8 @@ def _check_session(redis: RedisSessions, visitor: SmokeVisitor, evidence: Eviden
         _check_key(redis, key, evidence)
         _check_fields(redis, key, visitor, evidence)
     finally:
+        # First, because the app's own logout needs the session.
+        visitor.log_out()
         redis.delete(key)
     check(
         redis.member.name,

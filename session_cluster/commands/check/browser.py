@@ -11,6 +11,7 @@ from session_cluster.shared.cluster.journey import StartPage
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.visits.clients import LoadBalancer, SiteTransport, trusting
+from session_cluster.shared.visits.orders import log_out
 from session_cluster.shared.visits.sessions import session_cookies
 from session_cluster.shared.visits.visitor import REQUEST_ID, Visitor, cookie_jar
 from session_cluster.shared.visits.walk import StepFailedError
@@ -67,6 +68,11 @@ class Browser(Visitor):
         self.is_watched = False
         self.rule_out_error_page()
         self.is_watched = True
+
+    def leave(self) -> None:
+        """Log out, because the app may allow only one session per user."""
+        log_out(self)
+        self.client.close()
 
     def milliseconds(self) -> float:
         """Return the median duration of the last step without the probe; raises StepFailedError."""

@@ -87,7 +87,7 @@ class Trial:
         url = f"{local.scheme}://{local.site_host}"
         self._early, self._late = (Browser(local, url, local.visitor_port) for _ in range(2))
         for browser in (self._early, self._late):
-            self.stack.enter_context(browser.client)
+            self.stack.callback(browser.leave)
         failure = self._failure(self._early.visit_for_sure)
         return failure and f"fails: {failure}"
 
@@ -102,7 +102,9 @@ class Trial:
 
     def visit_again(self) -> str:
         """Return what fails for a new visitor, or for the one from before; "" if nothing does."""
-        return self._failure(self._early.look) or self._failure(self._late.visit_for_sure)
+        failure = self._failure(self._early.look)
+        self._early.leave()
+        return failure or self._failure(self._late.visit_for_sure)
 
     def _cluster(self, settings: Settings) -> Cluster:
         is_clustered = settings.session_profile.in_redis

@@ -70,7 +70,7 @@ class Stages:
                 stack.enter_context(load_balancer(cluster, folder))
                 browsers = [Browser(local, url, local.visitor_port) for _ in range(VISITORS)]
                 for browser in browsers:
-                    stack.enter_context(browser.client)
+                    stack.callback(browser.leave)
                 if not profile.in_redis:
                     self._alone(instances[0])
                 self._behind_nginx(profile, browsers, instances)
@@ -97,7 +97,8 @@ class Stages:
         """Visit one server as on a developer's laptop."""
         url = f"http://localhost:{self.settings.app_port}"
         browser = Browser(self.settings, url, instance.port)
-        with browser.client, self._journey(ALONE, [instance]):
+        with ExitStack() as stack, self._journey(ALONE, [instance]):
+            stack.callback(browser.leave)
             browser.visit()
             self.direct_sockets = proxy.socket_endpoints(browser, instance)
 
@@ -111,6 +112,7 @@ class Stages:
         with self._journey(profile, instances):
             for browser in first:
                 browser.visit_for_sure()
+                browser.leave()
             for state in states:
                 state.note_fields()
             last.visit()

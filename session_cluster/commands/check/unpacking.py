@@ -9,6 +9,7 @@ from zipfile import ZipFile
 from roles.app.archive import UNREADABLE, open_archive
 from roles.app.artifact import MANIFEST, WAR, Artifact
 from roles.app.dependencies import boot_is_before, boot_version
+from roles.app.files import LIBRARY
 from roles.engine.errors import RefusedError
 from roles.engine.short_messages import shortened
 from session_cluster.commands.check.processes import program
@@ -40,6 +41,8 @@ def unpack_with_probe(artifact: Artifact, folder: Path) -> list[str]:
     path = os.pathsep.join(map(str, [app, classes, *(app / name for name in names)]))
     return [
         f"-javaagent:{_build_probe(artifact, folder, path)}",
+        # As on a server. Here, the library only has to log the test visitors out.
+        f"-javaagent:{LIBRARY / 'loader.jar'}",
         f"-Dprobe.classes={classes}",
         f"-Dprobe.package={main[1].rpartition('.')[0]}",
         *("-cp", path, main[1]),

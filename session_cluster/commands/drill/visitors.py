@@ -19,11 +19,14 @@ from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.clients import AS_TEST, lb_client
 from session_cluster.shared.visits.in_redis import forget
+from session_cluster.shared.visits.orders import log_out
 from session_cluster.shared.visits.sessions import session_cookies, session_keys
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
 
 VISITORS = 10
+# Of round robin. One may miss a server, because other visitors' requests take turns too.
+ROUNDS = 3
 PAUSE_SECONDS, RESPONSE_SECONDS = 0.2, 15
 
 
@@ -56,24 +59,44 @@ def visitors_with_sessions(run: Run) -> Iterator[list[Visitor]]:
     """Provide visitors who have completed the journey; raises RefusedError if they can't."""
     visitors = _new_visitors(run)
     try:
-        for visitor in visitors:
-            visitor.client.headers.update(AS_TEST)
-            visitor.arrive()
-        visitors[-1].look()
-        staying = visitors[-1:]
-        # An app may allow only one session per user.
-        for visitor in visitors[:-1]:
-            with suppress(StepFailedError):
-                visitor.look()
-                staying.append(visitor)
-        yield staying
+        yield admitted(visitors, len(run.cluster.app))
     except StepFailedError as error:
         raise RefusedError(f"A visitor from this machine can't use the site: {error}.") from None
     finally:
         settings = run.settings
-        forget(run, [key for each in visitors for key in session_keys(settings, each.cookies)])
+        keys = [key for each in visitors for key in session_keys(settings, each.cookies)]
         for visitor in visitors:
+            log_out(visitor)
             visitor.client.close()
+        forget(run, keys)
+
+
+def admitted(visitors: list[Visitor], servers: int) -> list[Visitor]:
+    """Take the journey, and return the visitors who keep a session; raises StepFailedError.
+
+    An app that limits a user's sessions either refuses further logins or ends the older sessions.
+    """
+    arrived: list[Visitor] = []
+    for visitor in visitors:
+        visitor.client.headers.update(AS_TEST)
+        try:
+            visitor.arrive()
+        except StepFailedError as error:
+            if error.is_passing or not arrived or not visitor.walk.login_url:
+                raise
+            # Further failed logins might lock the user.
+            break
+        arrived.append(visitor)
+    *earlier, last = arrived
+    last.look()
+    staying = [last]
+    for visitor in earlier:
+        with suppress(StepFailedError):
+            # Only the server of the login may know that a later one has ended the session.
+            for _ in range(ROUNDS * servers if visitor.walk.login_url else 1):
+                visitor.look()
+            staying.append(visitor)
+    return staying
 
 
 @contextmanager

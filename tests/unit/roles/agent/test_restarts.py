@@ -4,6 +4,8 @@ import pytest
 
 from roles.agent.deploy_lock import between_steps
 from roles.agent.limits import SAVED_SESSIONS_SECONDS, SILENCE_SECONDS
+from roles.agent.slots import into_redis
+from roles.agent.slots.slot import read_slot
 from tests.unit.doubles.lone_server import LoneServer
 from tests.unit.doubles.tomcat import NOT_LOADED, App
 
@@ -55,6 +57,19 @@ def test_start_fails_for_unloadable_sessions_if_the_slot_can_drain_instead():
     assert "unloadable yes" in server.said
     assert server.do("revert", "blue") and counts(server) == ["sessions 2 0"]
     assert server.jvm("blue").sessions == sessions
+
+
+@pytest.mark.parametrize("real", [0, 1])
+def test_only_real_saved_sessions_can_fail_a_swap_in_place(real):
+    server = LoneServer()
+    server.release("blue", "old")
+    server.visit("blue", real)
+    assert server.start("blue", "new", "clustered")
+    slot = read_slot(server.files, server.layout, "blue", "candidate")
+    # The file has a test visitor's session, and the release can't take any.
+    server.files.write(f"{slot.sessions_folder}/saved.ser", "")
+    server.files.remove(slot.runtime("/app"))
+    assert into_redis.load(server.machine, slot).reason == (into_redis.CANNOT_TAKE if real else "")
 
 
 def test_candidate_that_has_crashed_is_neither_started_again_nor_accepted():
