@@ -34,6 +34,8 @@ class RedisPaths(SitePaths):
     # /etc/redis, where Redis could change it.
     redis_repair_script = "/var/lib/session-cluster/redis/repair.sh"
     redis_damaged_file = "/var/lib/redis/damaged.aof"
+    # What the last health check has read about evictions. /run works with a full disk too.
+    redis_evictions_file = "/run/session-cluster-redis-evictions"
 
     # The service that deletes the copies of a rehearsal that was interrupted.
     rehearsal_unit = AppPath("session-cluster-{app}-rehearsal")

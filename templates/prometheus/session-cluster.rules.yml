@@ -54,6 +54,12 @@ groups:
       labels: {severity: warning}
       annotations:
         summary: "Redis on {{ $labels.instance }} will soon evict sessions. Raise redis_memory_percent, or add memory."
+    - alert: SessionClusterRedisEvicting
+      expr: session_cluster_redis_evicting == 1
+      for: 1m
+      labels: {severity: warning}
+      annotations:
+        summary: "Redis on {{ $labels.instance }} evicts sessions, which logs visitors out. Raise redis_memory_percent, or add memory, and deploy."
     - alert: SessionClusterReplicaMissing
       expr: session_cluster_redis_replicas < session_cluster_redis_replicas_expected
       for: 10m

@@ -99,15 +99,15 @@ def test_each_alert_fires_for_its_fault(rig: Rig, tmp_path: Path) -> None:
     rig.run(replica, "systemctl stop redis-server")
     expect("ServiceDown", "ReplicaMissing")
     assert check_status(rig, *data)[0] == 1
+    redis.ask(primary, "set spring:session:sessions:evicted s ex 1800")
     redis.ask(primary, "config set maxmemory 1mb")
     # It refuses writes now.
-    expect("RedisMemoryLow", "SiteDown")
+    expect("RedisMemoryLow", "RedisEvicting", "Degraded", "SiteDown")
     assert check_status(rig, *data)[0] == 2
     age = f"sed -i '/^session_cluster_written/s/ .*/ 1/' {FOLDER}/session*.prom"
     rig.run(hosts.pop(), f"systemctl stop {PATHS.metrics_unit}.timer {PATHS.metrics_unit}; {age}")
     expect("MetricsStale")
-    # test_outages.py causes this one.
-    assert firing | {"Degraded"} == set(re.findall(r"alert: SessionCluster(\w+)", RULES))
+    assert firing == set(re.findall(r"alert: SessionCluster(\w+)", RULES))
 
     rig.run(primary, f"rm {PATHS.redis_damaged_file}")
     rig.deploy_well(*site)

@@ -1,11 +1,16 @@
 """Redis keeps sessions while a cache grows, and starts with outdated TLS settings in its file."""
 
+import subprocess
+
 import pytest
 
+from lab import commands
 from lab.lab import Lab
+from lab.topology import PROJECT
+from session_cluster.shared.cluster.paths import Paths
 from tests.lab import releases
 from tests.lab.removal import ADMIN
-from tests.lab.rig import Rig
+from tests.lab.rig import APP, Rig
 
 pytestmark = [pytest.mark.light, pytest.mark.one_server]
 
@@ -52,6 +57,29 @@ def test_growing_cache_evicts_no_sessions(cluster: Rig) -> None:
         cluster.run("redis1", f"{ADMIN} config set maxmemory {maxmemory}")
         cluster.run("redis1", f"{ADMIN} flushall")
     assert cluster.deploy_well(CACHE).changed == {}
+
+
+def test_evictions_show_until_a_deploy_raises_the_limit(cluster: Rig) -> None:
+    site = ("metrics_folder=/var/lib/metrics", "backup_max_hours=0")
+
+    def look(percent):
+        check = [commands.BIN / "session-cluster", "status", "--check", commands.LAB_INVENTORY]
+        check += [f"--data={each}" for each in (*site, percent)]
+        write = f"sh {Paths(APP).metrics_script}"
+        metric = cluster.run("redis1", f"{write}; grep '^[a-z_]*evicting' /var/lib/metrics/*.prom")
+        environment = commands.lab_environment(cluster.topology)
+        status = subprocess.run(check, cwd=PROJECT, env=environment, capture_output=True, text=True)
+        return status, metric.split()[-1]
+
+    cluster.deploy_well(*site, "redis_memory_percent=10")
+    cluster.run("redis1", f"{ADMIN} config set maxmemory 4mb; {MAKE_SESSIONS}")
+    status, metric = look("redis_memory_percent=10")
+    assert (status.returncode, metric) == (1, "1"), status.stdout
+    assert "raise redis_memory_percent" in status.stdout
+    cluster.deploy_well(*site, "redis_memory_percent=20")
+    status, metric = look("redis_memory_percent=20")
+    assert (status.returncode, metric) == (0, "0"), status.stdout
+    cluster.run("redis1", f"{ADMIN} flushall")
 
 
 def test_failed_release_leaves_nothing_in_the_cache(cluster, tmp_path):

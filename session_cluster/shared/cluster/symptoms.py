@@ -22,6 +22,10 @@ SENTENCES = {
     "crashes": "the {0} slot has crashed {1} times within ten minutes",
     "no_answer": "Redis does not answer",
     "refuses_writes": "Redis refuses writes ({0})",
+    "evicts": (
+        "Redis has evicted {0} sessions or other expiring keys within the last {1} min, at its "
+        "memory limit of {2} MB: raise redis_memory_percent, or add memory to the host, and deploy"
+    ),
     "no_answer_damaged": (
         "Redis does not answer, because its data is damaged: read {0}, and "
         "`session-cluster docs accidents`"

@@ -1,5 +1,35 @@
 # shellcheck shell=sh disable=SC2154
-# Tests whether Redis accepts the app's writes; of several hosts, only the primary must.
+# Tests whether Redis accepts the app's writes; of several hosts, only the primary must. Also reports evictions.
+
+# Redis counts evictions, but doesn't say when they happened. So each check compares the count with that of the
+# previous check, and reports an increase for five minutes, or until the memory limit is raised.
+print_evictions() {
+    sample=$redis_evictions_file.$$
+    ask_redis_for "$redis_admin_password_file" info | tr -d '\r' | awk -F: -v now="$(date +%s)" \
+        -v previous="$(cat "$redis_evictions_file" 2>/dev/null)" -v sample="$sample" '
+        { info[$1] = $2 }
+        END {
+            if (!("evicted_keys" in info)) exit 1
+            count = info["evicted_keys"]; limit = info["maxmemory"]; uptime = info["uptime_in_seconds"]
+            is_full = info["used_memory"] > 0.9 * limit
+            split(previous, last, " ")
+            last_process = last[1]; last_count = last[2]; last_limit = last[3]; last_time = last[4]
+            noticed = last[5]; evicted = last[6]; since = last[7]
+
+            # A restart and CONFIG RESETSTAT reset the count.
+            if (last_process != info["run_id"] || count < last_count) { last_count = 0; last_time = now - uptime }
+            added = count - last_count
+            # The first check ignores evictions that may be long past.
+            if (previous == "" && !is_full && uptime > 86400) added = 0
+            is_raised = previous != "" && limit > last_limit
+            if (is_raised && !is_full) added = 0
+            if (is_raised || now - noticed >= 300) evicted = 0
+            if (added) { if (!evicted) since = last_time; evicted += added; noticed = now }
+
+            if (evicted) print "symptom degraded redis evicts", evicted, int((now - since) / 60) + 1, int(limit / 1048576)
+            printf "%s %s %s %s %.0f %.0f %.0f\n", info["run_id"], count, limit, now, noticed, evicted, since >sample
+        }' && mv "$sample" "$redis_evictions_file"
+}
 
 print_redis_health() {
     find_redis_options
@@ -12,4 +42,5 @@ print_redis_health() {
     *) echo "symptom down redis no_answer$(tail -n 20 "$redis_log" 2>/dev/null |
         grep -qE 'redis-check-aof|AOF loading aborted|Invalid AOF' && echo "_damaged $redis_log")" ;;
     esac
+    [ -z "$reply" ] || print_evictions
 }

@@ -84,7 +84,7 @@ remove_redis() {
         [ ! -e "$sentinel_password_file" ] || systemctl disable --quiet --now "$sentinel_service"
         redis_data=$(cat "$redis_settings" "$redis_conf" 2>/dev/null | sed -n '/^dir / { s///p; q; }')
         rm -f "$redis_users" "$redis_admin_password_file"* "$redis_loaded" "$redis_unit_options" \
-            "$redis_settings" "$redis_repair_script"
+            "$redis_settings" "$redis_repair_script" "$redis_evictions_file"
         delete_sentinel_files
         end_redis_tls
         # Redis itself stores the replication password there.

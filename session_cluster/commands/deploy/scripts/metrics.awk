@@ -18,6 +18,7 @@ function service(role, is_up, has_drift, sessions) {
 
 { fact[$1] = $2 "" }
 $1 == "symptom" { if ($2 == "down") down[$3] = 1; else degraded[$3] = 1 }
+$1 == "symptom" && $4 == "evicts" { evicts = 1 }
 $1 == "warning" { warnings++ }
 $1 == "upstream" { servers++; in_rotation += $3 == "up" }
 $1 ~ /^info_slave[0-9]/ && /state=online/ { online++ }
@@ -45,6 +46,7 @@ END {
         metric("redis_accepts_writes", "1 on a primary that does.", fact["redis_accepts_writes"] != "")
         metric("redis_memory_bytes", "The memory that Redis uses.", fact["info_used_memory"])
         metric("redis_memory_limit_bytes", "Above this, Redis evicts sessions.", fact["info_maxmemory"])
+        metric("redis_evicting", "1 if Redis has recently evicted sessions: raise redis_memory_percent.", evicts + 0)
         metric("redis_replicas", "Replicas that follow this primary.", is_primary ? online + 0 : "")
         metric("redis_replicas_expected", "Replicas in the inventory.", replicas)
     }
