@@ -11,9 +11,9 @@ from dataclasses import dataclass, field
 from roles.lb.backends import ADOPTED, Backend
 from roles.profile import Profile
 
-# The default name in the Servlet specification (7.1.1).
+# The default name of the session cookie in the Servlet specification (7.1.1).
 SERVLET_COOKIE = "JSESSIONID"
-# Spring Session's default name.
+# The default name of Spring Session's session cookie.
 SPRING_COOKIE = "SESSION"
 # Spring Session's default value is a UUID in base64, where three of its hyphens become t, L and t.
 ENCODED_UUID = r"\w{11}t\w{12}L\w{6}t\w{16}"

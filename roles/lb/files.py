@@ -30,7 +30,8 @@ def lb_paths(settings: LbSettings) -> list[str]:
     logs = [paths.log_limit_file, paths.log_limit_service, paths.log_limit_timer]
     services = [LbPaths.nginx_unit_options, *hold, *logs]
     own = [paths.own_site_file, paths.socket_unit_options]
-    return [paths.upstream_file, paths.site_file, *pages, *defaults, *services, *own]
+    upstreams = [paths.upstream_file, paths.announced_file]
+    return [*upstreams, paths.site_file, *pages, *defaults, *services, *own]
 
 
 def _managed_ports(settings: LbSettings) -> list[int]:
@@ -59,6 +60,8 @@ def lb_files(
     socket_options = "nginx/systemd/system/nginx.service.d/socket.conf.j2"
     texts = [
         upstream,
+        # An announcement that a dead run has left changes the checksum, so the next run reloads.
+        None,
         render_site(settings, peers, nginx, site),
         *pages,
         *defaults,

@@ -21,6 +21,10 @@ class LbPaths(CertificatePaths):
     # What an adoption has replaced; roles/agent/adoption/old_apps.py describes the files.
     adopted = AppPath("/var/lib/session-cluster/{app}/adopted")
     upstream_file = AppPath("/etc/nginx/conf.d/{app}-upstream.conf")
+    # An empty file for each routing that a newer one has replaced, named by its ID.
+    outdated_routings = AppPath("/usr/share/{app}/session-cluster-outdated")
+    # The next upstream file, from before any load balancer loads it until this one has.
+    announced_file = AppPath("/usr/share/{app}/session-cluster-announced.conf")
     error_pages = AppPath("/usr/share/{app}/errors")
     # The service that holds requests while their slot restarts.
     hold_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-hold.service")

@@ -204,6 +204,13 @@ def try_files(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
     return _located(run, member, routing, result)
 
 
+def announce(run: LbRun, member: Member, routing: Routing | None) -> ScriptResult:
+    """Let a load balancer find sessions by a routing before it loads it; None withdraws that."""
+    upstream = render_upstream(run.settings, routing.backends, routing.app) if routing else ""
+    timeout = BUSY_TIMEOUT + LOAD_TIMEOUT
+    return change(run, run.host(member), "announce_routing", {"upstream": upstream}, timeout)
+
+
 def load(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
     """Install nginx's files and load them; if that fails, the host restores the previous files."""
     drain_timeout = run.settings.drain_timeout if routing.drains else 0

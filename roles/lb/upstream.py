@@ -5,10 +5,13 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 
 from roles.agent.hold.backends import STANDBY
+from roles.agent.hold.routes import BALANCED, IN_REDIS, Route
+from roles.engine.installed_files import checksum
 from roles.engine.templates import render
 from roles.lb.backends import ADOPTED, ID_LENGTH, Backend, balancing_of
 from roles.lb.cookies import CookieNames, SessionCookies, fits_nginx_variable
 from roles.lb.inherited import map_sizes
+from roles.lb.routes import route_by_address, routes_to_memory, routes_to_redis
 from roles.lb.settings import LbSettings
 
 # The suffix of upstreams without keepalive connections.
@@ -58,6 +61,13 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     cookies = SessionCookies(backends, app.cookies, settings.session_cookie)
     # If all are held, new visitors wait too.
     first = min(servers, key=lambda each: (not each.in_rotation, not each.held_by))
+    in_memory = [each for each in backends if each.profile.pins_visitors and each.state != STANDBY]
+    in_redis = [each for each in backends if each.profile.in_redis and each.state != "out"]
+    routes = list(routes_to_memory(in_memory, f"{variable_name(settings)}_server"))
+    if in_redis:
+        routes += routes_to_redis(cookies) if in_memory else [Route(IN_REDIS, ".")]
+    if in_memory and (adopted or not first.held_by):
+        routes.append(route_by_address(cookies))
     return render(
         "nginx/conf.d/upstream.conf.j2",
         app_name=settings.app_name,
@@ -70,19 +80,17 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         balancing=balancing_of(backends, settings.sticky_by),
         backends=backends,
         servers=servers,
-        default=first.id if first.held_by else "any",
-        in_memory=[
-            each for each in backends if each.profile.pins_visitors and each.state != STANDBY
-        ],
+        default=first.id if first.held_by else BALANCED,
+        routes=routes,
+        routing_id=checksum(*map(" ".join, routes))[:16],
+        in_memory=in_memory,
         with_assets=with_assets if settings.asset_paths and with_assets[1:] else [],
-        in_redis=[each for each in backends if each.profile.in_redis and each.state != "out"],
-        has_adopted=bool(adopted),
+        in_redis=in_redis,
         oldest=adopted or [_oldest(backends, server) for server in servers],
         memory_cookie=cookies.in_memory,
         can_read_cookie=fits_nginx_variable(cookies.in_memory),
         has_lasting_cookie=app.has_lasting_cookie,
         redis_cookie=cookies.in_redis,
-        redis_patterns=cookies.redis_patterns,
         has_two_cookies=app.has_swapped and cookies.may_delete_other_cookie,
         cookie_path=app.path,
     )

@@ -13,6 +13,7 @@ from roles.app.actuator import path_on_site_port
 from roles.app.environment import configured_cookie_value
 from roles.app.facts import AppFacts, Revision
 from roles.engine.member import Member
+from roles.engine.scripts import ScriptResult
 from roles.lb import steps as lb
 from roles.lb.backends import Backend
 from roles.lb.cookies import CookieNames
@@ -150,12 +151,14 @@ class LoadBalancers:
     role: lb.LbRun
     progress: Progress
     _loaded: dict[Member, str | None] = field(default_factory=dict)
+    _backends: dict[Member, Sequence[Backend]] = field(default_factory=dict)
     # The versions of the static files that they serve.
     _static: set[str] = field(default_factory=set)
 
     def read(self) -> None:
         """Take from the facts what each has loaded."""
         self._loaded = {m: lb.loaded_fingerprint(self.role.facts(m)) for m in self.cluster.lb}
+        self._backends = {member: self.role.facts(member).backends for member in self.cluster.lb}
         self._static = {self.role.facts(member).static for member in self.cluster.lb}
 
     def outdated(self, routing: Routing) -> list[Member]:
@@ -163,6 +166,29 @@ class LoadBalancers:
         return [each for each, has in loaded if has != lb.fingerprint(self.role, each, routing)]
 
     def load(self, routing: Routing) -> list[Problem]:
+        """Load a routing on all. None sends visitors to a slot before the others know that slot."""
+        unaware = self._unaware_of(routing)
+        problems = self._announce(unaware, routing) or self._load_with_bridge(routing)
+        if problems and len(self._unaware_of(routing)) == len(self.cluster.lb):
+            # No session can have begun on the new slots, and the recovery may not reload nginx.
+            self._announce(unaware, None)
+        return problems
+
+    def _unaware_of(self, routing: Routing) -> list[Member]:
+        """Return those that would miss sessions if another one loaded this routing first."""
+        if len(self.cluster.lb) == 1:
+            return []
+        return [
+            member
+            for member, known in self._backends.items()
+            if known and {each.id for each in routing.backends} - {each.id for each in known}
+            if any(each.profile.pins_visitors for each in (*known, *routing.backends))
+        ]
+
+    def _announce(self, members: Sequence[Member], routing: Routing | None) -> list[Problem]:
+        return problems_of(lambda m: _problem(m, lb.announce(self.role, m, routing)), members)
+
+    def _load_with_bridge(self, routing: Routing) -> list[Problem]:
         bridge = self._bridge_to(routing.static)
         if bridge and (problems := self._load_all(replace(routing, static=bridge, drains=False))):
             return problems
@@ -184,8 +210,9 @@ class LoadBalancers:
 
     def load_on(self, member: Member, routing: Routing) -> Problem | None:
         result = lb.load(self.role, member, routing)
-        if not result.succeeded:
-            return Problem(member.name, "".join(result.lines[:1]), tuple(result.lines[1:]))
+        if problem := _problem(member, result):
+            return problem
+        self._backends[member] = routing.backends
         self._loaded[member] = lb.fingerprint(self.role, member, routing)
         self.progress.say(member.name, result.lines)
         return None
@@ -208,3 +235,9 @@ class LoadBalancers:
                     Problem(slot.server, reason, retry_with="in place", obstacle=reason)
                 )
         return problems
+
+
+def _problem(member: Member, result: ScriptResult) -> Problem | None:
+    if result.succeeded:
+        return None
+    return Problem(member.name, "".join(result.lines[:1]), tuple(result.lines[1:]))

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from roles.agent.hold.backends import STANDBY, Backend
 from roles.agent.hold.holds import Moment
+from roles.agent.hold.routes import BALANCED, BY_ADDRESS, IN_REDIS, Route
 
 # The answer that leaves the choice to nginx.
 ANY = ""
@@ -17,6 +18,23 @@ class Question(NamedTuple):
 
     slot: str
     has_failed: bool = False
+    # The Cookie header, if the worker's routing is outdated, so that `slot` may be wrong.
+    cookies: str = ""
+
+
+def rerouted(
+    question: Question, routes: Sequence[Route], backends: Sequence[Backend]
+) -> Question | None:
+    """Correct an outdated worker's question by the newest routing; None leaves nginx its choice."""
+    matching = (each.target for each in routes if re.search(each.pattern, question.cookies))
+    target = next(matching, BALANCED)
+    for each in backends:
+        if each.id == target:
+            return Question(each.id)
+        if target == IN_REDIS and each.profile.in_redis and each.state != "out":
+            # As after a failure, the slot is probed, and another one with Redis may stand in.
+            return Question(each.id, has_failed=True)
+    return None if question.slot in (BALANCED, BY_ADDRESS) else Question(question.slot)
 
 
 def address_for(

@@ -1,7 +1,7 @@
 """Takes nginx's questions at a Unix socket, and answers them.
 
 nginx asks with GET /ID, or /ID/failed if it could not connect there, and gets the address in a
-header. It sends nothing of the visitor's request.
+header. Of the visitor's request it sends only the cookies, and only if its routing is outdated.
 """
 
 import os
@@ -17,7 +17,9 @@ from roles.agent.limits import HOLD_LOOK_SECONDS, HOLD_REST_SECONDS, RELEASED_AT
 from roles.agent.machine.clock import Clock
 
 REQUEST = re.compile(rb"(?:GET /)?(\w*)(/failed)?")
-BACKLOG = LONGEST_REQUEST = 4096
+COOKIES = re.compile(rb"\r\nCookie: ([^\r]*)")
+BACKLOG = 4096
+LONGEST_REQUEST = 65536
 
 
 class Questions:
@@ -85,7 +87,8 @@ class Questions:
         if not news or len(request) > LONGEST_REQUEST:
             self._hang_up(connection)
         elif request.endswith(b"\r\n\r\n") and (found := REQUEST.match(request)):
-            self._new[connection] = Question(found[1].decode(), bool(found[2]))
+            cookies = b"".join(COOKIES.findall(request)).decode("latin-1")
+            self._new[connection] = Question(found[1].decode(), bool(found[2]), cookies)
 
     def _send(self, connection: socket.socket, address: str) -> None:
         with suppress(OSError):

@@ -12,10 +12,11 @@ from typing import NamedTuple
 from roles.agent.deploy_lock import is_alive
 from roles.agent.earlier_formats.perl_hold import EarlierService
 from roles.agent.hold.backends import backends_in
-from roles.agent.hold.choosing import address_for
+from roles.agent.hold.choosing import ANY, Question, address_for, rerouted
 from roles.agent.hold.holds import Holds, Moment, held, next_holds
 from roles.agent.hold.probes import Probes
 from roles.agent.hold.questions import Questions, listen
+from roles.agent.hold.routes import routes_in
 from roles.agent.machine.machine import Machine
 
 
@@ -25,6 +26,7 @@ class HoldSettings(NamedTuple):
     hold_socket: str
     hold_pid_file: str
     upstream_file: str
+    announced_file: str
     lock_file: str
     readiness_timeout: int
 
@@ -51,12 +53,26 @@ def _look(
     machine: Machine, site: HoldSettings, questions: Questions, probes: Probes, holds: Holds
 ) -> Holds:
     """Look at the backends once, and answer what can be answered."""
-    backends = backends_in(machine.files.text(site.upstream_file))
+    # In this order, because a run removes the announcement after it has replaced the upstream file.
+    announced = machine.files.text(site.announced_file)
+    upstream = machine.files.text(site.upstream_file)
+    backends = backends_in(upstream)
     shuffle(backends)
+    known = {each.id for each in backends}
+    coming = [each for each in backends_in(announced) if each.id not in known and not each.held_by]
+    routes = routes_in(announced or upstream)
     run_is_alive = partial(is_alive, machine, site.lock_file)
     moment = Moment(int(machine.clock.now()), cache(probes.is_open), run_is_alive)
     holds = next_holds(backends, holds, moment, site.readiness_timeout)
-    questions.answer(partial(address_for, backends=backends, held=held(holds), moment=moment))
+    restarting = held(holds)
+
+    def choose(question: Question) -> str | None:
+        if question.has_failed or not question.cookies:
+            return address_for(question, backends, restarting, moment)
+        corrected = rerouted(question, routes, backends + coming)
+        return address_for(corrected, backends + coming, restarting, moment) if corrected else ANY
+
+    questions.answer(choose)
     return holds
 
 

@@ -6,6 +6,7 @@
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . lb/scripts/parts/nginx.sh
+. lb/scripts/parts/routings.sh
 interval=0.05
 # The time of nginx's reload or restart.
 told=
@@ -108,6 +109,7 @@ printf '%s' "$rewritten_lines" >"$work/rewritten_lines"
 while read -r _ path _; do keep "$path"; done <"$work/file_lines"
 keep "$(readlink -f "$nginx_conf")" "$site_link" "$own_site_link" "$default_site_link" "$nginx_shutdown_file" "$nginx_names_file"
 trap 'go_back; rm -rf "$work"' EXIT
+routing_before=$(routing_id "$upstream_file")
 hold_before=$(cat "$hold_unit_file" "$hold_script" 2>/dev/null || true)
 for path in $(edited_by_hand); do place_input "$edited_files/${path##*/}" 0600 <"$path"; done
 case "$(cat "$adopted/state" 2>/dev/null || true)" in
@@ -150,6 +152,7 @@ if [ "$hold_before" != "$(cat "$hold_unit_file" "$hold_script")" ] || ! systemct
     # A restart would drop the requests that it holds.
     systemctl reload-or-restart "$hold_unit"
 fi
+replace_routing "$routing_before" "$(routing_id "$upstream_file")"
 # Until the reload has succeeded, it is uncertain which files nginx has loaded.
 rm -f "$state/lb"
 told=$(now)

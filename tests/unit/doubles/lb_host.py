@@ -103,6 +103,7 @@ class LbHost:
             "own_site_file": f"{self.folder}/sites-available/own",
             "own_site_link": f"{self.folder}/sites-enabled/own",
             "upstream_file": f"{self.folder}/conf.d/site-upstream.conf",
+            "outdated_routings": f"{self.folder}/errors/outdated",
             "inner_socket": f"{self.folder}/inner.socket",
             "edited_files": f"{self.state}/edited",
             "adopted": f"{self.state}/adopted",

@@ -12,6 +12,17 @@ from shutil import which
 
 from tenacity import Retrying, retry_if_not_result, stop_after_delay, wait_fixed
 
+from roles.engine.scripts import script_file
+
+# What lb.sh does before a reload. The file `loaded` is a copy of the previous upstream file.
+REPLACE_ROUTING = f"""
+. {script_file("lb.sh").parent}/parts/routings.sh
+keep() {{ :; }}
+outdated_routings=outdated
+replace_routing "$(routing_id loaded)" "$(routing_id upstream.conf)"
+cp upstream.conf loaded
+rm -f announced
+"""
 # Relative paths start in the folder of this file.
 NGINX_CONF = """
 daemon off;
@@ -52,6 +63,7 @@ def running_nginx(folder: Path, upstream: str, site: str):
     """Run nginx with these files, but only on loopback and in the folder."""
     site = re.sub(r"listen (?=\d)", "listen 127.0.0.1:", site.replace("/var/log/nginx/", ""))
     (folder / "upstream.conf").write_text(upstream)
+    (folder / "loaded").write_text(upstream)
     (folder / "site.conf").write_text(site)
     # Only its owner can read the folder, and root's nginx would switch to another user.
     (folder / "nginx.conf").write_text(("" if os.geteuid() else "user root root;") + NGINX_CONF)
@@ -72,6 +84,7 @@ def reload_nginx(folder: Path) -> None:
     master = int((folder / "nginx.pid").read_text())
     children = Path(f"/proc/{master}/task/{master}/children")
     before = set(children.read_text().split())
+    subprocess.run(["sh", "-ec", REPLACE_ROUTING], cwd=folder, check=True)
     os.kill(master, signal.SIGHUP)
     wait_until(lambda: (workers := _workers(master)) and not workers & before)
 

@@ -145,6 +145,7 @@ def edge(
             site += "".join(render_default(settings, on, at) for at in settings.listen_ports)
         site = site.replace(settings.paths.nginx_secrets, str(folder))
         site = site.replace(settings.paths.hold_socket, f"{folder}/hold")
+        site = site.replace(settings.paths.outdated_routings, f"{folder}/outdated")
         site = site.replace(settings.paths.error_pages, f"{folder}/errors")
         (folder / "errors").mkdir()
         for status in ERROR_PAGES:

@@ -62,6 +62,7 @@ remove_lb() {
     systemctl disable --quiet --now "${log_limit_timer##*/}" 2>/dev/null || true
     rm -f "$log_limit_file" "$log_limit_service" "$log_limit_timer"
     rm -rf "$error_pages" "$static_releases" "$hold_unit_file" "$hold_script" "$earlier_hold_script"
+    rm -rf "$outdated_routings" "$announced_file"
     rmdir "$(dirname "$error_pages")" 2>/dev/null || true
     leave_acme
 }

@@ -93,6 +93,7 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
     run.inventory.state.config.DIFF = True
     routing, artifact = lb.Routing([lb1], backends(), ProxiedApp()), run.decision.artifact
     differences.show_differences(run, routing)
+    lb.announce(run, lb1, routing)
     lb.load(run, lb1, routing)
     in_redis.forget(run, ["spring:session:sessions:1"])
     in_redis.refused_sessions(run, 1)
