@@ -20,6 +20,7 @@ NOT_COMPARED = {
     "/opt/*/app.jsa": "class data archives are not reproducible",
     "/opt/*/releases/*/version": "for the kit's plan and status",
     "/etc/logrotate.d/session-cluster-*": "rotates the kit's deploy log",
+    "/usr/share/*/session-cluster-outdated*": "marks the routings of earlier cutovers",
 }
 SCRIPT = r"""
 folders=$(ls -d /etc /opt /usr/local /usr/share/{app_name} 2>/dev/null || true)
