@@ -38,10 +38,11 @@ def parse_log(lines: list[str], now: float) -> tuple[list[Requests], str]:
     skew = now - int(found["now"][0])
 
     def read(value: str) -> Requests:
-        when, upstream, status, client, method, path, example, count, longest = value.split()
+        when, upstream, status, client, method, path, example, count, *seconds = value.split()
+        longest, wait = map(float, seconds)
         moment = datetime.fromisoformat(when).timestamp() + (skew if abs(skew) > 3 else 0)
         return Requests(
-            moment, upstream, int(status), client, method, path, example, int(count), float(longest)
+            moment, upstream, int(status), client, method, path, example, int(count), longest, wait
         )
 
     return list(map(read, found["requests"])), found["position"][0]

@@ -141,10 +141,11 @@ class Progress:
         for counts in output["sessions"]:
             kept, lost = counts.split()
             text = f"{slot.name}: sessions kept: {kept}, lost: {lost}"
-            if lost == "0":
-                self.say(slot.server, [text])
-            else:
+            if lost != "0":
                 self.warn(slot.server, [text])
+            # A slot whose sessions have moved into Redis is empty when it stops.
+            elif kept != "0" or action != "stop":
+                self.say(slot.server, [text])
         if action == "start":
             self.record.candidate_cookies.update(output["cookie"])
         if action == "accept":

@@ -115,7 +115,7 @@ class Runner:
                 done = 0
         self._watch_moved_sessions(began)
         if IN_REDIS in self.plan.losses:
-            self.progress.record.lost_sessions.append(self.plan.losses[IN_REDIS])
+            self.progress.record.has_left_redis = True
 
     # The steps. `Actions` runs on the app servers.
 

@@ -37,6 +37,7 @@ class Requests:
     example: str
     count: int
     longest_seconds: float
+    longest_wait_seconds: float
 
     @property
     def has_failed(self) -> bool:

@@ -1,15 +1,15 @@
 """Parses the lines of the access log. nginx escapes quotes, so visitors can't forge a field."""
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
 from typing import NamedTuple
 
 # No JSON parser: nginx writes any bytes, and a status such as 009.
 TEXT = rb'"([^"\\]*(?:\\.[^"\\]*)*)"'
 FIELD = re.compile(
-    rb'"(visitor_request_id|test|client|method|uri|status|seconds|upstream)":(?:%b|(\d+(?:\.\d+)?))'
-    % TEXT
+    rb'"(visitor_request_id|test|client|method|uri|status|seconds|content_type'
+    rb'|upstream|upstream_seconds|upstream_header_seconds)":(?:%b|(\d+(?:\.\d+)?))' % TEXT
 )
 TIME = re.compile(rb'\{"time":"(\d{4}-[\d-]{5}T[\d:]{8}[+-][\d:]{5})"')
 ESCAPE = re.compile(rb"\\u00([0-9A-Fa-f]{2})|\\(.)")
@@ -37,6 +37,8 @@ class Request(NamedTuple):
     group: str
     status: int
     seconds: float
+    # Without the time for which a stream or a download was open.
+    wait_seconds: float
     # The last one that was tried, which has answered.
     upstream: str
     was_retried: bool
@@ -61,6 +63,8 @@ def _parse(line: bytes) -> Request | None:
     status = int(fields.get(b"status", b""))
     path = QUERY.split(_unescaped(fields.get(b"uri", b"")), maxsplit=1)[0]
     earlier, _, upstream = fields.get(b"upstream", b"").rpartition(b" ")
+    # A WebSocket has not waited.
+    seconds = 0 if status == WEBSOCKET else float(fields.get(b"seconds", 0))
     return Request(
         time=datetime.fromisoformat(time[1].decode()),
         client=_word(_unescaped(fields.get(b"client", b""))),
@@ -68,11 +72,24 @@ def _parse(line: bytes) -> Request | None:
         path=_word(path),
         group=_word(ID.sub(b"*", path)),
         status=status,
-        # A WebSocket has not waited.
-        seconds=0 if status == WEBSOCKET else float(fields.get(b"seconds", 0)),
+        seconds=seconds,
+        wait_seconds=max(seconds - _streaming_seconds(fields), 0),
         upstream=_word(upstream),
         was_retried=bool(earlier),
     )
+
+
+def _streaming_seconds(fields: Mapping[bytes, bytes]) -> float:
+    """Return for how long the app has sent its response. Holds and failed attempts come before."""
+    try:
+        whole = float(fields[b"upstream_seconds"].rpartition(b" ")[2])
+        header = float(fields[b"upstream_header_seconds"].rpartition(b" ")[2])
+    except (KeyError, ValueError):
+        # No app has responded, or the line has the format of an earlier kit.
+        return 0
+    # An app may send the header of an event stream only with the first event.
+    is_event_stream = fields.get(b"content_type", b"").startswith(b"text/event-stream")
+    return whole if is_event_stream else whole - header
 
 
 def _unescaped(text: bytes) -> bytes:

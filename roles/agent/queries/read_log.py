@@ -93,7 +93,7 @@ def main(machine: Machine, part: Part) -> None:
 def _summed_up(requests: Iterable[Request]) -> list[str]:
     # Refused ones have their own limit, so that a scanner can't hide the pages that work.
     paths: dict[bool, set[str]] = {True: set(), False: set()}
-    sums: dict[tuple[str, bool], tuple[str, int, float]] = {}
+    sums: dict[tuple[str, bool], tuple[str, int, float, float]] = {}
     for each in requests:
         named = paths[each.status < 400]
         is_named = each.status >= ABANDONED or each.group in named or len(named) < MOST_PATHS
@@ -103,6 +103,7 @@ def _summed_up(requests: Iterable[Request]) -> list[str]:
         outcome = f"{each.status} {each.client}" if is_special else f"200 {NOTHING}"
         words = f"{each.time.isoformat()} {each.upstream} {outcome} {each.method} {path}"
         key = words, each.seconds >= SLOW_SECONDS
-        _, count, longest = sums.get(key, ("", 0, 0))
-        sums[key] = each.path if is_special else NOTHING, count + 1, max(longest, each.seconds)
-    return [f"{key} {path} {n} {longest:.3f}" for (key, _), (path, n, longest) in sums.items()]
+        _, count, longest, wait = sums.get(key, ("", 0, 0, 0))
+        longest, wait = max(longest, each.seconds), max(wait, each.wait_seconds)
+        sums[key] = each.path if is_special else NOTHING, count + 1, longest, wait
+    return [f"{key} {path} {n} {longest:.3f} {wait:.3f}" for (key, _), (path, n, longest, wait) in sums.items()]

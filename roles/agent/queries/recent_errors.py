@@ -56,7 +56,7 @@ def main(machine: Machine, site: SiteFiles) -> None:
 
 def _single(each: Request) -> Requests:
     who = (each.time.timestamp(), each.upstream, each.status, each.client)
-    return Requests(*who, each.method, each.group, each.path, 1, each.seconds)
+    return Requests(*who, each.method, each.group, each.path, 1, each.seconds, each.wait_seconds)
 
 
 def _has_hung(request: Requests, pages: Pages) -> bool:

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from time import time
 
 from gevent import Timeout
@@ -124,14 +124,36 @@ def _sum(counts: Sequence[int | None]) -> str:
     return f"at least {known}" if known else "an unknown number"
 
 
-def _on_old_release(facts: HostFacts) -> int | None:
-    # The kit can't count those of an app that was started by hand.
-    if facts == HostFacts() or facts.old_apps:
-        return None
-    slot = facts.slot("draining")
-    if not slot.profile.saves_sessions or slot.revision == facts.slot("active").revision:
-        return 0
-    return slot.staying if slot.is_shared else slot.sessions
+def _on_old_release(run: Run, measured: Measured) -> list[int | None]:
+    """Count the sessions that another revision serves, or a JVM that this run has replaced."""
+    counts, drains_redis = list[int | None](), False
+    for server in run.cluster.app:
+        facts, earlier = measured.after[server], measured.before[server].slot("active")
+        slot, active = facts.slot("draining"), facts.slot("active")
+        is_replaced = bool(slot.process) and slot.process == earlier.process
+        is_old = is_replaced or slot.revision != active.revision
+        # The kit can't count those of an app that was started by hand.
+        if facts == HostFacts() or facts.old_apps:
+            counts.append(None)
+        elif is_old and slot.profile.saves_sessions:
+            counts.append(slot.staying if slot.is_shared else slot.sessions)
+        elif is_old and slot.profile.in_redis and not active.profile.in_redis:
+            drains_redis = True
+    # All servers share the sessions in Redis, so these count once.
+    return [*counts, in_redis(run, measured.after)] if drains_redis else counts
+
+
+def _left_in_redis(run: Run, measured: Measured) -> int | None:
+    """Count the sessions that have lost their last slot, in the Redis that this slot used."""
+
+    def with_latest_count(member: Member) -> HostFacts:
+        before, after = measured.before[member], measured.after[member]
+        # A Redis that the run has configured again may count another namespace now.
+        if after.sessions_in_redis is None or after.redis_files != before.redis_files:
+            return before
+        return replace(before, sessions_in_redis=after.sessions_in_redis)
+
+    return count_redis_sessions(run.cluster, with_latest_count)
 
 
 def _sessions(run: Run, measured: Measured, ended: Sequence[int | None]) -> str:
@@ -143,7 +165,9 @@ def _sessions(run: Run, measured: Measured, ended: Sequence[int | None]) -> str:
         counts.append(f"{_sum([in_redis(run, measured.after)])} in Redis")
     if profiles != {Profile.CLUSTERED} or any(each.old_apps for each in after):
         counts.append(f"{sum(record_of(run).moved_sessions.values())} moved")
-        counts.append(f"{_sum(list(map(_on_old_release, after)))} still on the old release")
+        counts.append(f"{_sum(_on_old_release(run, measured))} still on the old release")
+    if record_of(run).has_left_redis:
+        ended = [*ended, _left_in_redis(run, measured)]
     return ", ".join([*counts, f"{_sum(ended)} ended"])
 
 

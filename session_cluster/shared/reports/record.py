@@ -50,6 +50,8 @@ class Record:
     # The sessions that each restart, stop or crash has ended; None is an unknown number.
     lost_sessions: list[int | None] = field(default_factory=list)
     lost_by_candidate: dict[str, int | None] = field(default_factory=dict)
+    # Whether it has stopped the last slot that served the sessions in Redis.
+    has_left_redis: bool = False
     # The sessions that a handover or a restart has moved, by server or draining slot.
     moved_sessions: dict[str, int] = field(default_factory=dict)
     moved_by_candidate: dict[str, int] = field(default_factory=dict)

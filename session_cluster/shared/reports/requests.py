@@ -47,8 +47,8 @@ def sort_requests(
         is_refused = each.is_refused and each.page in stopped
         return each.has_failed or is_refused or (each.is_given_up and each.page not in waiting)
 
-    # Of a stream from before the run, only the rest counts. The log has whole seconds.
-    waits = (min(each.longest_seconds, each.time + 2 - began) for each in requests)
+    # Of a request from before the run, only the rest counts. The log has whole seconds.
+    waits = (min(each.longest_wait_seconds, each.time + 2 - began) for each in requests)
     return Visited(
         [each for each in requests if each.status < ABANDONED and not has_failed(each)],
         list(filter(has_failed, requests)),

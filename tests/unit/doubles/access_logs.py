@@ -25,4 +25,4 @@ def line(status=200, uri="/", upstream="192.0.2.11:8080", at=None, **changes):
 def requests(
     count=1, status=200, path="/", client="-", method="GET", time=0.0, to="a:1", seconds=0.1
 ):
-    return Requests(time, to, status, client, method, path, path, count, seconds)
+    return Requests(time, to, status, client, method, path, path, count, seconds, seconds)

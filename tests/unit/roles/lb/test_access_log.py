@@ -78,6 +78,23 @@ def test_health_checks_websockets_and_damaged_lines_distort_nothing(tmp_path):
     assert statuses(found) == [101, 200, 200] and max(each.longest_seconds for each in found) == 2.5
 
 
+@pytest.mark.parametrize(
+    ("whole", "header", "content_type", "wait"),
+    [
+        pytest.param("91.000", "0.500", "application/x-ndjson", 0.5, id="stream"),
+        pytest.param("91.000", "30.000", "text/event-stream", 0, id="late first event"),
+        pytest.param("1.000 : 87.000", "- : 0.500", "text/event-stream", 4, id="held stream"),
+        pytest.param("91.000", "91.000", "text/html", 91, id="slow page"),
+        pytest.param("91.000", "-", "text/html", 91, id="no response"),
+    ],
+)
+def test_wait_ends_when_the_response_begins(tmp_path, whole, header, content_type, wait):
+    times = {"seconds": 91, "upstream_seconds": whole, "upstream_header_seconds": header}
+    (tmp_path / "log").write_text(line(content_type=content_type, **times))
+    ((found,), _) = read(tmp_path / "log")
+    assert (found.longest_seconds, found.longest_wait_seconds) == (91, wait)
+
+
 def test_lines_across_chunks_are_read_whole(tmp_path):
     count = 2 * CHUNK // len(line())
     (tmp_path / "log").write_text(line() * count + line(9).replace(":9,", ":009,"))

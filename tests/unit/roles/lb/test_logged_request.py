@@ -35,3 +35,11 @@ def test_log_has_the_request_that_no_server_took(tmp_path, accept):
         client.put("/b", headers={"Accept": accept})
         found = [(each["method"], each["uri"], each["status"]) for each in site.log(2)]
     assert found == [("POST", "/a", 502), ("PUT", "/b", 502)]
+
+
+def test_log_tells_when_the_response_began_and_its_type(tmp_path):
+    with edge(tmp_path) as site, visitor(site) as client:
+        response = client.get("/")
+        (entry,) = site.log(1)
+    assert float(entry["upstream_header_seconds"]) <= float(entry["upstream_seconds"])
+    assert entry["content_type"] == response.headers["Content-Type"]

@@ -10,6 +10,8 @@ import pytest
 
 from roles.engine.steps.run import Outcome
 from session_cluster.shared.reports.record import Check, record_of
+from session_cluster.shared.cluster.facts import parse_facts
+from session_cluster.shared.reports.measuring import Measured, sentence
 from session_cluster.shared.reports.requests import sort_requests
 from session_cluster.shared.reports.steps import write_report
 from session_cluster.shared.reports.timeline import timeline
@@ -30,8 +32,8 @@ def test_report_has_this_runs_checks_and_the_sessions_before_and_after(hosts, tm
     hosts.all_facts["redis1"], hosts.all_facts["app1"] = ["sessions_in_redis 7"], SERVER
     now = datetime.now(UTC).isoformat(timespec="seconds")
     hosts.answers["read_log"] = [
-        f"requests {now} 192.0.2.11:8080 200 - GET / - 9 1.250",
-        f"requests {now} 192.0.2.11:8080 500 203.0.113.1 GET /%3Cscript%3E /x 1 0.1",
+        f"requests {now} 192.0.2.11:8080 200 - GET / - 9 91.0 1.250",
+        f"requests {now} 192.0.2.11:8080 500 203.0.113.1 GET /%3Cscript%3E /x 1 0.1 0.1",
         *("position 1 1", f"now {time():.0f}"),
     ]
     hosts.answers["open_requests"] = ["nginx_seconds 9999"]
@@ -86,6 +88,53 @@ def test_last_line_counts_the_sessions_on_the_old_release(hosts, caplog, drainin
     record_of(run).moved_sessions["app1"] = 7
     write_report(run, Outcome(HELD, None, has_worked=True))
     assert f"Sessions: 7 moved, {staying} still on the old release, 0 ended." in caplog.text
+
+
+def slots(**by_name):
+    """Return the facts of a server; each slot is its state, profile, revision and process."""
+    names = ("state", "profile", "revision", "process", "sessions")
+    return ["release r1"] + [
+        f"{slot}_{name} {value}"
+        for slot, values in by_name.items()
+        for name, value in zip(names, [*values.split(), 2], strict=True)
+    ]
+
+
+def last_line(run, before, after, redis_after=("sessions_in_redis 3",)):
+    """Both servers have the same facts. Redis had 5 sessions before the run."""
+
+    def site(server, redis):
+        return {m: parse_facts(server if m in run.cluster.app else redis) for m in run.members}
+
+    earlier = site(before, ["sessions_in_redis 5"])
+    return sentence(run, Measured(earlier, site(after, redis_after), {}))
+
+
+@pytest.mark.parametrize(
+    ("profile", "draining", "active", "counts"),
+    [
+        ("clustered", "old 7", "sticky new", "3 in Redis, 0 moved, 3 still on the old release"),
+        ("clustered", "new 9", "sticky new", "3 in Redis, 0 moved, 0 still on the old release"),
+        ("clustered", "old 7", "clustered new", "3 in Redis"),
+        ("sticky", "old 7", "sticky old", "0 moved, 4 still on the old release"),
+    ],
+    ids=["swap to sticky", "restarted with the new release", "standby", "same revision"],
+)
+def test_last_line_counts_the_visitors_of_the_old_jvms(hosts, profile, draining, active, counts):
+    before = slots(blue=f"active {profile} old 7")
+    after = slots(blue=f"draining {profile} {draining}", green=f"active {active} 8")
+    assert f"Sessions: {counts}, 0 ended." in last_line(hosts.run(), before, after)
+
+
+@pytest.mark.parametrize(
+    ("redis_after", "ended"),
+    [(["sessions_in_redis 3"], 3), ([], 5), (["sessions_in_redis 0", "redis_files other"], 5)],
+)
+def test_sessions_that_end_in_redis_are_counted_after_the_run(hosts, redis_after, ended):
+    run = hosts.run()
+    record_of(run).has_left_redis = True
+    before, after = slots(blue="active clustered old 7"), slots(blue="active sticky new 8")
+    assert f", {ended} ended." in last_line(run, before, after, redis_after)
 
 
 def test_timeline_follows_an_address_from_one_release_to_the_next():

@@ -1,13 +1,14 @@
 """The summary doesn't report 0 lost sessions where nobody could count them, as with Undertow."""
 
 from collections import defaultdict
+from unittest.mock import Mock
 
 import pytest
 
 from roles.app.facts import SlotFacts
 from roles.profile import Profile
 from session_cluster.rollout.model import Slot
-from session_cluster.rollout.progress import count_lost_sessions
+from session_cluster.rollout.progress import Progress, count_lost_sessions
 from session_cluster.shared.reports.record import Record
 
 
@@ -36,3 +37,11 @@ def test_start_in_a_slot_that_the_run_has_freed_loses_nothing():
     for action, counts in (("stop", ["3 0"]), ("start", []), ("accept", [])):
         count_lost_sessions(record, action, Slot("app1", "blue"), before, {"sessions": counts})
     assert record.lost_sessions == [0, 0]
+
+
+@pytest.mark.parametrize(("counts", "lines"), [("0 0", 0), ("3 0", 1), ("0 3", 1)])
+def test_stop_reports_sessions_only_if_the_slot_had_any(counts, lines):
+    host, output = Mock(), defaultdict(list, sessions=[counts])
+    progress = Progress(Record(), lambda name: host)
+    progress.action_succeeded("stop", Slot("app1", "blue"), SlotFacts(), output)
+    assert len(host.method_calls) == lines
