@@ -17,6 +17,7 @@ from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
 from lab.counting import counter_jar
+from roles.agent.machine.network import PROBE, TEST_HEADER
 from roles.profile import Profile
 from tests.apps.local_swap import NEW_ID, OLD_ID, SECRET, local_swap
 from tests.apps.old_boot import notes
@@ -94,11 +95,31 @@ def assert_login_and_token_move(swap):
         assert visitor.ask(url, "/note?text=put", "PUT").status_code == 403
         assert visitor.ask(url, "/note?text=put", "PUT", **{"X-CSRF-TOKEN": token}).text == "put"
     assert visitor.is_logged_in(swap.new) and visitor.is_logged_in(swap.old)
+    assert_probes_leave_no_session(swap, visitor)
     assert_no_response_has_a_cookie(swap, visitor)
     assert_websocket_works_through_the_old_slot(swap, visitor)
     visitor.ask(swap.new, "/logout", "POST")
     swap.give("move")
     assert not visitor.is_logged_in(swap.new) and not visitor.is_logged_in(swap.old)
+
+
+def assert_probes_leave_no_session(swap, visitor):
+    def sessions():
+        return set(swap.redis.ask("KEYS", "*:sessions:*").split())
+
+    def probe():
+        return httpx.get(f"{swap.new}/note?text=a", headers={TEST_HEADER: PROBE}, timeout=60)
+
+    before = sessions()
+    # More than Tomcat has idle threads, so that the next visitor gets the thread of a probe.
+    assert {probe().text for _ in range(12)} == {"a"} and sessions() <= before
+    assert Visitor(swap.new).ask(swap.new, "/note").text == "first"
+    visitor.ask(swap.new, "/note?text=saved", **{TEST_HEADER: PROBE})
+    assert visitor.ask(swap.new, "/note").text == "saved"
+    swap.redis.ask("ACL", "SETUSER", swap.settings.app_name, "resetkeys")
+    status = probe().status_code
+    swap.redis.ask("ACL", "SETUSER", swap.settings.app_name, "~spring:session:*")
+    assert status == 500
 
 
 def assert_no_response_has_a_cookie(swap, visitor):

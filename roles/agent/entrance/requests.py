@@ -7,7 +7,7 @@ from urllib.parse import urljoin
 
 from roles.agent.machine.commands import Commands
 from roles.agent.machine.machine import Machine
-from roles.agent.machine.network import NO_SESSION, TEST_HEADER
+from roles.agent.machine.network import NO_SESSION, PROBE, TEST_HEADER
 
 # The statuses of a connection that was refused or closed, and of one that stayed silent.
 NO_RESPONSE, TIMED_OUT = 0, 1
@@ -20,7 +20,7 @@ CURL = (
     *("--output", "/dev/null", "--dump-header", "-", "--write-out", r"\n%{http_code}"),
     # Many sites refuse curl by its name.
     *("--user-agent", "Mozilla/5.0 (compatible; session-cluster)"),
-    *("--header", f"{TEST_HEADER}: 1"),
+    *("--header", f"{TEST_HEADER}: {PROBE}"),
 )
 AS_BROWSER = ("--header", "Accept: text/html,*/*;q=0.8")
 HEADER = re.compile(r"^([\w-]+):[ \t]*([^\r\n]*)", re.MULTILINE)

@@ -7,6 +7,8 @@ from roles.agent.machine.commands import Commands
 
 # Marks the kit's own requests, whose sessions don't keep a release from using a slot.
 TEST_HEADER = "Session-Cluster-Test"
+# Its value for a single request. The library saves no new session of such a request in Redis.
+PROBE = "probe"
 # Pretends that the visitor uses TLS, so that an app that redirects http to https answers too.
 CURL = (
     "curl",
@@ -16,7 +18,7 @@ CURL = (
     "-H",
     "X-Forwarded-Proto: https",
     "-H",
-    f"{TEST_HEADER}: 1",
+    f"{TEST_HEADER}: {PROBE}",
 )
 # Without it, Spring Security would create a session to continue the request after a login.
 NO_SESSION = ("-H", "X-Requested-With: XMLHttpRequest")

@@ -106,4 +106,7 @@ def _summed_up(requests: Iterable[Request]) -> list[str]:
         _, count, longest, wait = sums.get(key, ("", 0, 0, 0))
         longest, wait = max(longest, each.seconds), max(wait, each.wait_seconds)
         sums[key] = each.path if is_special else NOTHING, count + 1, longest, wait
-    return [f"{key} {path} {n} {longest:.3f} {wait:.3f}" for (key, _), (path, n, longest, wait) in sums.items()]
+    return [
+        f"{key} {path} {n} {longest:.3f} {wait:.3f}"
+        for (key, _), (path, n, longest, wait) in sums.items()
+    ]

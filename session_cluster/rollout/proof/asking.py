@@ -9,9 +9,10 @@ from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
+from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.in_redis import forget
-from session_cluster.shared.visits.sessions import session_cookies, session_keys
+from session_cluster.shared.visits.sessions import session_cookie_names, session_keys
 
 # For the connection and the agent's start.
 MARGIN_SECONDS = 30
@@ -38,9 +39,12 @@ def ask_site(
 
 
 def _keys_in_redis(run: Run, responses: Iterable[Response]) -> set[str]:
-    """In memory, the library knows test sessions by their header, and doesn't count them."""
+    """A JVM without today's library or without Tomcat saves the sessions of probes too."""
+    names = session_cookie_names(run.settings) | set(record_of(run).cookies.values())
+    names |= {slot.cookie for facts in run.first_facts.values() for slot in facts.slots}
     keys = set[str]()
     for cookie in (cookie for each in responses for cookie in each.cookies):
         name, _, value = cookie.partition("=")
-        keys.update(session_keys(run.settings, session_cookies(run.settings, {name: value})))
+        if name in names:
+            keys.update(session_keys(run.settings, {name: value}))
     return keys

@@ -6,6 +6,7 @@ from base64 import b64encode
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from roles.agent.machine.network import PROBE, TEST_HEADER
 from roles.engine.member import Member
 from session_cluster.rollout.rehearsal.copies import RehearsalError, printed
 from session_cluster.rollout.rehearsal.plan import Response
@@ -74,6 +75,7 @@ class Pages:
             **forwarded,
             "Host": forwarded["X-Forwarded-Host"],
             "User-Agent": USER_AGENT,
+            TEST_HEADER: PROBE,
             "Cookie": "; ".join(f"{name}={self._value(session)}" for name in self.cookies),
         }
         # Spring loads the session for OPTIONS too, but answers it without calling the controller.

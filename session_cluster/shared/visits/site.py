@@ -5,7 +5,7 @@ import ssl
 from contextlib import closing
 from http.client import HTTPConnection, HTTPException
 
-from roles.agent.machine.network import TEST_HEADER
+from roles.agent.machine.network import PROBE, TEST_HEADER
 from roles.engine.member import url_address
 from roles.lb.settings import DEFAULT_PORTS
 from session_cluster.shared.cluster.settings import Settings
@@ -42,7 +42,7 @@ def request_start_page(settings: Settings, address: str) -> int | OSError | HTTP
         "Host": site_url(settings, url_address(address)).partition("://")[2],
         # Otherwise Spring Security creates a session, to continue the request after a login.
         "X-Requested-With": "XMLHttpRequest",
-        TEST_HEADER: "1",
+        TEST_HEADER: PROBE,
     }
     try:
         with closing(HTTPConnection(address, settings.visitor_port, RESPONSE_SECONDS)) as client:

@@ -5,7 +5,7 @@ request_site() {
     # shellcheck disable=SC2086
     status=$(curl --noproxy '*' -sg -o /dev/null -w '%{http_code}' --max-time 4 --insecure $by_proxy \
         --connect-to "::127.0.0.1:$visitor_port" -H 'X-Requested-With: XMLHttpRequest' \
-        -H 'X-Request-ID: session-cluster-health' -H 'Session-Cluster-Test: 1' "$site_url$health_page" || true)
+        -H 'X-Request-ID: session-cluster-health' -H 'Session-Cluster-Test: probe' "$site_url$health_page" || true)
     case "$status" in
     503) grep -q '^# Maintenance: on' "$site_file" ;;
     000 | 5??) false ;;

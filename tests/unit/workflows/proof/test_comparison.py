@@ -166,12 +166,14 @@ def test_request_has_the_name_in_tls_and_uses_the_proxy_protocol(here, agent, tm
         (response,) = ask_site(run, run.cluster.lb[0], [request], PATIENT).values()
         handshake = {"https_port": port, "shown_name": "", "proxy_header": "PROXY UNKNOWN\r\n"}
         assert agent("queries.shown_certificate", handshake).lines == [made.certificate.decode()]
-    assert response.location == f"https://shop.invalid:{port}/shop.invalid/1/"
+    assert response.location == f"https://shop.invalid:{port}/shop.invalid/probe/"
 
 
-def test_sessions_that_the_requests_have_made_in_redis_are_deleted(here, tmp_path):
+@pytest.mark.parametrize("name", ["SESSION", "OWN"])
+def test_sessions_that_the_requests_have_made_in_redis_are_deleted(here, tmp_path, name):
     port, run = unused_port(), here.run(session_profile="clustered")
-    cookies = 'add_header Set-Cookie "SESSION=YWJj; Path=/"; add_header Set-Cookie theme=dark;'
+    run.first_facts[run.cluster.app[0]] = parse_facts(["blue_state active", "blue_cookie OWN"])
+    cookies = f'add_header Set-Cookie "{name}=YWJj; Path=/"; add_header Set-Cookie theme=dark;'
     with running_nginx(tmp_path, "", f"server {{ listen {port}; {cookies} return 200; }}"):
         ask_site(run, run.cluster.lb[0], [Request(Entrance("a", "127.0.0.1", port), "/")], PATIENT)
     keys = here.given["redis_forget"]["keys"].split()

@@ -58,10 +58,12 @@ final class AroundRequest extends ValveBase {
         }
         slot.visitors.openRequests.increment();
         try {
+            ProbeSessions.beginRequest(request.getHeader(Visitors.TEST_HEADER));
             getNext().invoke(request, response);
         } catch (Exception failure) {
             AroundRequest.<RuntimeException>rethrow(failure);
         } finally {
+            ProbeSessions.endRequest();
             Tasks.attempt("look at a request", () -> observer.accept(request, response));
             if (open != null) {
                 leave(open);

@@ -63,6 +63,8 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             if (slot.moveOrderFile().isPresent() && slot.id().isEmpty()) {
                 Tasks.attempt("watch this version of Spring Session", () -> slot.receiver = MoveReceiver.behind(bean, slot));
             }
+            // After the receiver has taken the filter's own repository.
+            Tasks.attempt("keep the sessions of probes out of Redis", () -> ProbeSessions.addTo(bean));
         } else if (isWebFluxSessions.test(bean)) {
             describeLibraryCookie(() -> SessionCookies.ofWebFlux(bean));
         } else if (isShiro.test(bean)) {
