@@ -15,12 +15,12 @@ SAME_USER = journey(
 )
 
 
-@pytest.mark.parametrize("profile", ["sticky", "clustered"])
+@pytest.mark.parametrize(("profile", "servers"), [("sticky", 1), ("clustered", 2)])
 @pytest.mark.parametrize("refuses", ["true", "false"], ids=["refusing", "displacing"])
-def test_verify_and_drill_pass_repeatedly(profile, refuses, tmp_path):
+def test_verify_and_drill_pass_repeatedly(profile, servers, refuses, tmp_path):
     environment = json.dumps({"LOGINS_REFUSE": refuses})
     app = (*counter_data("4"), f"session_profile={profile}", f"app_environment={environment}")
-    with Rig.of(f"session-single{WORKER}", "bookworm").running() as rig:
+    with Rig.of(f"session-single{WORKER}", "bookworm", servers=servers).running() as rig:
         rig.deploy_well(*app)
         data = (*app, SAME_USER, f"backup_folder={tmp_path}")
         rig.verify_well(*data, only="test_sessions")

@@ -16,6 +16,8 @@ from session_cluster.shared.visits.visitor import Visitor, keep_cookies
 from session_cluster.shared.visits.walk import CSRF_FIELD
 
 SECONDS = 10
+# An order often follows a restart or a reload, which closes idle connections.
+ATTEMPTS = 3
 # The session has ended, but Spring Security's registry in another JVM may still list it.
 # A name for the answering JVM follows.
 NOT_LISTED = "end unlisted "
@@ -67,8 +69,12 @@ def _may_have_session(visitor: Visitor) -> bool:
 
 def _order(visitor: Visitor, order: str) -> str:
     """Return the library's acknowledgement, or ""."""
-    response = _send(visitor, visitor.walk.extra_request("OPTIONS"), order)
-    return str(response.headers.get(TEST_HEADER, ""))
+    for _ in range(ATTEMPTS):
+        with suppress(httpx.ReadError, httpx.RemoteProtocolError):
+            response = _send(visitor, visitor.walk.extra_request("OPTIONS"), order)
+            if response.status_code != httpx.codes.BAD_GATEWAY:
+                return str(response.headers.get(TEST_HEADER, ""))
+    return ""
 
 
 def _use_logout_of_app(visitor: Visitor, login: httpx.URL) -> None:

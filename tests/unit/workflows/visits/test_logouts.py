@@ -82,6 +82,14 @@ def test_order_after_half_a_journey_has_the_token():
     assert (request.url.path, request.headers["X-Auth-Token"]) == ("/orders", "7")
 
 
+def test_order_is_repeated_after_a_bad_gateway():
+    kept = httpx.Response(204, headers={TEST_HEADER: "keep"})
+    responses = iter([page("Hello", **COOKIE), httpx.Response(502), kept])
+    guest, _ = visitor(JOURNEY[1:], lambda request: next(responses))
+    guest.arrive()
+    assert keep_session(guest)
+
+
 def test_orders_never_raise():
     guest, _ = visitor(JOURNEY, lambda request: page("Hello", **COOKIE))
     guest.arrive()
