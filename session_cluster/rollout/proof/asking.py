@@ -40,7 +40,7 @@ def ask_site(
 
 def _keys_in_redis(run: Run, responses: Iterable[Response]) -> set[str]:
     """A JVM without today's library or without Tomcat saves the sessions of probes too."""
-    names = session_cookie_names(run.settings) | set(record_of(run).cookies.values())
+    names = session_cookie_names(run.settings) | record_of(run).candidate_cookies
     names |= {slot.cookie for facts in run.first_facts.values() for slot in facts.slots}
     keys = set[str]()
     for cookie in (cookie for each in responses for cookie in each.cookies):

@@ -4,6 +4,8 @@ import re
 from base64 import b64decode
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
+from hashlib import sha256
+from uuid import UUID
 
 from roles.app.environment import configured_cookie_value
 from session_cluster.shared.cluster.journey import StartPage, proves_sessions
@@ -13,6 +15,9 @@ from session_cluster.shared.cluster.settings import Settings
 SESSION_COOKIES = ("SESSION", "JSESSIONID")
 # Safe in a command, and enough for Spring's session IDs.
 SESSION = re.compile(r"[0-9A-Za-z._-]+")
+# Tomcat's session ID with a slot's. After a move into Redis, the visitor keeps this cookie, and the
+# library derives the session's ID from it (RedisSessions.newId).
+SLOT_SESSION = re.compile(r"[0-9A-Za-z]{16,}\.[0-9a-f]{8,10}")
 # How long Redis keeps an expired session of the indexed repository, so that the app can remove it
 # from its index of users.
 INDEX_SECONDS = 2
@@ -54,4 +59,6 @@ def _session_ids(cookie: str) -> Iterator[str]:
     found = [cookie]
     with suppress(ValueError):
         found.append(b64decode(cookie, validate=True).decode("ascii"))
+    if SLOT_SESSION.fullmatch(cookie):
+        found.append(str(UUID(bytes=sha256(cookie.encode()).digest()[:16])))
     yield from filter(SESSION.fullmatch, found)
