@@ -93,12 +93,15 @@ class TestOrdersTest {
                     }
                 }});
             }
-            String id = keep(slots.old, "cart");
+            // Several, because the regular sweep may find one just in time.
+            List<String> ids = List.of(keep(slots.old, "a"), keep(slots.old, "b"), keep(slots.old, "c"));
             assertEquals("", slots.share());
-            assertEquals("end", order(slots.next, "end", id));
-            assertNull(slots.old.context.getManager().findSession(id));
-            assertNull(slots.next.context.getManager().findSession(id));
-            assertEquals(List.of(id), destroyed);
+            for (String id : ids) {
+                assertEquals("end", order(slots.next, "end", id));
+                assertNull(slots.old.context.getManager().findSession(id));
+                assertNull(slots.next.context.getManager().findSession(id));
+            }
+            assertEquals(ids, destroyed);
         }
     }
 
