@@ -14,6 +14,8 @@ SUMMARY = re.compile(
 )
 # How the plan says that it knows of no session that ends.
 NO_LOSS = " will end."
+# How the last line says that a test session has survived.
+KEPT = "A returning visitor kept its session"
 # A run reads the hosts before it counts, and its report has whole seconds.
 START_SECONDS, END_SECONDS = 10, 3
 # A visitor's wait includes redirects, and its own share of the busy processors.

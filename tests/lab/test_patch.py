@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.lab.agreement import KEPT
 from tests.lab.redis_hosts import RedisHosts
 from tests.lab.redundant_site import redundant_site
 from tests.lab.rig import APP, WORKER, Rig, Seen
@@ -47,7 +48,7 @@ def test_patch_stops_at_an_unhealthy_host_and_continues_later(rig: Rig, seen: Se
         assert "Left to patch: app1, app2" in stopped.output
         assert boots(rig) == before | {"app1": before["app1"] + 1}
         rig.run("app1", f"rm -r {folder} && systemctl daemon-reload")
-        rig.deploy_well(*data, **PATCH)
+        assert KEPT in rig.deploy_well(*data, **PATCH).output
     assert boots(rig) == before | {host: before[host] + 1 for host in ("app1", "app2", holder)}
     assert wait_for_owner(rig) != holder
     assert rig.deploy_well(*data).changed == {}

@@ -6,6 +6,7 @@ from contextlib import contextmanager
 import pytest
 
 from lab.ledger.traffic import Traffic
+from tests.lab.agreement import KEPT
 from tests.lab.removal import ADMIN
 from tests.lab.rig import APP, Rig
 
@@ -68,7 +69,8 @@ def test_deploy_announces_restart_of_redis(cluster: Rig) -> None:
     planned = cluster.deploy_well(flags=["--dry"])
     notice = f"{RESTART} (logfile from {other} to /var/log/redis/redis-server.log): requests that"
     assert notice in planned.output and redis_process(cluster) == before
-    assert notice in cluster.deploy_well().output and redis_process(cluster) != before
+    output = cluster.deploy_well().output
+    assert notice in output and KEPT in output and redis_process(cluster) != before
     assert cluster.deploy_well().changed == {}
 
 

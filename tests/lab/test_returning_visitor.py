@@ -6,12 +6,12 @@ import pytest
 
 from lab.counting import User, counter_data
 from lab.topology import Topology
+from tests.lab.agreement import KEPT
 from tests.lab.rig import WORKER, Rig
 
 NAME = f"session-returning{WORKER}"
 ONE_VM = Topology(NAME, "bookworm", {"app": 1})
 CLUSTERED = "session_profile=clustered"
-KEPT = "A returning visitor kept its session"
 ONE_USER = [
     {"post": "/login", "form": {"username": "smoke", "password": "secret"}},
     {"get": "/", "shows": "Hello smoke"},

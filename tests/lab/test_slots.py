@@ -73,6 +73,7 @@ def test_visitors_never_meet_a_release_that_fails(
         outcome = cluster.deploy(bad, *IMPATIENT, f"report_folder={tmp_path}")
     (report,) = (json.loads(file.read_text()) for file in tmp_path.glob("*.json"))
     checks = {each["check"]: each["passed"] for each in report["health_checks"]}
+    assert checks.pop("returning visitor")
     assert checks == {"start": True, "readiness": True, "sessions": False, "smoke": False}
     assert 0 < report["requests"][0]["served"] < traffic.totals.requests
     assert outcome.exit_code == 1

@@ -8,7 +8,7 @@ import pytest
 from lab.counting import User, counter_data
 from lab.story import ask_redis
 from lab.topology import Topology
-from tests.lab.agreement import NO_LOSS
+from tests.lab.agreement import KEPT, NO_LOSS
 from tests.lab.conftest import SEEN
 from tests.lab.counters import counting
 from tests.lab.following import follow, refusal_of
@@ -69,6 +69,8 @@ def test_forty_visitors_go_through_the_swap_and_a_kill_of_each_jvm(
             output = rig.deploy_well(*app, CLUSTERED, "watch_seconds=3").output
         request.node.user_properties.append((SEEN, f"{request.node.callspec.id}: {busy}"))
         assert NO_LOSS in output and ", 0 ended." in output
+        assert "returning visitor" in output and "Sessions were not" not in output, output
+        assert ("Watch the moved sessions" in output) == ("blue-green" in output)
         assert "may change these attributes in place: tally." in output
         assert not busy.failures and (busy.lost_sessions, busy.lost_updates) == (0, 0), str(busy)
         assert_one_jvm_per_server(rig)
@@ -107,7 +109,8 @@ def test_swap_in_trouble_loses_no_session():
         assert rig.slots()["draining"]["store"] == "sticky" and user.is_logged_in()
         room = ask_redis(rig, "CONFIG GET maxmemory").split('"')[-2]
         ask_redis(rig, "CONFIG SET maxmemory 1")
-        assert "Redis is full" in rig.deploy_well(*app, CLUSTERED, script="drain.py").output
+        output = rig.deploy_well(*app, CLUSTERED, script="drain.py").output
+        assert "Redis is full" in output and KEPT in output, output
         assert user.is_logged_in()
         ask_redis(rig, f"CONFIG SET maxmemory {room}")
         assert "sessions moved into Redis: 1" in rig.deploy_well(*app, CLUSTERED).output

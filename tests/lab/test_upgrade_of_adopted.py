@@ -4,10 +4,10 @@ import pytest
 
 from lab.light import JAVA, JOURNEY, light_jar
 from lab.topology import Topology
+from lab.versions import export
 from tests.lab.by_hand import HOME, put, start_app, start_nginx
 from tests.lab.moving import APP, SITE, Move
 from tests.lab.rig import WORKER, Rig
-from tests.lab.test_upgrade import export
 
 pytestmark = pytest.mark.light
 COMMAND = f"/usr/bin/env SERVER_ADDRESS=127.0.0.1 SERVER_PORT=8080 {JAVA} -jar {HOME}/shop.jar"

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from roles.engine.member import Member
 from roles.lb.backends import Backend
 from session_cluster.rollout.model import Site, Slot, Step
+from session_cluster.rollout.watch.witness import Watched, look_at
 from session_cluster.shared.comparison.front import desired_front, running_front
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.health_checks import Visits
@@ -85,6 +86,13 @@ class Routes:
         if slot.profile.in_redis:
             return [each for each in running if each.profile.in_redis]
         return [each for each in running if each.server == slot.server]
+
+    def has_crashed(self, slot: Slot) -> bool:
+        """Ask the host whether a slot has lost the JVM that the run's facts show."""
+        server = self._server(slot)
+        known = next(each for each in self.run.facts(server).slots if each.name == slot.name)
+        now = look_at(self.run, Watched(server, slot.name, slot.port))
+        return now.process not in (None, known.process)
 
     def direct(self, slot: Slot) -> Visits:
         return Visits(self.run, self._server(slot), slot.port, revision=slot.revision)

@@ -162,6 +162,14 @@ class FollowedSession:
         """How many test visitors may have logged in since it last worked."""
         return shared_user_of(self._run).logins - self._seen_logins
 
+    def is_explained_by_crash(self) -> bool:
+        """Return whether the JVM with the only copy has ended without the run's doing."""
+        given = (step for step in self.steps if step.action in ("share", "move", "stop"))
+        has_left = any(self.slot.key in keys_of(step.slots) for step in given)
+        if self.slot.profile.in_redis or self.has_restarted or has_left:
+            return False
+        return self._routes.has_crashed(self.slot)
+
     def is_explained_by_logins(self, logins: int) -> bool:
         """Try whether so many logins of the same user end a session."""
         visits = self._routes.direct(self._routes.active_slot_near(self.slot))

@@ -286,6 +286,9 @@ class ReturningVisitors:
         elif session.is_untouched and not session.slot.profile.in_redis:
             # A release must be able to replace one that keeps crashing.
             self._vacate(session, LOST_EARLIER)
+        elif session.is_explained_by_crash():
+            self._record.lost_sessions.append(None)
+            self._give_up(session, f"the JVM {session.place} has crashed")
         elif error.is_passing:
             return False
         elif session.is_explained_by_logins(logins):

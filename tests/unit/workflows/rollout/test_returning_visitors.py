@@ -194,6 +194,13 @@ def test_release_may_replace_one_that_crashes_meanwhile(rollout):
     assert rollout.plan().go() == [] and rollout.last_line == KEPT
 
 
+def test_run_does_not_go_back_to_a_release_that_has_crashed_in_the_cutover(rollout):
+    rollout.events["cutover"] = rollout.app.lose_sessions
+    rollout.hosts.answers["look_at_slot"] = ["process 99"]
+    assert rollout.plan("sticky", "clustered").go() == [] and "has crashed" in rollout.last_line
+    assert record_of(rollout.run).lost_sessions == [None]
+
+
 def test_each_sticky_server_has_its_own_visitor(rollout):
     def lose_second_server():
         sessions = rollout.app.sessions
