@@ -12,7 +12,7 @@ class LoopbackChannel:
         self._socket = socket.create_connection(("127.0.0.1", port))
         self.closed = False
         self.settimeout, self.recv = self._socket.settimeout, self._socket.recv
-        self.sendall = self._socket.sendall
+        self.sendall, self.fileno = self._socket.sendall, self._socket.fileno
 
     def recv_ready(self) -> bool:
         return False
