@@ -1,6 +1,5 @@
 """Sets up the Redis hosts."""
 
-from collections.abc import Callable
 from functools import cache
 from io import StringIO
 
@@ -62,23 +61,21 @@ def _is_due(redis: RedisRun, member: Member, earlier_visits: int) -> bool:
     return redis.facts(member).redis_secrets != primary.redis_secrets
 
 
-def planned_restarts(redis: RedisRun) -> dict[str, RedisRestart]:
-    """Return the restarts in the run's first plan, by host."""
-    return _restarts(redis, lambda member: _start_check(redis, member, StateStage.Prepare, 0).get())
-
-
-def _restarts(redis: RedisRun, check: Callable[[Member], ScriptResult]) -> dict[str, RedisRestart]:
-    return {
-        member.name: restart
-        for member in redis.group.members
-        if redis.group.deploys(member)
-        if (restart := read_restart(check(member).lines))
-    }
+def planned_changes(redis: RedisRun) -> list[RedisRestart | None]:
+    """Return an entry for each Redis that the run's first plan changes: its restart, or None."""
+    members = filter(redis.group.deploys, redis.group.members)
+    checks = (_start_check(redis, each, StateStage.Prepare, 0).get() for each in members)
+    return [read_restart(check.lines) for check in checks if not check.succeeded]
 
 
 def announced_restart(redis: RedisRun) -> list[str]:
     """Return sentences about the restarts of Redis in this run; nothing if there are none."""
-    restarts = _restarts(redis, lambda member: _check(redis, member))
+    restarts = {
+        member.name: restart
+        for member in redis.group.members
+        if redis.group.deploys(member)
+        if (restart := read_restart(_check(redis, member).lines))
+    }
     if restarts and redis.group.replicates and _has_replica(redis):
         return [several_restart(restarts)]
     return [

@@ -17,7 +17,7 @@ from session_cluster.rollout.planner import unfit_for_redis
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.rehearsal.pages import AppAddress
 from session_cluster.rollout.rehearsal.plan import Verdict
-from session_cluster.rollout.returning.visitors import ReturningVisitors
+from session_cluster.rollout.returning_visitors import ReturningVisitors
 from session_cluster.rollout.watch.watching import Watch
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.cluster import Cluster

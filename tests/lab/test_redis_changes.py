@@ -52,7 +52,7 @@ def test_redis_memory_limit_changes_without_restart(cluster: Rig, traffic: Traff
     assert traffic.totals.clean, str(traffic.totals)
     assert redis_process(cluster) == before
     assert outcome.changed == {CONFIGURE: ["redis1"]}
-    assert RESTART not in outcome.output
+    assert RESTART not in outcome.output and KEPT in outcome.output
     limits = cluster.run(
         "redis1", f"{ADMIN} config get maxmemory | tail -n 1; sed -n 's/kB//p' /proc/meminfo"
     ).split()

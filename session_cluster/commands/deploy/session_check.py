@@ -1,6 +1,6 @@
 """The steps that begin and end the returning visitors' stay; every host calls them.
 
-In between, the rollout calls the visitors itself (session_cluster/rollout/returning/).
+In between, the rollout calls the visitors itself (session_cluster/rollout/returning_visitors.py).
 """
 
 from pyinfra.api import FunctionCommand
@@ -10,7 +10,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.run import Failure
-from roles.redis.steps import planned_restarts
+from roles.redis.steps import planned_changes
 from session_cluster.commands.deploy.wiring import observer_of, returning_of
 from session_cluster.rollout.model import Plan
 from session_cluster.shared.run.run import Run
@@ -41,10 +41,11 @@ def _acts_for_all(run: Run, member: Member) -> bool:
 @step("Get a test session before Redis changes")
 def begin_before_redis(run: Run, member: Member) -> Commands:
     if _acts_for_all(run, member):
-        restarts = planned_restarts(run.redis).values() if run.command.installs_jar else ()
-        if restarts or run.command.renews_passwords:
+        # Not only a restart: other rights of the app's Redis user can end sessions too.
+        changes = planned_changes(run.redis) if run.command.installs_jar else []
+        if changes or run.command.renews_passwords:
             get_sessions(run)
-        if any(restart.leaves_data for restart in restarts):
+        if any(restart and restart.leaves_data for restart in changes):
             returning_of(run).excuse_loss_in_redis()
     yield from ()
 

@@ -12,8 +12,9 @@ from roles.agent.machine.network import TEST_HEADER
 from roles.lb.backends import Backend
 from roles.profile import Profile
 from session_cluster.commands.deploy.wiring import checks_of, slots_of
+from session_cluster.rollout import followed_session, visitor_routes
 from session_cluster.rollout.model import Goal, Problem, Server, Site, Slot, StepError
-from session_cluster.rollout.returning import routes, session
+from session_cluster.shared.comparison.front import desired_front
 from session_cluster.shared.reports.measuring import returning_sentences
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.visits import health_checks, retrying, through_nginx
@@ -89,9 +90,9 @@ class Rollout:
         patch.setattr(through_nginx, "nginx_client", lambda *_: self.app.client())
         for module in (health_checks, through_nginx):
             patch.setattr(module, "transport_of", lambda host: None)
-        for module in (health_checks, session):
+        for module in (health_checks, followed_session):
             patch.setattr(module, "forget", lambda run, keys: Forgotten(frozenset(keys)))
-        patch.setattr(routes, "running_front", lambda *_: routes.desired_front(self.run.settings))
+        patch.setattr(visitor_routes, "running_front", lambda *_: desired_front(self.run.settings))
         patch.setattr(Journeys, "_own_journey", lambda journeys, *_: journeys.today)
         patch.setattr(retrying, "RETRY_SECONDS", 0.1)
 

@@ -1,6 +1,8 @@
 """Sends the returning visitors of a run, and fails the run if one loses a promised session.
 
-There is one visitor for each slot with sessions in memory, and one for Redis.
+There is one visitor for each slot with sessions in memory, and one for Redis. Each takes a real
+visitor's path: cookie, nginx, slot, store. followed_session.py makes the requests, and promises.py
+decides which sessions the plan has promised to keep.
 """
 
 from collections.abc import Iterable, Iterator
@@ -12,20 +14,20 @@ from time import monotonic
 from gevent.pool import Group
 
 from roles.engine.steps.interruption import at_interruption
-from session_cluster.rollout.model import Plan, Problem, Site, Slot, Step, StepError
-from session_cluster.rollout.parallel import problems_of
-from session_cluster.rollout.returning.promises import (
-    ANNOUNCED,
-    excuse_in_memory,
-    keeps_sessions_of,
-)
-from session_cluster.rollout.returning.routes import Routes
-from session_cluster.rollout.returning.session import (
+from session_cluster.rollout.followed_session import (
     CHECKED_ACTIONS,
     FollowedSession,
     UncheckableError,
     place_of,
 )
+from session_cluster.rollout.model import Plan, Problem, Site, Slot, Step, StepError
+from session_cluster.rollout.parallel import problems_of
+from session_cluster.rollout.promises import (
+    ANNOUNCED,
+    excuse_in_memory,
+    keeps_sessions_of,
+)
+from session_cluster.rollout.visitor_routes import Routes
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.returning import RETURNING
