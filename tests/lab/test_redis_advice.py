@@ -10,6 +10,8 @@ from lab import commands
 from tests.lab.following import data_in, follow, refusal_of, retire
 from tests.lab.redis_hosts import PRIMARY, RedisHosts, inventory_of_one, three_redis_hosts
 from tests.lab.rig import APP, Rig, wait_until
+from tests.lab.test_backups import upload_picture
+from tests.lab.test_redis_tls import TLS
 
 pytestmark = [pytest.mark.light, pytest.mark.sweep]
 new_hosts = contextmanager(three_redis_hosts)
@@ -114,3 +116,17 @@ def test_failed_first_step_returns_to_the_redis_that_has_the_sessions(tmp_path: 
             other = inventory_of_one(tmp_path, "redis2")
             failed = rig.deploy(*data, "session_profile=sticky", inventory=other)
             assert "Rolled back: app1." in failed.output, failed.output
+
+
+@pytest.mark.sweep
+def test_several_hosts_get_tls_by_the_steps_of_the_refusal(tmp_path: Path) -> None:
+    one = inventory_of_one(tmp_path, "redis1")
+    with contextmanager(three_redis_hosts)(servers=1, suite="bookworm") as rig:
+        rig.deploy_well()
+        visitor = upload_picture(rig, 1000)
+        advice = refusal_of(rig, TLS)
+        rig.deploy_well(TLS, *data_in(advice, "and deploy with"), inventory=one)
+        retire(rig, advice, "redis2", "redis3")
+        rig.deploy_well(TLS, inventory=one)
+        rig.deploy_well(TLS)
+        assert "The sessions stay." in advice and visitor.has_picture

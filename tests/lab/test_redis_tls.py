@@ -1,16 +1,11 @@
 """TLS between the app and Redis is enabled, renewed and disabled without visitors noticing."""
 
-from contextlib import contextmanager
-from pathlib import Path
-
 import pytest
 
 from roles.redis.app_environment import QUICK_CIPHER
 from session_cluster.shared.cluster.paths import Paths
-from tests.lab.following import data_in, refusal_of, retire
-from tests.lab.redis_hosts import ASK, inventory_of_one, three_redis_hosts
+from tests.lab.redis_hosts import ASK
 from tests.lab.rig import Rig, Seen
-from tests.lab.test_backups import upload_picture
 from tests.lab.watched import unnoticed_at
 
 TLS = "redis_tls=true"
@@ -50,17 +45,3 @@ def test_redis_tls_is_enabled_renewed_and_disabled_unnoticed(cluster: Rig, seen:
     assert cluster.deploy_well().changed == {}
     assert "6380" not in cluster.run("redis1", "ss -Hltn")
     assert cluster.run("redis1", "systemctl show -p MainPID --value redis-server") == process
-
-
-@pytest.mark.sweep
-def test_several_hosts_get_tls_by_the_steps_of_the_refusal(tmp_path: Path) -> None:
-    one = inventory_of_one(tmp_path, "redis1")
-    with contextmanager(three_redis_hosts)(servers=1, suite="bookworm") as rig:
-        rig.deploy_well()
-        visitor = upload_picture(rig, 1000)
-        advice = refusal_of(rig, TLS)
-        rig.deploy_well(TLS, *data_in(advice, "and deploy with"), inventory=one)
-        retire(rig, advice, "redis2", "redis3")
-        rig.deploy_well(TLS, inventory=one)
-        rig.deploy_well(TLS)
-        assert "The sessions stay." in advice and visitor.has_picture
