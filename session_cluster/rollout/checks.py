@@ -107,7 +107,9 @@ class Checks:
         """Let `try_move` move one test session into Redis, and use it on all new slots."""
         began = monotonic()
         with self.visitors.session_on(giver) as visitor:
-            will_move = visitor is not None and self.visitors.move_first(visitor, giver)
+            will_move = visitor is not None and self.visitors.move_first(
+                visitor, giver, receivers[0]
+            )
             if (problems := try_move()) or visitor is None or not will_move:
                 return problems
             for slot in receivers:
@@ -265,8 +267,12 @@ class Visitors:
                 if each.member == visits.member:
                     each.forget()
 
-    def move_first(self, visitor: Visitor, slot: Slot) -> bool:
+    def move_first(self, visitor: Visitor, slot: Slot, receiver: Slot) -> bool:
         """Ask a slot to move a visitor's session before the others; return whether it will."""
+        # With another journey, the session might lack what the new release's last step needs.
+        if self._visits(receiver).journeys[0] != visitor.journey:
+            self.progress.say(slot.server, ["no moved session is tried: the journey has changed"])
+            return False
         self._visits(slot).receive(visitor, self.cluster.settings.session_gate_timeout)
         with closing(visitor.client):
             return move_session_first(visitor)

@@ -52,6 +52,7 @@ class FollowedSession:
         # The library has agreed to move and save it like a real one.
         self.is_carried = False
         self._needs_same_cookie = False
+        self._process = routes.known_process(slot)
         self._visitor = self._arrive()
         self._note_success()
 
@@ -72,11 +73,16 @@ class FollowedSession:
         cookies = direct.session_cookies(visitor.cookies)
         if error := self.failed_use():
             raise UncheckableError(f"the test session failed before the change, at {error}")
-        if returning.passes_without_session(visitor, direct, timeout):
-            raise UncheckableError(NO_SESSION)
         # Some apps change the session's ID with every request.
         is_stable = cookies == direct.session_cookies(visitor.cookies)
-        self._needs_same_cookie = is_stable and not returning.shows_own_content(visitor)
+        after_loss = returning.cookies_after_loss(visitor, direct, timeout)
+        if after_loss is None:
+            # A remember-me cookie can log the visitor in again, but doesn't restore its content.
+            self._needs_same_cookie = is_stable and not returning.shows_own_content(visitor)
+        elif after_loss and is_stable:
+            self._needs_same_cookie = True
+        else:
+            raise UncheckableError(NO_SESSION)
         if not self.slot.profile.in_redis:
             twin = direct.receive_copy(visitor, timeout)
             with closing(twin.client):
@@ -113,7 +119,7 @@ class FollowedSession:
 
     def _use(self) -> None:
         """Repeat the journey's last step through each load balancer; raises StepFailedError."""
-        visitor, journey, routes = self._visitor, self._visitor.journey, self._routes
+        visitor, routes = self._visitor, self._routes
         # Round robin takes the visitor to each server, unless other visitors come in between.
         repeats = min(max(routes.servers_in_round_robin, 1), MOST_REPEATS)
         for visits in routes.for_returning_visitors(self.slot):
@@ -122,12 +128,9 @@ class FollowedSession:
             use = partial(
                 returning.use_session, visitor, visits, self._cookies, self._needs_same_cookie
             )
-            try:
+            with closing(visitor.client):
                 for _ in range(repeats):
                     within(routes.timeout, use)
-            finally:
-                visitor.client.close()
-                visitor.change_journey(journey)
         self._note_success()
 
     def _note_success(self) -> None:
@@ -162,13 +165,19 @@ class FollowedSession:
         """How many test visitors may have logged in since it last worked."""
         return shared_user_of(self._run).logins - self._seen_logins
 
-    def is_explained_by_crash(self) -> bool:
-        """Return whether the JVM with the only copy has ended without the run's doing."""
+    @property
+    def _is_with_first_jvm(self) -> bool:
+        """Whether the run has left it to the JVM where it began."""
         given = (step for step in self.steps if step.action in ("share", "move", "stop"))
         has_left = any(self.slot.key in keys_of(step.slots) for step in given)
-        if self.slot.profile.in_redis or self.has_restarted or has_left:
+        is_balanced = self.slot.profile.in_redis and self._routes.servers_in_round_robin > 0
+        return not (self.has_restarted or has_left or is_balanced)
+
+    def is_explained_by_crash(self) -> bool:
+        """Return whether the JVM with the only copy has ended without the run's doing."""
+        if self.slot.profile.in_redis or not self._is_with_first_jvm:
             return False
-        return self._routes.has_crashed(self.slot)
+        return self._routes.current_process(self.slot) not in (None, self._process)
 
     def is_explained_by_logins(self, logins: int) -> bool:
         """Try whether so many logins of the same user end a session."""
@@ -176,10 +185,10 @@ class FollowedSession:
         return logins > 0 and returning.is_ended_by_logins(visits, min(logins, MOST_REPEATS))
 
     def has_outdated_journey(self) -> bool:
-        """Return whether the visitor still has its cookie, but the release has other pages."""
+        """Return whether the session has gone to a release that may lack the journey's pages."""
         visits = self._routes.direct(self._routes.active_slot_near(self.slot))
-        before, now = map(visits.session_cookies, (self._cookies, self._visitor.cookies))
-        return before == now and visits.journeys[0] != self._visitor.journey
+        has_gone = self.slot.is_shared or not self._is_with_first_jvm
+        return has_gone and visits.journeys[0] != self._visitor.journey
 
     def new_visitor_fails_too(self) -> bool:
         """Try whether a new visitor gets a server error, no response, or no access at all."""

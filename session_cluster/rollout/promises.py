@@ -49,7 +49,7 @@ def excuse_in_memory(
         return NOT_CARRIED
     if has_restarted and any(each.reason_to_stay or each.unchecked for each in slots):
         return ANNOUNCED
-    # Otherwise a release with other classes in its sessions could fail on an empty site.
+    # A release may change the classes in its sessions if no real visitor has a session.
     return NO_REAL_SESSIONS if all(each.sessions == 0 for each in running) else ""
 
 

@@ -63,7 +63,7 @@ class ReturningVisitors:
         # The steps since the visitors have arrived.
         self._done: list[Step] = []
         # The slots whose visitor needs a new session, through no fault of the run.
-        self._vacated: list[Slot] = []
+        self._to_renew: list[Slot] = []
         # The losses that don't stop the rollout, but fail the run at its end.
         self._losses: list[Problem] = []
         self._is_visiting = False
@@ -78,7 +78,7 @@ class ReturningVisitors:
         self._has_arrived, self._done = True, []
         self._routes.choose_load_balancers()
         routed = [slot for slot in site.slots if slot.answers and self._routes.is_routed(slot)]
-        # Of the slots that use Redis, the last one counts, so an active one is preferred.
+        # All slots that use Redis share one entry below. An active slot comes last, and wins.
         routed.sort(key=lambda slot: slot.state == "active")
         slots = {place_of(slot): slot for slot in routed if keeps_sessions_of(slot, site, plan)}
         if reason := self._obstacle() if slots else NOTHING_TO_KEEP:
@@ -103,10 +103,10 @@ class ReturningVisitors:
                 session.excuse = ANNOUNCED
 
     def before(self, step: Step) -> None:
-        """Make sure that a loss after this step is the step's fault; raises StepError."""
+        """Check that the sessions still work right before a step; raises StepError."""
         if step.action in CHECKED_ACTIONS and not self._run.failure:
             self._check(each for each in self._sessions if not each.is_confirmed)
-            self._replace_vacated()
+            self._renew_sessions()
         # A slot loses its JVM even if its start fails.
         if step.action in ("suspend", "start"):
             self.note(step)
@@ -141,7 +141,7 @@ class ReturningVisitors:
         losses = self._losses + self._losses_of(self._sessions, is_last=True)
         self._results.survived |= {each.place for each in self._sessions}
         Group().map(self._end, self._sessions)
-        self._has_arrived, self._vacated, self._losses = False, [], []
+        self._has_arrived, self._to_renew, self._losses = False, [], []
         return losses
 
     def log_out(self) -> None:
@@ -154,7 +154,7 @@ class ReturningVisitors:
         """Log out for another test visitor whose login has failed; return whether any did."""
         if self._is_visiting or not self._sessions:
             return False
-        Group().map(partial(self._vacate, reason=ONE_LOGIN), self._sessions)
+        Group().map(partial(self._renew_later, reason=ONE_LOGIN), self._sessions)
         return True
 
     # Getting and ending sessions.
@@ -167,7 +167,7 @@ class ReturningVisitors:
 
     @contextmanager
     def _visiting(self) -> Iterator[None]:
-        """Returning visitors don't make way for each other, or for the tests of their own loss."""
+        """Disable `make_way` while these visitors log in, also to diagnose a lost session."""
         self._is_visiting = True
         try:
             yield
@@ -194,18 +194,18 @@ class ReturningVisitors:
         except UncheckableError as error:
             self._give_up(session, str(error))
 
-    def _replace_vacated(self) -> None:
-        slots, self._vacated = list(filter(self._routes.is_routed, self._vacated)), []
+    def _renew_sessions(self) -> None:
+        slots, self._to_renew = list(filter(self._routes.is_routed, self._to_renew)), []
         # After the cutover the gap stays: a new session says nothing about earlier steps.
         if not self._routes.has_cut_over:
             for slot in slots:
                 del self._results.gaps[place_of(slot)]
         self._get_sessions(slots)
 
-    def _vacate(self, session: FollowedSession, reason: str) -> None:
+    def _renew_later(self, session: FollowedSession, reason: str) -> None:
         """Give a session up, and get another before the next change, if its JVM still runs."""
         if not session.has_restarted:
-            self._vacated.append(session.slot)
+            self._to_renew.append(session.slot)
         self._give_up(session, reason)
 
     def _give_up(self, session: FollowedSession, reason: str) -> None:
@@ -263,6 +263,8 @@ class ReturningVisitors:
         server errors that last until the end of the run count against the session.
         """
         error = session.failed_use()
+        if error and not session.excuse and session.has_outdated_journey():
+            session.excuse = OTHER_JOURNEY
         if error is None or session.excuse:
             return error
         if session.is_untouched and not is_last:
@@ -271,32 +273,36 @@ class ReturningVisitors:
         is_general = session.new_visitor_fails_too()
         if is_general and not is_last:
             return None
-        if is_general and (self._run.failure or 0 < error.status < SERVER_FAULT):
+        if is_general and (self._run.failure or error.status < SERVER_FAULT):
             self._give_up(session, f"a new test visitor fails like the returning one, at {error}")
             return None
         if not error.is_passing:
             return error
         # After a restart of Redis, the app may take half a minute to connect again.
-        return session.failed_retries("readiness_timeout" if is_general else "session_gate_timeout")
+        error = session.failed_retries(
+            "readiness_timeout" if is_general else "session_gate_timeout"
+        )
+        if error and error.is_passing and not error.status:
+            # The SSH connection or one load balancer may be down.
+            session.excuse = f"the test visitor got no response from nginx, at {error}"
+        return error
 
     def _is_excused(self, session: FollowedSession, error: StepFailedError, logins: int) -> bool:
         """Give a failed session up if its failure says nothing about real visitors' sessions."""
         if session.excuse:
             self._give_up(session, session.excuse)
         elif session.has_timed_out:
-            self._vacate(session, TIMED_OUT)
+            self._renew_later(session, TIMED_OUT)
         elif session.is_untouched and not session.slot.profile.in_redis:
             # A release must be able to replace one that keeps crashing.
-            self._vacate(session, LOST_EARLIER)
+            self._renew_later(session, LOST_EARLIER)
         elif session.is_explained_by_crash():
             self._record.lost_sessions.append(None)
             self._give_up(session, f"the JVM {session.place} has crashed")
         elif error.is_passing:
             return False
         elif session.is_explained_by_logins(logins):
-            self._vacate(session, ONE_LOGIN)
-        elif session.has_outdated_journey():
-            self._give_up(session, OTHER_JOURNEY)
+            self._renew_later(session, ONE_LOGIN)
         else:
             return False
         return True

@@ -13,7 +13,7 @@ from session_cluster.shared.visits.health_checks import Visits
 from session_cluster.shared.visits.through_nginx import VisitsThroughNginx
 
 # A rollback must not wait long for the release that it replaces.
-ROLLBACK_SECONDS = 3
+ROLLBACK_SECONDS = 5
 
 
 @dataclass
@@ -81,18 +81,19 @@ class Routes:
         return max(active, key=lambda each: each.server == slot.server, default=slot)
 
     def slots_with_sessions_of(self, slot: Slot) -> list[Slot]:
-        """Return the running slots that may have a session from this slot, or list its login."""
+        """Return the running slots whose store or SessionRegistry may have this slot's sessions."""
         running = [each for each in self._slots.values() if each.runs]
         if slot.profile.in_redis:
             return [each for each in running if each.profile.in_redis]
         return [each for each in running if each.server == slot.server]
 
-    def has_crashed(self, slot: Slot) -> bool:
-        """Ask the host whether a slot has lost the JVM that the run's facts show."""
-        server = self._server(slot)
-        known = next(each for each in self.run.facts(server).slots if each.name == slot.name)
-        now = look_at(self.run, Watched(server, slot.name, slot.port))
-        return now.process not in (None, known.process)
+    def known_process(self, slot: Slot) -> int:
+        slots = self.run.facts(self._server(slot)).slots
+        return next(each.process for each in slots if each.name == slot.name)
+
+    def current_process(self, slot: Slot) -> int | None:
+        """Ask the host for a slot's process ID; None if the host doesn't answer."""
+        return look_at(self.run, Watched(self._server(slot), slot.name, slot.port)).process
 
     def direct(self, slot: Slot) -> Visits:
         return Visits(self.run, self._server(slot), slot.port, revision=slot.revision)

@@ -237,8 +237,7 @@ class Visits:
             self._log_out(visitor)
             # The app may have refused the login because a returning visitor is logged in.
             may_be_refused = not error.is_passing and error.status != httpx.codes.NOT_FOUND
-            may_log_in = any(step.login or step.method != "GET" for step in journey)
-            if may_be_refused and may_log_in and user.free_sessions():
+            if may_be_refused and visitor.walk.login_url and user.free_sessions():
                 return self._arrived(journey, arrive, seconds, port)
             raise
         finally:

@@ -55,16 +55,7 @@ def use_session(
 
     `cookies` are those that the visitor had when its session last worked.
     """
-    try:
-        visitor.look()
-    except StepFailedError as error:
-        # The page may have another path or text in this release.
-        journey = visits.journeys[0]
-        if error.is_passing or journey == visitor.journey or not visitor.walk.can_take(journey[-1]):
-            raise
-        visits.set_journey(visitor, journey)
-        visitor.look()
-        needs_same_cookie = True
+    visitor.look()
     step = visitor.journey[-1]
     is_replaced = visits.session_cookies(visitor.cookies) != visits.session_cookies(cookies)
     # A start page works with any session, so only a new cookie shows that the old one is lost.
@@ -73,13 +64,25 @@ def use_session(
         raise StepFailedError(number, step, "the same session", "a new one", is_passing=False)
 
 
+def _use_with_either_journey(visitor: Visitor, visits: Visits, cookies: Mapping[str, str]) -> None:
+    try:
+        use_session(visitor, visits, cookies)
+    except StepFailedError as error:
+        # The page may have another path or text in this release.
+        journey = visits.journeys[0]
+        if error.is_passing or journey == visitor.journey or not visitor.walk.can_take(journey[-1]):
+            raise
+        visits.set_journey(visitor, journey)
+        use_session(visitor, visits, cookies, needs_same_cookie=True)
+
+
 def failed_return(visitor: Visitor, visits: Visits, check: str) -> str | None:
     """Return the step at which a visitor from another JVM fails on a slot; None if none fails."""
     began, seconds = monotonic(), visits.settings.session_gate_timeout
     visits.receive(visitor, seconds)
     visitor.client.headers.update(AS_MOVING)
     with closing(visitor.client):
-        last_step = partial(use_session, visitor, visits, visitor.cookies)
+        last_step = partial(_use_with_either_journey, visitor, visits, visitor.cookies)
         tried = keep_trying(check, seconds, "session_gate_timeout", last_step)
         error = tried.failed or _server_error(visitor, seconds)
     visits.said += tried.said
@@ -99,24 +102,24 @@ def _server_error(visitor: Visitor, seconds: int) -> str | None:
     return None
 
 
-def passes_without_session(visitor: Visitor, visits: Visits, seconds: int) -> bool:
-    """Return whether the visitor could not notice the loss of its session.
+def cookies_after_loss(visitor: Visitor, visits: Visits, seconds: int) -> dict[str, str] | None:
+    """Take the last step without the visitor's cookies; return the new session cookies.
 
-    That is so if the journey's last step passes without cookies, and starts no new session either.
+    None means that a loss shows in any case, because the step fails or needs a token.
     """
-    last = visitor.journey[-1]
-    stranger = visits.visitor(visits.port, seconds, [last])
-    if isinstance(last, StartPage) or shows_own_content(visitor):
-        return False
-    if not stranger.walk.can_take(last):
-        return False
+    if visitor.walk.has_token:
+        return None
+    stranger = visits.receive_copy(visitor, seconds)
+    stranger.client.cookies.clear()
+    stranger.walk.login_url = None
+    visits.receive(stranger, seconds)
     try:
         within(seconds, stranger.look)
+        return visits.session_cookies(stranger.cookies)
     except StepFailedError:
-        return False
+        return None
     finally:
         visits.forget()
-    return not visits.session_cookies(stranger.cookies)
 
 
 def is_ended_by_logins(visits: Visits, logins: int) -> bool:

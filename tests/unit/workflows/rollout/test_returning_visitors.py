@@ -14,6 +14,7 @@ from roles.profile import Profile
 from session_cluster.commands.deploy.wiring import checks_of, slots_of
 from session_cluster.rollout import followed_session, visitor_routes
 from session_cluster.rollout.model import Goal, Problem, Server, Site, Slot, StepError
+from session_cluster.shared.cluster.journey import read_journey
 from session_cluster.shared.comparison.front import desired_front
 from session_cluster.shared.reports.measuring import returning_sentences
 from session_cluster.shared.reports.record import record_of
@@ -55,6 +56,10 @@ class App:
     def answer(self, request, server):
         cookies = {k: v.value for k, v in SimpleCookie(request.headers.get("Cookie", "")).items()}
         own, path = cookies.get(self.cookie), request.url.path
+        if self.status_of_nginx == "unreachable" and not server:
+            raise httpx.ConnectError("SSH session not active")
+        if path == "/from-database":
+            return httpx.Response(200, text=request.url.query.decode())
         if self.status_of_nginx and not server:
             return httpx.Response(self.status_of_nginx)
         if request.method == "OPTIONS":
@@ -202,6 +207,21 @@ def test_run_does_not_go_back_to_a_release_that_has_crashed_in_the_cutover(rollo
     assert record_of(rollout.run).lost_sessions == [None]
 
 
+@pytest.mark.parametrize(("old", "new"), CHANGES)
+def test_other_journey_excuses_a_failure_unless_the_old_jvm_still_serves(
+    rollout, monkeypatch, old, new
+):
+    earlier = read_journey([{"get": "/static"}, *LOGIN])
+    monkeypatch.setattr(
+        Journeys, "_own_journey", lambda j, _, name: earlier if name == "old" else j.today
+    )
+    rollout.events["cutover"] = rollout.app.lose_sessions
+    if old == new:
+        assert rollout.plan(old, new).go() == [] and "different journeys" in rollout.last_line
+    else:
+        assert rollout.plan(old, new).failure()
+
+
 def test_each_sticky_server_has_its_own_visitor(rollout):
     def lose_second_server():
         sessions = rollout.app.sessions
@@ -232,6 +252,10 @@ def test_start_page_shows_a_loss_by_its_new_cookie(rollout, cookie):
     [
         ({"journey": [{"get": "/me"}]}, "Set a journey that logs in"),
         ({"journey": [LOGIN[0], {"get": "/static", "shows": "Hello"}]}, "passes without one"),
+        (
+            {"journey": [LOGIN[0], {"get": "/from-database?{unique}", "shows": "{unique}"}]},
+            "passes without one",
+        ),
         ({"maintenance": True}, "maintenance mode"),
         ({"old": "clustered", "ports": IN_PLACE}, "sessions that the plan keeps"),
         ({"visitors": 0, "ports": IN_PLACE}, "no real visitor had a session"),
@@ -259,7 +283,13 @@ def test_login_of_the_health_check_is_not_blamed_on_a_restart(rollout, second_lo
 
 @pytest.mark.parametrize(
     ("status", "later", "result"),
-    [(502, None, KEPT), (429, None, KEPT), (401, 401, "not checked"), (500, 500, LOST)],
+    [
+        (502, None, KEPT),
+        (429, None, KEPT),
+        (401, 401, "not checked"),
+        (500, 500, LOST),
+        ("unreachable", "unreachable", "not checked"),
+    ],
 )
 def test_fault_that_hits_everybody_is_left_to_the_watch(rollout, status, later, result):
     rollout.events["cutover"] = lambda: setattr(rollout.app, "status_of_nginx", status)
