@@ -18,6 +18,7 @@ HEADER_BUFFERS = 2
 MOST_REQUEST_HEADERS_KB = HEADER_BUFFERS * HEADER_BUFFER_KB + 4
 # Space for the other fields of a multipart request.
 FORM_ALLOWANCE_MB = 1
+NAMESPACE_PATTERN = r"^[A-Za-z0-9:_-]+$"
 
 
 class SiteSettings(RoleSettings):
@@ -26,7 +27,7 @@ class SiteSettings(RoleSettings):
     session_profile: Literal[Profile.CLUSTERED, Profile.STICKY, Profile.LOCAL] = setting(
         example="sticky"
     )
-    session_namespace: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9:_-]+$")] = setting(
+    session_namespace: Annotated[str, StringConstraints(pattern=NAMESPACE_PATTERN)] = setting(
         example="shop", accepts="letters, digits and : _ -"
     )
     session_timeout: Annotated[str, duration_for_spring("1s", "365d")] = setting(example="2h")

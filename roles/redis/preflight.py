@@ -92,10 +92,14 @@ def renewal_error(group: RedisGroup) -> str | None:
             "The app doesn't use Redis (session_profile is sticky): there is no password to change."
         )
     if settings.redis_address:
-        variable = settings.redis_password_from or "the variable that redis_password_from names"
+        place = (
+            f"{settings.redis_password_from} on this machine and deploy"
+            if settings.redis_password_from
+            else "REDIS_PASSWORD on this machine, set redis_password_from=REDIS_PASSWORD and deploy"
+        )
         return (
             f"The Redis at {settings.redis_address} is external: add a new password there, put it "
-            f"into {variable} on this machine and deploy, then remove the old password there."
+            f"into {place}, then remove the old password there once no slot is draining."
         )
     if group.without:
         return (

@@ -146,7 +146,8 @@ def find_primary(states: Sequence[RedisState], apps_at: Collection[str], majorit
             raise RefusedError(
                 f"{' and '.join(state.name for state in full)} each have their own sessions, and "
                 "no majority of Sentinels agrees on a primary: wait until they agree, or run "
-                f"{RETIRE} for all but one of these hosts first."
+                f"{RETIRE} for all but one of these hosts first, which ends their sessions. Keep "
+                "the host that the app is connected to."
             )
         primaries = full or primaries
     return min(primaries or states, key=lambda state: state.version).name

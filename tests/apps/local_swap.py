@@ -23,16 +23,16 @@ OLD_ID, NEW_ID, SECRET = "0123456789", "abcdef0123", "5ec4e7"
 
 
 class LocalSwap:
-    def __init__(self, folder, jar, stack, options):
+    def __init__(self, folder, jar, stack, options, settings):
         self.folder, self.jar, self.options = folder, jar, options
-        self.settings = cluster(app_jar=str(jar)).settings
+        self.settings = cluster(app_jar=str(jar), **settings).settings
         self.redis = stack.enter_context(local_redis(self.settings, folder))
         self.order, self._attempts = folder / "move", count()
         for name in ("both", "sessions"):
             (folder / name).mkdir()
 
     @contextmanager
-    def running(self, profile, slot_id, jar=None):
+    def running(self, profile, slot_id, jar=None, options=()):
         """Start a slot, and return its URL."""
         jar, runtime = jar or self.jar, self.folder / slot_id
         runtime.mkdir(exist_ok=True)
@@ -56,7 +56,7 @@ class LocalSwap:
                 "SLOT_HANDOVER": str(self.folder / "handover"),
                 "SERVER_SERVLET_SESSION_STOREDIR": str(self.folder / "sessions"),
             }
-        with local_app(runtime, jar, *self.options, environment=variables) as url:
+        with local_app(runtime, jar, *self.options, *options, environment=variables) as url:
             yield url.replace("localhost", HERE.address)
 
     def start_both(self, stack):
@@ -91,6 +91,6 @@ def answer_to(question, file):
 
 
 @contextmanager
-def local_swap(folder, jar, *options):
+def local_swap(folder, jar, *options, **settings):
     with ExitStack() as stack:
-        yield LocalSwap(folder, jar, stack, options), stack
+        yield LocalSwap(folder, jar, stack, options, settings), stack

@@ -50,7 +50,7 @@ class LocalRedis:
     def refusals(self) -> Iterator[Finding]:
         """Yield the keys that the app has tried to use without the right to."""
         for key in re.findall(r"reason\nkey\ncontext\n.*\nobject\n(.*)", self.ask("acl", "log")):
-            namespace, is_session, _ = key.partition(":sessions:")
+            namespace, is_session, _ = key.rpartition(":sessions:")
             prefix = re.sub(r"(:+).*", r"\1", key)
             yield Finding(
                 "redis",

@@ -15,6 +15,7 @@ from time import monotonic
 import httpx
 
 from roles.agent.machine.network import Answer
+from roles.app.dependencies import session_starters
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import transport_of
 from session_cluster.shared.cluster.journey import REFUSED_USER, StartPage, Step, may_have_session
@@ -350,11 +351,17 @@ class Visits:
         if forgotten.keys.intersection(session_keys(self.settings, cookies)):
             return None
         names = ", ".join(sorted(cookies)) or "none"
+        jar = self.run.decision.artifact
+        missing = session_starters(jar) if jar else ()
+        advice = (
+            f"Add {' and '.join(missing)} to the app's build."
+            if missing
+            else "Check that the JAR has Spring Session's Redis starter, that its code sets no "
+            "other namespace or Redis, and that the journey creates a session."
+        )
         return (
             f"{SMOKE}: the test visitor has no session in the kit's Redis under "
-            f"{self.settings.session_namespace}:sessions: (its cookies: {names}). Check that the "
-            "JAR has Spring Session's Redis starter, that its code sets no other namespace or "
-            "Redis, and that the journey creates a session."
+            f"{self.settings.session_namespace}:sessions: (its cookies: {names}). {advice}"
         )
 
     def _warm_up(self, visitor: Visitor) -> None:

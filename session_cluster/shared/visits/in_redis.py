@@ -1,6 +1,7 @@
 """Deletes test visitors' sessions and cache entries, and finds out why Redis denied access."""
 
 import json
+import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -12,6 +13,7 @@ from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import change
 from roles.redis.access import external_client, login_in, redis_access
+from roles.site import NAMESPACE_PATTERN
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.redis_sessions import hosts_of_store, slot_with_redis_sessions
 from session_cluster.shared.run.run import Run
@@ -157,8 +159,18 @@ def refused_sessions(run: Run, seconds: float) -> str | None:
     return (
         f"Redis denied the app access to sessions under {found[0]}{SESSIONS}, a namespace set by "
         f"its code or JVM options; configured is {settings.session_namespace}{SESSIONS}. Remove "
-        f"that setting, or set session_namespace={found[0]}"
+        f"that setting{_advice_to_accept(run, found[0])}"
     )
+
+
+def _advice_to_accept(run: Run, namespace: str) -> str:
+    """Return how the site can use the app's namespace; "" if the setting doesn't allow it."""
+    if not re.fullmatch(NAMESPACE_PATTERN, namespace):
+        return ""
+    advice = f", or set session_namespace={namespace}"
+    if any(map(slot_with_redis_sessions, run.first_facts.values())):
+        return f"{advice}. The current sessions must then drain first: that deploy lists the steps"
+    return advice
 
 
 def _namespaces(lines: list[str], user: str, seconds: float) -> list[str]:
@@ -167,7 +179,8 @@ def _namespaces(lines: list[str], user: str, seconds: float) -> list[str]:
     except ValueError:
         return []
     return [
-        str(each["object"]).partition(SESSIONS)[0]
+        # A namespace may itself end in ":sessions".
+        str(each["object"]).rpartition(SESSIONS)[0]
         for each in refusals
         if (each["username"], each["reason"]) == (user, "key")
         and float(each["age-seconds"]) <= seconds

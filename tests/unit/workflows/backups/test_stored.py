@@ -1,12 +1,14 @@
 """The Redis host that a backup copies, the plan of a backup, and the checks of a restore."""
 
 from dataclasses import replace
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
 
 from roles.engine.errors import RefusedError
-from session_cluster.commands.backups.archive import Manifest, write_archive
+from session_cluster.commands.backups import restoring
+from session_cluster.commands.backups.archive import Manifest, Snapshot, write_archive
 from session_cluster.commands.backups.backing_up import plan
 from session_cluster.commands.backups.encryption import written
 from session_cluster.commands.backups.restoring import read_backup
@@ -74,3 +76,16 @@ def test_restore_refuses_missing_encrypted_or_foreign_backup(
     }.items():
         with pytest.raises(RefusedError, match=error):
             read_backup(Stored(inventory(backup=backup)).cluster.settings)
+
+
+def test_sessions_are_restored_once_a_deploy_has_installed_redis(hosts: AnsweringHosts) -> None:
+    snapshot = Snapshot.model_construct(taken=datetime.now(UTC))
+    manifest = Manifest(app_name="image-studio", sessions=snapshot, certificates={})
+    backup = restoring.Backup(Path("site.tar"), None, manifest, {})
+    with pytest.raises(RefusedError, match="no Redis yet for the sessions: deploy, then run this"):
+        restoring._plan(Stored(inventory()), backup)
+    deploy = hosts.run()
+    assert deploy.redis.group.deploys(deploy.redis.primary())
+    hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), "redis sum", "redis_replication master"]
+    (line,) = restoring._plan(Stored(inventory()), backup)
+    assert line.startswith("Restores the sessions") and "on redis1" in line

@@ -3,6 +3,7 @@
 The attempts pass through all of a run's checks, because one check may refuse another's advice.
 """
 
+import json
 import re
 from datetime import UTC, datetime
 from types import SimpleNamespace
@@ -14,15 +15,21 @@ from pyinfra.api import Config, Inventory, State
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
 from roles.engine.errors import RefusedError
 from roles.redis.facts import FoundRedis, FoundReplication, RedisUser
+from roles.redis.password_rotation import renew_passwords
 from roles.system.facts import Listener
 from session_cluster.commands.deploy import rollout
 from session_cluster.commands.deploy.hosts import refuse_obstacles
+from session_cluster.commands.patch.facts import Updates
+from session_cluster.commands.patch.plan import restart_error
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.run.run import Run
-from tests.advice import settings_in
+from session_cluster.shared.visits.in_redis import refused_sessions
+from tests.advice import command_in, settings_in
 from tests.unit.doubles.answering_hosts import command_for
 from tests.unit.doubles.certificates import make_certificate
+from tests.unit.doubles.environments import variables_in
 from tests.unit.doubles.examples import KEPT_REVISIONS, facts
+from tests.unit.doubles.fake_redis_host import FakeRedisHost
 from tests.unit.doubles.jars import write_app
 from tests.unit.doubles.role import FRESH_HOST, group_data
 from tests.unit.roles.redis.test_tls_certificate import files
@@ -35,7 +42,9 @@ from tests.unit.workflows.provision.test_redis_moves import (
     SEVERAL,
     WITH_TLS,
     active,
+    draining,
 )
+from tests.unit.workflows.visits.test_refused_sessions import REFUSED
 
 DEPLOYED = parse_facts([*FRESH_HOST.splitlines(), *KEPT_REVISIONS])
 CACHES = {"redis_key_prefixes": ["cache:"]}
@@ -92,6 +101,16 @@ def site(hosts, monkeypatch, tmp_path_factory):
 
 def on_redis(**found):
     return {"found": {REDIS: facts(**found)}}
+
+
+def two_primaries(*votes):
+    """Return the first two hosts as primaries with sessions; a host without a vote is retired."""
+    found = {
+        host: facts(**PRIMARY, sessions_in_redis=int(host != SEVERAL[2]), sentinel_primary=vote)
+        for host, vote in zip(SEVERAL, votes, strict=True)
+        if vote
+    }
+    return {"redis": SEVERAL, "found": found}
 
 
 def in_jar(line, boot="3.5.0"):
@@ -230,6 +249,13 @@ REFUSALS = {
         },
         {"--data without=HOST if most": {"without": SEVERAL[2]}},
     ),
+    "no majority of Sentinels": (
+        two_primaries(*SEVERAL),
+        {
+            "wait until they agree": two_primaries(REDIS, SEVERAL[1], REDIS),
+            "for all but one": two_primaries(REDIS, None, SEVERAL[2]),
+        },
+    ),
     "would keep the old passwords": (
         {"work": "rotation", "redis": SEVERAL, "without": SEVERAL[2]},
         {"without `without`": {"without": ""}, "one host": {"without": "", "redis": [REDIS]}},
@@ -291,6 +317,82 @@ def test_appended_root_certificate_is_accepted(site, tmp_path):
     assert "append it" in site.refusal(**given)
     authority.cert_pem.write_to_path(chain, append=True)
     assert not site.refusal(**given)
+
+
+@pytest.mark.parametrize("variable", ["PASSWORD", ""])
+def test_password_of_an_external_redis_changes_by_a_deploy(site, variable, monkeypatch):
+    given = EXTERNAL | {"redis_password_from": variable}
+    refusal = site.refusal(work="rotation", **given)
+    monkeypatch.setenv(re.search(r"put it into (\w+) on", refusal)[1], "renewed")
+    if not variable:
+        given |= settings_in(refusal, after=", set")
+    assert not site.refusal(**given)
+    run = site.run(**given)
+    environment = variables_in(run.decision.app_files(run.cluster.app[0])["environment"])
+    assert environment["SPRING_DATA_REDIS_PASSWORD"] == "renewed"
+    # A rollback must not bring back the password that has been removed.
+    assert site.run(work="rollback", **given).decision.redis_password() == "renewed"
+
+
+def test_rotation_works_after_the_deploy_that_it_asks_for(site, tmp_path):
+    def rotate(**found):
+        run = site.run(work="rotation", **on_redis(**found))
+        return list(renew_passwords._inner(run.redis, run.cluster.redis[0]))
+
+    with pytest.raises(RefusedError, match="no Redis passwords yet: deploy first"):
+        rotate()
+    assert not site.refusal(found={APP1: DEPLOYED})
+    host = FakeRedisHost(tmp_path)
+    assert host.run("apply").succeeded and rotate(**PRIMARY, redis_secrets="sum")
+    assert all(host.renew(step, begins=True).succeeded for step in ("accept", "use", "forget"))
+
+
+def test_patch_works_once_the_oldest_redis_is_replaced(site):
+    def hosts_with(primary, names):
+        def host(name):
+            is_primary = name == primary
+            return facts(
+                redis="sum",
+                redis_replication=FoundReplication(
+                    is_primary, None if is_primary else primary, True
+                ),
+                sentinel_primary=primary,
+                system_version="12" if name == REDIS else "13",
+            )
+
+        return {name: host(name) for name in names}
+
+    def patch_errors(found):
+        cluster = site.run(redis=found, found=found).cluster
+        known = {each: found.get(each.name, facts()) for each in cluster.members}
+        errors = (restart_error(cluster, known, each, "redis", Updates()) for each in cluster.redis)
+        return "".join(filter(None, errors))
+
+    before = hosts_with(REDIS, SEVERAL)
+    assert "replace it instead (docs/patching.md)" in patch_errors(before)
+    # The guide's steps: add the new host and deploy; stop the old one, remove it and deploy.
+    joined = before | {OTHER: facts(system_version="13")}
+    after = hosts_with(SEVERAL[1], [*SEVERAL[1:], OTHER])
+    for found in (joined, after):
+        assert not site.refusal(redis=found, found=found)
+    assert not patch_errors(after)
+
+
+@pytest.mark.parametrize("is_live", [False, True], ids=["new", "live"])
+def test_denied_namespace_is_accepted_after_the_announced_steps(site, hosts, is_live):
+    hosts.answers["redis_refusals"] = [json.dumps([REFUSED])]
+    found = {APP1: active(OWN)} if is_live else {}
+    run = site.run(found=found, app_name="site")
+    run.first_facts.update({each: run.facts(each) for each in run.members})
+    denial = refused_sessions(run, 5)
+    advised = settings_in(denial, after="or set")
+    steps = site.refusal(found=found, **advised)
+    assert bool(steps) == ("that deploy lists the steps" in denial) == is_live
+    if is_live:
+        sticky = settings_in(" ".join(command_in(steps, "deploy")))
+        assert not site.refusal(found=found, **advised | sticky)
+        drained = facts(slots=(draining(OWN).slot("active"),))
+        assert not site.refusal(found={APP1: drained}, **advised)
 
 
 def test_refused_run_prints_no_plan(site, monkeypatch, caplog):

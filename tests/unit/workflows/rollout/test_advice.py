@@ -18,6 +18,7 @@ from tests.advice import command_in, settings_in
 from tests.unit.doubles.examples import RUNNING, cluster
 from tests.unit.doubles.mocked_runner import runner_for
 from tests.unit.doubles.role import FRESH_HOST
+from tests.unit.doubles.tomcat import App
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import plan, site_after
 from tests.unit.workflows.rollout.test_swap_into_redis import jvms
@@ -28,9 +29,9 @@ def advised_settings(refusal, command, **configured):
     return configured | settings_in(" ".join(arguments))
 
 
-def refusal_of_runner(site, profile):
+def refusal_of_runner(site, profile, problems=None):
     """Return why a run stops whose JVMs can't load the sessions of the others."""
-    problems = {
+    problems = problems or {
         Actions.offer: Problem("app1", "a class has changed", is_refusal=True),
         Actions.start: Problem("app1", "start", retry_with="blue-green"),
     }
@@ -86,6 +87,18 @@ def test_sessions_that_cannot_move_drain_or_end_in_place(host, kept):
     advised = cluster(**settings_in(plan(site, "clustered").refusal, after="add `"))
     assert site.run(("new", "clustered"), hands_over=advised.settings.handover)
     assert len(site.visitors) == kept and not site.in_redis
+
+
+def test_sessions_that_the_new_serializer_refuses_drain():
+    site = site_after("sticky")
+    site.arrive()
+    problems = {Actions.try_move: Problem("app1", "its serializer fails", is_refusal=True)}
+    visitors, refusal = set(site.visitors), refusal_of_runner(site, "clustered", problems)
+    site.hosts["app1"].systemd.apps["new"] = App(suits_redis=False)
+    assert "its serializer fails" in refusal and not site.run(("new", "clustered"))
+    advised = cluster(**settings_in(refusal, after="add `"))
+    assert site.run(("new", "clustered"), hands_over=advised.settings.handover)
+    assert visitors and site.visitors.keys() == visitors and not site.in_redis
 
 
 def test_higher_memory_limit_counts_before_redis_has_it(hosts):

@@ -42,6 +42,11 @@ def test_message_has_the_denied_namespace_without_the_session_id(
     )
 
 
+def test_namespace_that_the_setting_refuses_is_not_advised(hosts: AnsweringHosts) -> None:
+    error = message(hosts, REFUSED | {"object": "com.shop:sessions:5e55ion"})
+    assert error and error.endswith("Remove that setting")
+
+
 def test_denied_namespace_is_found_on_any_redis_host(
     hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -40,7 +40,9 @@ final class Obstacle extends IOException {
     }
 
     static Obstacle changedByRedis(String type, String place, String remedy) {
-        return new Obstacle(Kind.INCOMPLETE, "the " + type + " in " + place + " would not come back whole from Redis", remedy);
+        // What Java has copied is Serializable already.
+        return new Obstacle(Kind.INCOMPLETE, "the " + type + " in " + place + " would not come back whole from Redis",
+                remedy.equals(FOR_JAVA) ? "Save it in writeObject and restore it in readObject, or keep it out of the session" : remedy);
     }
 
     static Obstacle transientValue(Field field) {
@@ -99,7 +101,8 @@ final class Obstacle extends IOException {
     }
 
     static Obstacle fullHeap() {
-        return new Obstacle(Kind.NO_ROOM, "the heap has too little room for a copy of the sessions", "Raise app_heap_percent");
+        return new Obstacle(Kind.NO_ROOM, "the heap has too little room for a copy of the sessions",
+                "Raise app_heap_percent, or -Xmx if that is set; a running JVM keeps its limit");
     }
 
     static Obstacle fullDisk() {

@@ -47,6 +47,16 @@ class ChangedClassTest {
         assertEquals("tea", move(VERSION, remedied).toString());
     }
 
+    @Test
+    void classMovesIfItKeepsItsNameAndItsFieldsTypes() throws Exception {
+        String before = VERSION + "int count; enum Size { LARGE } Object size = Size.LARGE;";
+        for (String after : List.of(before.replace("Size", "Format"), before.replace("int count", "long count"))) {
+            String reason = assertThrows(Obstacle.class, () -> move(before, after)).getMessage();
+            assertTrue(reason.contains("Keep the name and the fields' types"), reason);
+        }
+        assertEquals("tea", move(before, before + " long total; enum Format { LARGE }").toString());
+    }
+
     private Object move(String before, String after) throws Exception {
         Class<?> old = compile(before);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();

@@ -1,15 +1,22 @@
 package sessioncluster.library;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
 import java.io.Serializable;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -61,6 +68,78 @@ class RemediesTest {
         }
     }
 
+    @Test
+    void sessionMovesIfTheReleaseKeepsItsBean() throws Exception {
+        Scenario withBean = slots -> slots.old.sessionWith(slots.old.bean("prices", new Habits.Prices()));
+        assertAdvises("Keep it for one more release", withBean);
+        inNewSlots(slots -> {
+            withBean.run(slots);
+            slots.next.bean("prices", new Habits.Prices());
+            assertEquals("", slots.share());
+        });
+    }
+
+    /** tests/apps/test_advice.py moves a login of the real Spring Security. */
+    @Test
+    void loginMovesInSpringSecuritysAttribute() throws Exception {
+        assertAdvises("with Spring Security instead", slots -> slots.old.context.getManager().createSession(null).setPrincipal(() -> "ada"));
+        inNewSlots(slots -> {
+            String id = slots.old.sessionWith("tea").getId();
+            slots.old.session(id).setAttribute(Logins.CONTEXT, "ada");
+            assertEquals("", slots.share());
+            assertEquals("ada", slots.next.session(id).getAttribute(Logins.CONTEXT));
+        });
+    }
+
+    @Test
+    void refusedSessionMovesToANewJvmWithMoreHeap() throws Exception {
+        inNewSlots(slots -> {
+            String id = slots.old.sessionWith("tea").getId();
+            slots.next.freeHeap = 1000;
+            assertTrue(slots.share().contains("Raise app_heap_percent"));
+            assertMovesInTheNextRun(slots, id);
+        });
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void refusedSessionMovesOnceTheDiskHasSpace() throws Exception {
+        try (TwoSlots slots = new TwoSlots(folder, (request, response) -> { })) {
+            String id = slots.old.sessionWith("tea").getId();
+            String name = Base64.getUrlEncoder().withoutPadding().encodeToString(id.getBytes(StandardCharsets.UTF_8));
+            Path file = Files.createDirectory(folder.resolve("shared")).resolve(name + ".old");
+            Files.createSymbolicLink(file, Path.of("/dev/full"));
+            assertTrue(slots.share().contains("Free some space"));
+            Files.delete(file);
+            assertMovesInTheNextRun(slots, id);
+        }
+    }
+
+    static Stream<Arguments> remediesForRedis() {
+        return Stream.of(
+                Arguments.of(new Habits.Prices(), "Make it Serializable", new Text()),
+                Arguments.of(new Habits.User(), "Save it in writeObject and restore it in readObject", new SavedUser()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("remediesForRedis")
+    void correctedClassComesBackFromRedis(Object refused, String remedy, Object corrected) throws Exception {
+        Slot slot = new Slot(Map.of(), new Heap(Heap::free));
+        slot.code.add(App.class);
+        RoundTrip roundTrip = RoundTrip.byJava(slot.code, App.class.getClassLoader());
+        String reason = assertThrows(Obstacle.class, () -> roundTrip.require(Map.of("value", refused))).getMessage();
+        assertTrue(reason.contains(remedy), reason);
+        roundTrip.require(Map.of("value", corrected));
+    }
+
+    private static void assertMovesInTheNextRun(TwoSlots slots, String id) throws Exception {
+        slots.stop(slots.next);
+        slots.beginAnotherHandover();
+        App next = slots.start("next");
+        assertEquals("", slots.share());
+        assertEquals("tea", next.session(id).getAttribute("value"));
+    }
+
     private void assertAdvises(String remedy, Scenario scenario) throws Exception {
         inNewSlots(slots -> {
             scenario.run(slots);
@@ -88,6 +167,16 @@ class RemediesTest {
         @Override
         public String toString() {
             return text;
+        }
+    }
+
+    static class SavedUser extends Habits.Entity implements Serializable {
+        private void writeObject(ObjectOutputStream stream) throws IOException {
+            stream.writeLong(id);
+        }
+
+        private void readObject(ObjectInputStream stream) throws IOException {
+            id = stream.readLong();
         }
     }
 

@@ -23,6 +23,7 @@ final class TwoSlots implements AutoCloseable {
     private final App.Page page;
     private final List<App> running = new ArrayList<>();
     private final HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private String handover = "shared";
 
     TwoSlots(Path folder, App.Page page) throws Exception {
         this.folder = folder;
@@ -45,14 +46,19 @@ final class TwoSlots implements AutoCloseable {
         app.close();
     }
 
+    void beginAnotherHandover() throws IOException {
+        Files.delete(folder.resolve("order"));
+        handover += "-again";
+    }
+
     /** Returns the answers without their first lines. */
     String order(String phase) throws Exception {
         return order(phase, "next old");
     }
 
     String order(String phase, String slots) throws Exception {
-        Report.replace(folder.resolve("order"), phase + " shared " + slots + "\n");
-        String head = phase + " shared\n";
+        Report.replace(folder.resolve("order"), phase + " " + handover + " " + slots + "\n");
+        String head = phase + " " + handover + "\n";
         StringBuilder answers = new StringBuilder();
         for (App app : running) {
             Path answer = Path.of(app.variables.get("SLOT_REPORT") + ".handover");
