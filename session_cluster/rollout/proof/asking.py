@@ -9,7 +9,7 @@ from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
-from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.reports.record import reported_cookie_names
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.sessions import session_cookie_names, session_keys
@@ -40,8 +40,7 @@ def ask_site(
 
 def _keys_in_redis(run: Run, responses: Iterable[Response]) -> set[str]:
     """A JVM without today's library or without Tomcat saves the sessions of probes too."""
-    names = session_cookie_names(run.settings) | record_of(run).candidate_cookies
-    names |= {slot.cookie for facts in run.first_facts.values() for slot in facts.slots}
+    names = session_cookie_names(run.settings) | reported_cookie_names(run)
     keys = set[str]()
     for cookie in (cookie for each in responses for cookie in each.cookies):
         name, _, value = cookie.partition("=")

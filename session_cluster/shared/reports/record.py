@@ -64,8 +64,6 @@ class Record:
     # The same names from the JVMs that it has started, which test visitors need before that.
     candidate_cookies: set[str] = field(default_factory=set)
     returning: ReturningResults = field(default_factory=ReturningResults)
-    # The Redis keys that may belong to test visitors. The run shares this set: change it in place.
-    test_sessions: set[str] = field(default_factory=set)
     # What the watch has found: a crash, and pages that refuse their visitors.
     has_crashed: bool = False
     refusing: list[str] = field(default_factory=list)
@@ -90,4 +88,10 @@ class Record:
 
 @cache
 def record_of(run: Run) -> Record:
-    return Record(test_sessions=run.test_sessions)
+    return Record()
+
+
+def reported_cookie_names(run: Run) -> set[str]:
+    """Return the session cookie's names as JVMs have reported them, before or during a run."""
+    slots = (slot for facts in run.first_facts.values() for slot in facts.slots)
+    return {slot.cookie for slot in slots} | record_of(run).candidate_cookies

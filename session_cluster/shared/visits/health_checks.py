@@ -20,7 +20,7 @@ from roles.engine.member import Member
 from roles.engine.pyinfra_internals import transport_of
 from session_cluster.shared.cluster.journey import REFUSED_USER, StartPage, Step, may_have_session
 from session_cluster.shared.cluster.secrets import journey_secrets
-from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.reports.record import record_of, reported_cookie_names
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.clients import server_client
 from session_cluster.shared.visits.in_redis import Forgotten, clear_caches, forget, refused_sessions
@@ -92,8 +92,7 @@ class Visits:
 
     def session_cookies(self, cookies: Mapping[str, str]) -> dict[str, str]:
         """Return the session cookies among these, also by the names that JVMs have reported."""
-        slots = (slot for facts in self.run.first_facts.values() for slot in facts.slots)
-        reported = {*(slot.cookie for slot in slots), *record_of(self.run).candidate_cookies}
+        reported = reported_cookie_names(self.run)
         named = {name: value for name, value in cookies.items() if name in reported}
         return named | session_cookies(self.settings, cookies)
 

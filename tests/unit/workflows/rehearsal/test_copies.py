@@ -6,7 +6,6 @@ import pytest
 
 from session_cluster.rollout.rehearsal import copies
 from session_cluster.rollout.rehearsal.copies import RehearsalError, delete_copies, make_copies
-from session_cluster.shared.reports.record import record_of
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.rehearsing_site import SESSIONS
 
@@ -20,7 +19,7 @@ def test_sample_has_recent_large_small_and_rare_sessions_but_no_ended_ones(site)
     site.add(1, "ended" * 200, seconds=290)
     own, *of_other_tests = site.add(3, "own")
     run = site.hosts.run(rehearsal_sessions=12)
-    record_of(run).test_sessions.update(SESSIONS + each for each in (*of_other_tests, "missing"))
+    run.test_sessions.update(SESSIONS + each for each in (*of_other_tests, "missing"))
     made, live = make_copies(run, own)
     values = "\n".join(site.redis.ask("hvals", SESSIONS + each.trial) for each in made).split("\n")
     assert (len(made), live) == (12, 606)

@@ -6,7 +6,6 @@ import pytest
 
 from roles.engine.scripts import script_part, script_text
 from session_cluster.commands.check.redis import local_redis
-from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.sessions import session_keys
 from tests.unit.doubles.examples import cluster
@@ -50,7 +49,7 @@ def test_count_leaves_out_the_sessions_of_the_runs_test_visitors(hosts, redis, f
         redis.ask("hset", f"{SESSIONS}{session}", "maxInactiveInterval", "1800")
     run = hosts.run()
     assert count(hosts, run, files) == visitors + 1
-    record_of(run).test_sessions.update([f"{SESSIONS}test", f"{SESSIONS}missing"])
+    run.test_sessions.update([f"{SESSIONS}test", f"{SESSIONS}missing"])
     assert count(hosts, run, files) == visitors
 
 
