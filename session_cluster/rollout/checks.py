@@ -5,19 +5,19 @@ from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
 from math import ceil
 from time import monotonic
+from typing import Protocol
 
 from gevent.pool import Group
 
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED
 from roles.profile import Profile
-from session_cluster.rollout.model import Problem, Slot, keys_of
+from session_cluster.rollout.model import Plan, Problem, Site, Slot, Step, keys_of
 from session_cluster.rollout.parallel import problems_of
 from session_cluster.rollout.planner import unfit_for_redis
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.rehearsal.pages import AppAddress
 from session_cluster.rollout.rehearsal.plan import Verdict
-from session_cluster.rollout.returning_visitors import ReturningVisitors
 from session_cluster.rollout.watch.watching import Watch
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.cluster import Cluster
@@ -36,13 +36,25 @@ NOT_SHAREABLE = (
 )
 
 
+class SessionFollower(Protocol):
+    """What a rollout tells the returning visitors; returning/visitors.py explains each call."""
+
+    def arrive(self, site: Site, plan: Plan) -> None: ...
+    def follow(self, site: Site, plan: Plan) -> None: ...
+    def excuse_loss_in_redis(self) -> None: ...
+    def before(self, step: Step) -> None: ...
+    def note(self, step: Step) -> None: ...
+    def after(self, step: Step) -> None: ...
+    def finish(self) -> list[Problem]: ...
+
+
 @dataclass
 class Checks:
     """The checks of one rollout, which rehearses once. `log` reads a slot's last seconds."""
 
     cluster: Cluster
     visitors: "Visitors"
-    returning: ReturningVisitors
+    returning: SessionFollower
     rehearse: Callable[[AppAddress, AppAddress | None], Verdict]
     begin_watch: Callable[[Sequence[Watched], Sequence[Watched], int], Watch]
     log: Callable[[Slot, int], tuple[str, ...]]

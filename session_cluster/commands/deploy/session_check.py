@@ -1,6 +1,6 @@
 """The steps that begin and end the returning visitors' stay; every host calls them.
 
-In between, the rollout calls the visitors itself (session_cluster/rollout/returning_visitors.py).
+In between, the rollout calls the visitors itself (session_cluster/rollout/returning/).
 """
 
 from pyinfra.api import FunctionCommand

@@ -33,7 +33,7 @@ from session_cluster.shared.visits.in_redis import clear_caches, fresh_caches
 
 if TYPE_CHECKING:
     from session_cluster.rollout.checks import Checks
-    from session_cluster.rollout.returning_visitors import ReturningVisitors
+    from session_cluster.rollout.returning.visitors import ReturningVisitors
 
 
 def goal_of(run: Run) -> Goal:
@@ -155,7 +155,7 @@ def checks_of(run: Run, slots: Slots) -> "Checks":
 
 def returning_of(run: Run) -> "ReturningVisitors":
     # A run with nothing to do needs no HTTP client, which takes long to load.
-    from session_cluster.rollout.returning_visitors import returning_visitors_of
+    from session_cluster.rollout.returning.visitors import returning_visitors_of
 
     return returning_visitors_of(run)
 

@@ -166,7 +166,7 @@ def test_requests_wait_longer_only_while_a_breaking_migration_holds_them(run_wit
         for step in runner.plan.steps
         if step.action == "route"
     )
-    limit = r"Host hold;\s+proxy_read_timeout (\d+)s"
+    limit = r"Host hold;[^}]*proxy_read_timeout (\d+)s"
     assert [re.search(limit, text)[1] for text in (first, last)] == ["300", "120"]
 
 

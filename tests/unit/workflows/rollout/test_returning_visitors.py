@@ -12,8 +12,8 @@ from roles.agent.machine.network import TEST_HEADER
 from roles.lb.backends import Backend
 from roles.profile import Profile
 from session_cluster.commands.deploy.wiring import checks_of, slots_of
-from session_cluster.rollout import followed_session, visitor_routes
 from session_cluster.rollout.model import Goal, Problem, Server, Site, Slot, StepError
+from session_cluster.rollout.returning import followed_session, visitor_routes
 from session_cluster.shared.cluster.journey import read_journey
 from session_cluster.shared.comparison.front import desired_front
 from session_cluster.shared.reports.measuring import returning_sentences

@@ -14,20 +14,20 @@ from time import monotonic
 from gevent.pool import Group
 
 from roles.engine.steps.interruption import at_interruption
-from session_cluster.rollout.followed_session import (
+from session_cluster.rollout.model import Plan, Problem, Site, Slot, Step, StepError
+from session_cluster.rollout.parallel import problems_of
+from session_cluster.rollout.returning.followed_session import (
     CHECKED_ACTIONS,
     FollowedSession,
     UncheckableError,
     place_of,
 )
-from session_cluster.rollout.model import Plan, Problem, Site, Slot, Step, StepError
-from session_cluster.rollout.parallel import problems_of
-from session_cluster.rollout.promises import (
+from session_cluster.rollout.returning.promises import (
     ANNOUNCED,
     excuse_in_memory,
     keeps_sessions_of,
 )
-from session_cluster.rollout.visitor_routes import Routes
+from session_cluster.rollout.returning.visitor_routes import Routes
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.returning import RETURNING
