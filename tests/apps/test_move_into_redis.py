@@ -156,6 +156,26 @@ def test_apps_own_repository_and_cookie_are_used(boot, options, tmp_path):
         assert_login_and_token_move(swap)
 
 
+@pytest.mark.parametrize("ends_by", ["logout", "order"])
+def test_request_finishes_although_its_session_has_ended_meanwhile(swap, ends_by):
+    visitor = Visitor(swap.new, f"ada-{ends_by}")
+    swap.redis.ask("CONFIG", "RESETSTAT")
+
+    def form_after_logout():
+        yield b"text="
+        eventually(lambda: "cmdstat_hgetall" in swap.redis.ask("INFO", "commandstats"))
+        if ends_by == "logout":
+            visitor.ask(swap.new, "/logout", "POST")
+        else:
+            visitor.ask(swap.new, "/", "OPTIONS", **{TEST_HEADER: "end"})
+        yield b"late"
+
+    headers = {"Cookie": visitor.cookie, "Content-Type": "application/x-www-form-urlencoded"}
+    late = httpx.post(f"{swap.new}/note", content=form_after_logout(), headers=headers, timeout=60)
+    assert late.text == "late" and "Set-Cookie" not in late.headers
+    assert visitor.ask(swap.new).text == "nobody"
+
+
 def test_idle_time_goes_on(swap):
     visitor, last_request = Visitor(swap.old), time()
     eventually(lambda: time() > last_request + 2)

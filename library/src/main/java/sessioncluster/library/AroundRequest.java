@@ -58,12 +58,12 @@ final class AroundRequest extends ValveBase {
         }
         slot.visitors.openRequests.increment();
         try {
-            ProbeSessions.beginRequest(request.getHeader(Visitors.TEST_HEADER));
+            RepositoryProxy.beginRequest(request.getHeader(Visitors.TEST_HEADER));
             getNext().invoke(request, response);
         } catch (Exception failure) {
             AroundRequest.<RuntimeException>rethrow(failure);
         } finally {
-            ProbeSessions.endRequest();
+            RepositoryProxy.endRequest();
             Tasks.attempt("look at a request", () -> observer.accept(request, response));
             if (open != null) {
                 leave(open);

@@ -189,7 +189,7 @@ final class MoveGiver {
             } else if (!answer.equals(DONE)) {
                 slot.visitors.change(session, Travel.NEVER);
             } else if (isDue.test(session)) {
-                // It has an open request.
+                // The session has an open request, so it waits for another turn.
                 waiting.add(session);
                 LockSupport.parkNanos(Inspection.PAUSE.toNanos());
             }

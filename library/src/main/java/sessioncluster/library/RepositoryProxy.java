@@ -11,14 +11,18 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Keeps the sessions that the kit's probes create out of Redis. Deleting them afterwards would not be enough, because the kit
- * counts sessions while it probes. A session that the request already has is read and saved as usual.
+ * Stands between Spring Session's filter and its repository for Redis, and decides which sessions are not saved.
+ *
+ * <p>A session that one of the kit's probes creates stays out of Redis. Deleting it afterwards would not be enough, because the
+ * kit counts sessions while it probes. A session that the request already has is read and saved as usual.
  */
-final class ProbeSessions implements InvocationHandler {
+final class RepositoryProxy implements InvocationHandler {
     // The test header's value for a request whose sender never returns.
     private static final String PROBE = "probe";
     private static final String SPRING = "org.springframework.session.";
     private static final String FIELD = "sessionRepository";
+    // The message with which the default repository refuses to save a session whose key is gone.
+    private static final String HAS_ENDED = "Session was invalidated";
     private static final ThreadLocal<Boolean> IS_PROBE = new ThreadLocal<>();
 
     private final Object repository;
@@ -28,7 +32,7 @@ final class ProbeSessions implements InvocationHandler {
     private final Method save = Types.method(SPRING + "SessionRepository", "save");
     private final Method delete = Types.method(SPRING + "SessionRepository", "deleteById");
 
-    private ProbeSessions(Object repository) {
+    private RepositoryProxy(Object repository) {
         this.repository = repository;
     }
 
@@ -39,7 +43,7 @@ final class ProbeSessions implements InvocationHandler {
         Object target = Optional.ofNullable(AopProxyUtils.getSingletonTarget(bean)).orElse(bean);
         if (RedisSessions.supports(target)) {
             ClassLoader loader = target.getClass().getClassLoader();
-            fields.setPropertyValue(FIELD, Proxy.newProxyInstance(loader, ClassUtils.getAllInterfaces(target), new ProbeSessions(bean)));
+            fields.setPropertyValue(FIELD, Proxy.newProxyInstance(loader, ClassUtils.getAllInterfaces(target), new RepositoryProxy(bean)));
         }
     }
 
@@ -58,10 +62,27 @@ final class ProbeSessions implements InvocationHandler {
         if (method.equals(create) && IS_PROBE.get() != null) {
             return BeanUtils.instantiateClass(inMemory);
         }
-        if (method.equals(save) && inMemory.isInstance(arguments[0])) {
-            // There is nothing to delete, but the probe must fail like a visitor's request if the app can't reach Redis.
-            return ReflectionUtils.invokeMethod(delete, repository, Types.call(arguments[0], "getId"));
+        if (method.equals(save)) {
+            save(arguments[0]);
+            return null;
         }
         return ReflectionUtils.invokeMethod(method, repository, arguments);
+    }
+
+    private void save(Object session) {
+        if (inMemory.isInstance(session)) {
+            // There is nothing to delete, but the probe must fail like a visitor's request if the app can't reach Redis.
+            ReflectionUtils.invokeMethod(delete, repository, Types.call(session, "getId"));
+            return;
+        }
+        try {
+            ReflectionUtils.invokeMethod(save, repository, session);
+        } catch (IllegalStateException failure) {
+            // Spring Session saves once more after the response, when a quick logout may already have ended the session. An
+            // exception would make Tomcat close nginx's persistent connection, and the next visitor on it would get status 502.
+            if (!HAS_ENDED.equals(failure.getMessage())) {
+                throw failure;
+            }
+        }
     }
 }
