@@ -73,19 +73,37 @@ def test_smoke_check_passes_with_the_advised_namespace(smoke_error, tmp_path):
     assert smoke_error(*app, **advised) is None
 
 
-def test_refused_session_moves_once_the_serializer_is_set_up(tmp_path):
+@pytest.mark.parametrize(
+    ("user", "path", "problem", "set_up"),
+    [
+        ("ada", "/", "cannot be stored in Redis", "with-logins"),
+        ("", "/draft", "would not come back whole", "with-fields"),
+    ],
+    ids=["login", "field without a getter"],
+)
+def test_refused_session_moves_once_the_serializer_is_set_up(user, path, problem, set_up, tmp_path):
     with local_swap(tmp_path, counter_jar("2.7")) as (swap, stack):
         old = stack.enter_context(swap.running(Profile.STICKY, OLD_ID))
-        visitor = Visitor(old, "ada")
+        visitor = Visitor(old, user)
+        page = visitor.ask(old, f"{path}?text=tea").raise_for_status().text
         with swap.running(Profile.CLUSTERED, "ffffffffff", options=["--json=plain"]) as swap.new:
             reason = swap.give("try")[2]
-        assert "cannot be stored in Redis" in reason
-        assert "Set the app's GenericJackson2JsonRedisSerializer up" in reason
+        assert problem in reason and "Set the app's GenericJackson2JsonRedisSerializer up" in reason
         swap.order.unlink()
-        with swap.running(Profile.CLUSTERED, NEW_ID, options=["--json=with-logins"]) as swap.new:
+        with swap.running(Profile.CLUSTERED, NEW_ID, options=[f"--json={set_up}"]) as swap.new:
             assert swap.give("try") == ["moved 0", ALL_MOVED]
             assert swap.give("move") == ["moved 1", ALL_MOVED]
-            assert visitor.is_logged_in(swap.new)
+            assert visitor.ask(swap.new, path).text == page
+
+
+def test_sessions_may_move_once_oauth2_tokens_are_kept_in_them(tmp_path):
+    client = "--spring.security.oauth2.client.registration.github.client-id=unused"
+    report = tmp_path / OLD_ID / "sessions"
+    with local_swap(tmp_path, counter_jar("2.7"), client) as (swap, _):
+        with swap.running(Profile.STICKY, OLD_ID):
+            assert "Keep them in the session" in report.read_text()
+        with swap.running(Profile.STICKY, OLD_ID, options=["--tokens.in.session=true"]):
+            assert {"handover 2", "gives 1"} <= set(report.read_text().splitlines())
 
 
 def test_entity_is_no_obstacle_once_it_is_loaded_or_kept_by_its_id(tmp_path, monkeypatch):

@@ -10,6 +10,7 @@ from secrets import token_hex
 
 from roles.redis.files import redis_rights
 from roles.redis.paths import RedisPaths
+from roles.site import NAMESPACE_PATTERN
 from session_cluster.commands.check.processes import (
     LOOPBACK,
     listens,
@@ -50,15 +51,21 @@ class LocalRedis:
     def refusals(self) -> Iterator[Finding]:
         """Yield the keys that the app has tried to use without the right to."""
         for key in re.findall(r"reason\nkey\ncontext\n.*\nobject\n(.*)", self.ask("acl", "log")):
-            namespace, is_session, _ = key.rpartition(":sessions:")
             prefix = re.sub(r"(:+).*", r"\1", key)
-            yield Finding(
-                "redis",
-                f"Redis denies the app access to keys that start with {prefix}",
-                f'Set session_namespace to "{namespace}".'
-                if is_session
-                else f'Add "{prefix}" to redis_key_prefixes.',
-            )
+            problem = f"Redis denies the app access to keys that start with {prefix}"
+            yield Finding("redis", problem, _fix_for(key, prefix))
+
+
+def _fix_for(denied_key: str, prefix: str) -> str:
+    namespace, is_session, _ = denied_key.rpartition(":sessions:")
+    if not is_session:
+        return f'Add "{prefix}" to redis_key_prefixes.'
+    if re.fullmatch(NAMESPACE_PATTERN, namespace):
+        return f'Set session_namespace to "{namespace}".'
+    return (
+        f'Remove the namespace "{namespace}" from the app\'s code or JVM options, because '
+        "session_namespace allows only letters, digits and the characters : _ -"
+    )
 
 
 @contextmanager

@@ -76,6 +76,19 @@ def test_keys_that_production_would_deny_are_found(tmp_path):
         assert [each.fix for each in redis.refusals()] == ['Add "prices::" to redis_key_prefixes.']
 
 
+def test_namespace_is_advised_only_if_the_setting_accepts_it(tmp_path):
+    def fixes(namespace, **data):
+        settings = cluster(**data).settings
+        with local_redis(settings, tmp_path) as redis:
+            key = f"{namespace}:sessions:1"
+            redis.ask("--user", settings.app_name, "--pass", redis.password, "exists", key)
+            return [each.fix for each in redis.refusals()]
+
+    (fix,) = fixes("my-shop")
+    assert fixes("my-shop", session_namespace=fix.split('"')[1]) == []
+    assert fixes("my.shop")[0].startswith('Remove the namespace "my.shop"')
+
+
 def test_report_masks_secrets_and_fails_for_warnings_only_if_strict():
     report = Report("shop.jar", ["open sesame"])
     report.add(2 * [Finding("race", "GET /open%20sesame: open sesame", "", severity="warning")])

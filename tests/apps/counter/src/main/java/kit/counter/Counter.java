@@ -10,17 +10,20 @@ import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.serializer.RedisSerializer;
+import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.http.CacheControl;
 import org.springframework.http.ResponseEntity;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
+import org.springframework.security.oauth2.client.web.HttpSessionOAuth2AuthorizedClientRepository;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.csrf.CsrfToken;
 import org.springframework.security.web.session.HttpSessionEventPublisher;
@@ -95,7 +98,12 @@ public class Counter implements WebSocketConfigurer {
     @ConditionalOnProperty("json")
     RedisSerializer<Object> springSessionDefaultRedisSerializer(@Value("${json}") String kind) throws Exception {
         if (!kind.equals("with-logins")) {
-            return RedisSerializer.json();
+            RedisSerializer<Object> plain = RedisSerializer.json();
+            if (kind.equals("with-fields")) {
+                Object itsMapper = new DirectFieldAccessor(plain).getPropertyValue("mapper");
+                new SpelExpressionParser().parseExpression("setVisibility('FIELD', 'ANY')").getValue(itsMapper);
+            }
+            return plain;
         }
         Class<?> mapperClass = Class.forName("com.fasterxml.jackson.databind.ObjectMapper");
         Object mapper = mapperClass.getConstructor().newInstance();
@@ -107,6 +115,12 @@ public class Counter implements WebSocketConfigurer {
                 .forName("org.springframework.data.redis.serializer.GenericJackson2JsonRedisSerializer")
                 .getConstructor(mapperClass).newInstance(mapper);
         return serializer;
+    }
+
+    @Bean
+    @ConditionalOnProperty("tokens.in.session")
+    HttpSessionOAuth2AuthorizedClientRepository tokensInSession() {
+        return new HttpSessionOAuth2AuthorizedClientRepository();
     }
 
     /** Names Spring Session's cookie in the code, and leaves out its base64 encoding. */
@@ -146,6 +160,16 @@ public class Counter implements WebSocketConfigurer {
             request.setAttribute("note", text.equals("lock") ? new Object() : text, SCOPE_SESSION);
         }
         return String.valueOf(request.getAttribute("note", SCOPE_SESSION));
+    }
+
+    @GetMapping("/draft")
+    String draft(@RequestParam(name = "text", required = false) String text, WebRequest request) {
+        if (text != null) {
+            Draft draft = new Draft();
+            draft.text = text;
+            request.setAttribute("draft", draft, SCOPE_SESSION);
+        }
+        return ((Draft) request.getAttribute("draft", SCOPE_SESSION)).text;
     }
 
     /** Stands for session content that works only in the JVM that has made it. */
@@ -210,6 +234,14 @@ public class Counter implements WebSocketConfigurer {
         request.setAttribute("rows", rows, SCOPE_SESSION);
         return rows.length;
     }
+}
+
+/** By default, JSON keeps only the public field. */
+class Draft implements Serializable {
+    private static final long serialVersionUID = 1;
+
+    public String title = "untitled";
+    String text;
 }
 
 class Tally implements Serializable {
