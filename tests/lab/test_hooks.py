@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.lab.following import refusal_of
 from tests.lab.rig import APP, Rig
 
 pytestmark = pytest.mark.light
@@ -36,3 +37,12 @@ def test_failed_before_roll_command_stops_deploy_before_any_restart(
         "deploy pending",
         "deploy succeeded",
     ]
+
+
+def test_refusal_by_a_deployed_host_gets_a_report_and_the_hook(cluster, tmp_path):
+    log = tmp_path / "told"
+    data = (f"after_deploy={PRINT_VARIABLES} >>{log}", f"report_folder={tmp_path}")
+    assert "would end those" in refusal_of(cluster, *data, "session_namespace=other")
+    assert log.read_text().startswith("deploy failed")
+    (report,) = tmp_path.glob("*.json")
+    assert "Check that each host can take its role" in report.read_text()

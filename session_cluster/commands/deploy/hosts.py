@@ -18,6 +18,7 @@ from roles.firewall.plan import has_firewall, lockout_error
 from roles.redis.tls_plan import tls_mismatch
 from roles.system import steps as system
 from roles.system.addresses import address_error
+from roles.system.entries import has_run
 from roles.system.preflight import untested
 from roles.virtual_ip.plan import address_in_use
 from session_cluster.adoption.state import adoption_errors
@@ -72,16 +73,10 @@ def _obstacles(run: Run, member: Member) -> list[str]:
 
 
 @once
-def _refusal(run: Run) -> str:
+def preflight_refusal(run: Run) -> str:
     """Return the obstacles on all hosts, because the first refusal ends a run that is planning."""
     lines = (f"{each.name}: {reason}" for each in run.members for reason in _obstacles(run, each))
     return "\n".join(lines)
-
-
-def refuse_obstacles(run: Run) -> None:
-    """Raise RefusedError for an obstacle on any host, before a plan promises anything."""
-    if refusal := _refusal(run):
-        raise RefusedError(refusal)
 
 
 @step("Check that each host can take its role")
@@ -90,7 +85,7 @@ def check_host(run: Run, member: Member) -> Commands:
         send_files_by_scp(run.host(member))
     reasons = _obstacles(run, member)
     if reasons and host.state.current_stage != StateStage.Execute:
-        raise RefusedError(_refusal(run))
+        raise RefusedError(preflight_refusal(run))
     if reasons:
         yield FunctionCommand(refuse, ("\n".join(reasons),), {})
 
@@ -119,9 +114,10 @@ def check(run: Run, member: Member) -> None:
         error := address_error(member, facts)
     ):
         host.log_styled(error, fg="yellow", log_func=logger.warning)
-    # With -y, the step only runs under the lock, whose files would stay on a refused host.
-    if _obstacles(run, member):
-        raise RefusedError(_refusal(run))
+    # With -y, steps only run under the lock, whose files would stay on a host that isn't the kit's.
+    # On the kit's own hosts the step refuses the run, so that it gets a report and an audit entry.
+    if not has_run(run.paths, facts.entries) and _obstacles(run, member):
+        raise RefusedError(preflight_refusal(run))
     check_host(run, member)
 
 

@@ -25,7 +25,7 @@ from session_cluster.adoption.switch import announced_adoption
 from session_cluster.commands.deploy.accidents import announced_old_revision, announced_warnings
 from session_cluster.commands.deploy.differences import show_differences
 from session_cluster.commands.deploy.firewall import announced_firewall
-from session_cluster.commands.deploy.hosts import refuse_obstacles
+from session_cluster.commands.deploy.hosts import preflight_refusal
 from session_cluster.commands.deploy.redis_moves import replaced_at_once
 from session_cluster.commands.deploy.session_check import SESSION_LOST
 from session_cluster.commands.deploy.surroundings import announced_surroundings
@@ -118,14 +118,17 @@ def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> Non
 
 @step("Print the new plan, if the run has waited for the lock")
 def print_new_plan(run: Run, member: Member) -> Commands:
-    if member != run.members[0] or run.stage != StateStage.Execute or not has_waited(run):
+    if member != run.members[0] or run.stage != StateStage.Execute:
         return
-    logger.info("    The lock is free now, but the hosts may have changed. The new plan:")
+    # A run with an obstacle has printed no plan, and goes on if that obstacle is gone by now.
+    if not has_waited(run) and not preflight_refusal(run):
+        return
     try:
         # Not with `run`: it decides once, and must do so after its packages are installed.
         replanned = Run(run.inventory, run.command)
-        refuse_obstacles(replanned)
-        announce(replanned)
+        if not preflight_refusal(replanned):
+            logger.info("    The lock is free now, but the hosts may have changed. The new plan:")
+            announce(replanned)
     except RefusedError as error:
         yield FunctionCommand(refuse, (str(error),), {})
 
@@ -216,6 +219,6 @@ def prepare(run: Run, member: Member) -> None:
 def apply(run: Run, member: Member) -> None:
     prepare(run, member)
     roll_out(run, member)
-    if member == run.members[0]:
-        refuse_obstacles(run)
+    # A run that the preflight checks will refuse must promise nothing.
+    if member == run.members[0] and not preflight_refusal(run):
         announce(run)

@@ -18,7 +18,7 @@ from roles.redis.facts import FoundRedis, FoundReplication, RedisUser
 from roles.redis.password_rotation import renew_passwords
 from roles.system.facts import Listener
 from session_cluster.commands.deploy import rollout
-from session_cluster.commands.deploy.hosts import refuse_obstacles
+from session_cluster.commands.deploy.hosts import preflight_refusal
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.commands.patch.plan import restart_error
 from session_cluster.shared.cluster.facts import parse_facts
@@ -90,7 +90,8 @@ def site(hosts, monkeypatch, tmp_path_factory):
     def refusal(**given):
         try:
             attempt = run(**given)
-            refuse_obstacles(attempt)
+            if obstacles := preflight_refusal(attempt):
+                return obstacles
             assert attempt.decision.profile
         except RefusedError as error:
             return str(error)
@@ -400,6 +401,6 @@ def test_refused_run_prints_no_plan(site, monkeypatch, caplog):
     for operation in ("prepare", "roll_out"):
         monkeypatch.setattr(rollout, operation, lambda *_: None)
     run = site.run(found={APP1: active(OWN)}, session_namespace="shop")
-    with caplog.at_level("INFO", "pyinfra"), pytest.raises(RefusedError, match="would end those"):
+    with caplog.at_level("INFO", "pyinfra"):
         rollout.apply(run, run.members[0])
-    assert not caplog.messages
+    assert "would end those" in preflight_refusal(run) and not caplog.messages

@@ -11,6 +11,7 @@ from pyinfra.context import ctx_host
 
 from roles.engine.steps import locking
 from roles.engine.steps.lock import new_lock
+from session_cluster.commands.deploy.hosts import preflight_refusal
 from session_cluster.commands.deploy.rollout import announce, print_new_plan, roll_out
 from session_cluster.rollout.runner import Runner
 from session_cluster.shared.run.run import Run
@@ -44,7 +45,7 @@ class WaitingSite(LockedSite):
 
     def change_hosts(self, found: dict[str, list[str]]) -> None:
         """Set the state of the hosts from now on."""
-        self.all_facts = {name: [*FRESH_HOST.splitlines(), *lines] for name, lines in found.items()}
+        self.all_facts = {name: [*lines, *FRESH_HOST.splitlines()] for name, lines in found.items()}
 
     def run_step(self, run: Run) -> list[str]:
         """Run the step that prints the new plan for every host; return the refusals."""
@@ -115,6 +116,18 @@ def test_run_that_did_not_wait_prints_no_new_plan(
     site.take_lock(run, {}, waits=False)
     caplog.clear()
     assert site.run_step(run) == [] and printed(caplog) == []
+
+
+@pytest.mark.parametrize("is_gone", [True, False])
+def test_plan_that_an_obstacle_has_withheld_is_printed_if_that_is_gone(site, caplog, is_gone):
+    unfit = {"app1": ["init openrc"]}
+    site.change_hosts(unfit)
+    run = site.run()
+    assert preflight_refusal(run)
+    site.take_lock(run, {} if is_gone else unfit, waits=False)
+    caplog.clear()
+    assert site.run_step(run) == []
+    assert (NEW_PLAN in printed(caplog)) == is_gone
 
 
 @pytest.mark.parametrize(("available", "is_printed"), [(3000, False), (100, True)])
