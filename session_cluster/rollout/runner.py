@@ -208,7 +208,7 @@ class Runner:
         return problems or unreached.get() or self._check_shared_session(step)
 
     def _check_shared_session(self, step: Step) -> list[Problem]:
-        """Only a deploy is stopped by this: a rollback or a recovery is too urgent."""
+        """Try one session on all servers. A rollback or a recovery is too urgent for this check."""
         slots = self._updated_in_redis(step)
         is_deploy = bool(self.goal.revisions) and self.goal.draining == "keep"
         if not is_deploy or len(slots) < 2 or step.slots[0] not in slots:

@@ -7,7 +7,7 @@ from roles.agent.machine.commands import Commands
 
 # Marks the kit's own requests, whose sessions don't keep a release from using a slot.
 TEST_HEADER = "Session-Cluster-Test"
-# Its value for a single request. The library saves no new session of such a request in Redis.
+# TEST_HEADER's value if the sender never returns. The library keeps its new session out of Redis.
 PROBE = "probe"
 # Pretends that the visitor uses TLS, so that an app that redirects http to https answers too.
 CURL = (

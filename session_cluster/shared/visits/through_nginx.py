@@ -30,7 +30,7 @@ class VisitsThroughNginx(Visits):
     def client(self, port: int, seconds: int) -> httpx.Client:
         client = nginx_client(self.run.cluster, transport_of(self.run.host(self.lb)), seconds)
         if self._slot_id:
-            # As a response's cookie, so that nginx can replace it.
+            # The cookie gets the site's domain this way, so nginx's own cookie can replace it.
             cookie = f"{variable_name(self.settings)}_server={self._slot_id}; Path=/"
             request = client.build_request("GET", "/")
             response = httpx.Response(200, headers={"Set-Cookie": cookie}, request=request)
