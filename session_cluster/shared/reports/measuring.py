@@ -102,7 +102,12 @@ def _crashed(run: Run, measured: Measured) -> Iterator[SlotFacts]:
             0,
             *(each.process for each in after.slots),
         )
-        if is_gone and (server.name, old.name) not in record_of(run).changed:
+        # As soon as the run has released its lock, the host stops a slot that has no sessions left.
+        has_drained = any(
+            each.name == old.name and each.state == "empty" and not each.lost
+            for each in after.slots
+        )
+        if is_gone and not has_drained and (server.name, old.name) not in record_of(run).changed:
             yield old
 
 

@@ -137,6 +137,21 @@ def test_sessions_that_end_in_redis_are_counted_after_the_run(hosts, redis_after
     assert f", {ended} ended." in last_line(run, before, after, redis_after)
 
 
+@pytest.mark.parametrize(
+    ("old_slot", "ended"),
+    [
+        ([], "0"),
+        (["blue_lost 2"], "an unknown number"),
+        (slots(blue="draining sticky old 9"), "an unknown number"),
+    ],
+    ids=["stopped without sessions", "stopped for lack of memory", "restarted after a crash"],
+)
+def test_old_jvm_that_is_gone_counts_as_a_loss_unless_it_was_empty(hosts, old_slot, ended):
+    before, after = slots(blue="active sticky old 7"), slots(green="active sticky new 8")
+    line = last_line(hosts.run(), before, after + old_slot)
+    assert f", {ended} ended." in line and ("crash" in line) == (ended != "0")
+
+
 def test_timeline_follows_an_address_from_one_release_to_the_next():
     seen = [
         requests(3, time=100),
