@@ -14,10 +14,10 @@ INTERVAL = 0.05
 
 
 @contextmanager
-def polling(url: str, host: str = "") -> Iterator[Counter[str]]:
+def polling(url: str, host: str = "", headers: dict | None = None) -> Iterator[Counter[str]]:
     """Count the responses by their text; "" stands for failed connections."""
     responses, over = Counter[str](), Event()
-    headers = {"Host": host} if host else {}
+    headers = (headers or {}) | ({"Host": host} if host else {})
 
     def request_repeatedly() -> None:
         # By default, httpx loads the certificate authorities each time, which takes half a CPU.

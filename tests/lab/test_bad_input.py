@@ -97,7 +97,7 @@ def test_deploy_names_process_that_uses_its_port(deployed: Rig) -> None:
     deployed.run("lb1", "systemd-run -q --unit=squatter systemd-socket-activate -l 8081 cat")
     deployed.run("lb1", "until ss -Hltn 'sport = :8081' | grep -q .; do :; done")
     try:
-        errors = ["lb1: ", "port 8081 is in use by systemd-socket", "another http_port"]
+        errors = ["[lb1]", "port 8081 is in use by systemd-socket", "another http_port"]
         assert_refused(deployed, "http_port=8081", errors=errors)
     finally:
         deployed.run("lb1", "systemctl stop squatter")
@@ -107,7 +107,7 @@ def test_deploy_names_host_with_full_disk(deployed: Rig, another_release: str) -
     mount = "mkdir -p /mnt/full && mount -t tmpfs -o size=250m tmpfs /mnt/full"
     deployed.run("app2", f"{mount} && cp -a /opt/. /mnt/full && mount --bind /mnt/full /opt")
     try:
-        errors = ["app2: ", "/opt has", "MB free, the deploy needs", "free up space"]
+        errors = ["[app2]", "/opt has", "MB free, the deploy needs", "free up space"]
         assert_refused(deployed, another_release, errors=errors)
     finally:
         deployed.run("app2", "umount /opt && umount /mnt/full && rmdir /mnt/full")
@@ -116,12 +116,12 @@ def test_deploy_names_host_with_full_disk(deployed: Rig, another_release: str) -
 def test_deploy_refuses_too_old_or_missing_java(deployed: Rig, tmp_path: Path) -> None:
     files = deployed.files()
     newer = releases.for_java(tmp_path / "newer.jar", 21)
-    errors = ["app1: ", "app2: ", "app_jar is built for Java 21, but", "provides Java 17: build it"]
+    errors = ["[app1]", "[app2]", "app_jar is built for Java 21, but", "provides Java 17: build it"]
     assert_refused(deployed, newer, errors=errors)
     missing = "java_command=/opt/nowhere/bin/java"
     errors = [
-        "app1: ",
-        "app2: ",
+        "[app1]",
+        "[app2]",
         "java_command is '/opt/nowhere/bin/java': there is no such program",
     ]
     assert_refused(deployed, newer, missing, errors=errors)

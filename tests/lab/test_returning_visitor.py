@@ -1,17 +1,21 @@
 """A run fails if a session doesn't survive it, and its test visitors don't lock their user out."""
 
 import json
+from contextlib import ExitStack
 
 import pytest
 
 from lab.counting import User, counter_data
 from lab.topology import Topology
 from tests.lab.agreement import KEPT
+from tests.lab.polling import polling
 from tests.lab.rig import WORKER, Rig
+from tests.lab.updates import offer_kernel, without_debians_updates
 
 NAME = f"session-returning{WORKER}"
 ONE_VM = Topology(NAME, "bookworm", {"app": 1})
 CLUSTERED = "session_profile=clustered"
+LOST = "A returning visitor has lost its session."
 ONE_USER = [
     {"post": "/login", "form": {"username": "smoke", "password": "secret"}},
     {"get": "/", "shows": "Hello smoke"},
@@ -24,8 +28,8 @@ def environment(**variables):
     return f"app_environment={json.dumps(variables)}"
 
 
-def failed_output(rig, *data):
-    outcome = rig.deploy(*data)
+def failed_output(rig, *data, **options):
+    outcome = rig.deploy(*data, **options)
     assert outcome.exit_code == 1, outcome.output
     return outcome.output
 
@@ -75,6 +79,56 @@ def test_swap_stops_before_the_cutover_if_a_moved_session_fails():
         assert "a test session that has moved fails on app1" in output
         assert KEPT in rig.deploy_well(*app, CLUSTERED, advised_setting(output)).output
         assert user.ask("GET", "/ticket") == "valid"
+
+
+@pytest.mark.sweep
+def test_second_watch_finds_a_page_that_fails_with_moved_sessions():
+    app = (*counter_data("4"), 'trusted_proxies=["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"]')
+    with Rig(ONE_VM).running() as rig:
+        rig.deploy_well(*app)
+        address = rig.address("app1")
+        with ExitStack() as visitors:
+            # The watch leaves out the client with the most errors.
+            for number in (1, 2, 3):
+                cookie = User(address).log_in().cookie
+                headers = {"Cookie": cookie, "X-Forwarded-For": f"192.0.2.{number}"}
+                visitors.enter_context(polling(f"http://{address}/ticket", headers=headers))
+            output = failed_output(rig, *app, CLUSTERED, "watch_seconds=15")
+        assert "/ticket" in output.partition("Watch the moved sessions")[2], output
+        assert "The release stays" in output
+        rig.deploy_well(*app, CLUSTERED, advised_setting(output))
+        user = User(address)
+        assert {user.ask("GET", "/ticket") for _ in "12"} == {"valid"}
+        assert user.cookie.startswith("JSESSIONID=")
+
+
+@pytest.mark.sweep
+def test_drain_fails_if_it_logs_visitors_out():
+    app = (*counter_data("4"), "linger=1h")
+    renamed = (*app, environment(SERVER_SERVLET_SESSION_COOKIE_NAME="OTHER"), "handover=false")
+    with Rig(ONE_VM).running() as rig:
+        rig.deploy_well(*app)
+        # The host stops the old slot as soon as its only visitor, the returning one, has left.
+        assert f", 0 ended. {KEPT}" in rig.deploy_well(*app, "release_label=second").output
+        user = User(rig.address("app1")).log_in()
+        assert KEPT in rig.deploy_well(*renamed).output and user.is_logged_in()
+        assert LOST in failed_output(rig, *renamed, script="drain.py")
+        assert not user.is_logged_in()
+
+
+@pytest.mark.light
+def test_rotate_and_patch_fail_if_redis_comes_back_empty():
+    folder = "/etc/systemd/system/redis-server.service.d"
+    forgetful = "[Service]\nExecStartPre=+/usr/bin/find /var/lib/redis -mindepth 1 -delete"
+    with Rig.of(NAME, "bookworm", servers=1, light=True).running() as rig:
+        rig.deploy_well()
+        rig.run("redis1", f"echo '{forgetful}' >{folder}/forgets.conf && systemctl daemon-reload")
+        restart = f"docker exec {rig.container('redis1').name} systemctl restart redis-server"
+        assert LOST in failed_output(rig, f"before_roll={restart}", script="rotate.py")
+        assert KEPT in rig.deploy_well(script="rotate.py").output
+        with without_debians_updates(rig):
+            offer_kernel(rig, "redis1")
+            assert LOST in failed_output(rig, "allow_downtime=true", script="patch.py")
 
 
 @pytest.mark.parametrize("refuses", ["true", pytest.param("false", marks=pytest.mark.sweep)])

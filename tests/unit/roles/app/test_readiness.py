@@ -34,6 +34,7 @@ def failed_check(lines: Sequence[str]) -> str:
 
 
 @pytest.mark.parametrize("status", ADVICE)
+@pytest.mark.thorough
 def test_permanent_error_ends_the_readiness_check_early_with_advice(
     server: FakeAppServer, status: int
 ) -> None:

@@ -136,6 +136,7 @@ def test_awkward_values(key: str, monkeypatch: pytest.MonkeyPatch) -> None:
         from_the_command_line(key, text)
 
 
+@pytest.mark.thorough
 def test_value_with_a_million_parts_is_refused() -> None:
     value = {"a": [[0] * 1000] * 1000}
     assert "has more than 1,000,000 values" in str(from_a_file("spring_properties", value))

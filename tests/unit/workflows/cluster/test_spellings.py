@@ -130,6 +130,7 @@ def test_share_survives_a_round_trip_and_rounds_exactly(hundredths: int, total: 
 
 @seeded
 @given(st.text(st.characters(codec="utf-8", exclude_characters="\0/"), min_size=1, max_size=40))
+@pytest.mark.thorough
 def test_path_survives_a_round_trip(name: str) -> None:
     for key in ("app_jar", "backup", "backup_folder", "report_folder"):
         found = read(key, f"~/a{name}")

@@ -106,6 +106,7 @@ def test_report_masks_secrets_and_fails_for_warnings_only_if_strict():
         (["a.jar"], {"PATH": "/none", "JAVA_HOME": ""}, "lacks java, javac, redis-server"),
     ],
 )
+@pytest.mark.thorough
 def test_check_that_cannot_run_says_why(tmp_path, arguments, environment, message):
     write_jar(tmp_path / "a.jar")
     ended = subprocess.run(

@@ -73,6 +73,7 @@ def site(tmp_path: Path) -> Path:
         (["docs", "journeys"], "There is no page journeys: choose from accidents,"),
     ],
 )
+@pytest.mark.thorough
 def test_mistakes_get_a_message_with_the_correct_command(
     arguments: list[str], message: str
 ) -> None:

@@ -120,6 +120,7 @@ def test_settings_of_the_jar_are_copied(folder: Path) -> None:
     assert settings.journey[-1].path == "/shop/"
 
 
+@pytest.mark.thorough
 def test_open_questions_about_the_jar_are_left_to_the_user(folder: Path) -> None:
     text = "management.server.port=${PORT:9090}\n{COOKIE}.http-only=false\n"
     build(folder, *LIBRARIES, application=text.replace("{COOKIE}", COOKIE))
@@ -139,6 +140,7 @@ def test_open_questions_about_the_jar_are_left_to_the_user(folder: Path) -> None
         ),
     ],
 )
+@pytest.mark.thorough
 def test_missing_libraries_are_shown_as_lines_for_the_build(
     folder: Path, build_file: str, line: str
 ) -> None:
@@ -207,6 +209,7 @@ def test_name_is_suggested_from_the_file(file: str, name: str) -> None:
 LIVE, SCRATCH = "jdbc:postgresql://192.0.2.30/shop", "jdbc:postgresql://localhost/scratch"
 
 
+@pytest.mark.thorough
 def test_app_with_a_driver_is_asked_for_both_databases(folder, monkeypatch):
     monkeypatch.setattr(answers, "can_ask", lambda: True)
     build(folder, *LIBRARIES, "postgresql-42.7")
@@ -251,6 +254,7 @@ def test_jobs_are_named(folder, monkeypatch):
         ("shop.local", True, False),
     ],
 )
+@pytest.mark.thorough
 def test_https_is_the_default_for_a_public_name_if_someone_is_asked(
     folder, monkeypatch, domain, has_terminal, is_on
 ):

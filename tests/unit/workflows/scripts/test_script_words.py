@@ -117,6 +117,7 @@ def test_receive_sessions_sh_prints_its_progress() -> None:
         ),
     ],
 )
+@pytest.mark.thorough
 def test_every_keyword_is_defined_only_once_in_python(keyword: str, times: int) -> None:
     constants = Counter(
         node.value

@@ -41,6 +41,7 @@ def read_by_the_kit(root, settings_by_place):
 
 
 @pytest.mark.parametrize("place", PLACES)
+@pytest.mark.thorough
 def test_every_setting_overrides_its_default(tmp_path, place):
     examples = {name: example_of(name) for name in (*Settings.model_fields, *OF_SSH)}
     found = read_by_the_kit(tmp_path, {place: examples})
