@@ -85,7 +85,8 @@ def test_refused_session_moves_once_the_serializer_is_set_up(user, path, problem
     with local_swap(tmp_path, counter_jar("2.7")) as (swap, stack):
         old = stack.enter_context(swap.running(Profile.STICKY, OLD_ID))
         visitor = Visitor(old, user)
-        page = visitor.ask(old, f"{path}?text=tea").raise_for_status().text
+        page = f"Hello {user}" if user else "tea"
+        assert visitor.ask(old, f"{path}?text=tea").text == page
         with swap.running(Profile.CLUSTERED, "ffffffffff", options=["--json=plain"]) as swap.new:
             reason = swap.give("try")[2]
         assert problem in reason and "Set the app's GenericJackson2JsonRedisSerializer up" in reason

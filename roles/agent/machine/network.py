@@ -7,7 +7,8 @@ from roles.agent.machine.commands import Commands
 
 # Marks the kit's own requests, whose sessions don't keep a release from using a slot.
 TEST_HEADER = "Session-Cluster-Test"
-# TEST_HEADER's value if the sender never returns. The library keeps its new session out of Redis.
+# TEST_HEADER's value for a client that keeps no cookies. If such a request creates a session, the
+# kit's Java library doesn't save that session in Redis.
 PROBE = "probe"
 # Pretends that the visitor uses TLS, so that an app that redirects http to https answers too.
 CURL = (

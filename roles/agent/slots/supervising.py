@@ -65,10 +65,14 @@ class Supervisor(NamedTuple):
         is_unused = is_shared or is_standby(files, slot)
         has_run = has_live_run(machine, slot.layout.lock_file)
         if self._is_short_of_memory() and not is_suspended(files, other):
-            # The loss is noted first, because a run's report takes an empty slot for a drained one.
-            if not is_unused:
-                self.note_lost(slot, counts.real)
-            self._stop(slot, "stops, because the host is short of memory")
+            # Record the lost sessions before the stop. A deploy that is just writing its report
+            # assumes that a stopped slot without such a record had no sessions.
+            try:
+                if not is_unused:
+                    self.note_lost(slot, counts.real)
+            finally:
+                # A full disk must not prevent the stop.
+                self._stop(slot, "stops, because the host is short of memory")
         elif is_unused:
             if not has_run and (not is_shared or self._has_let_go(slot, other)):
                 self._stop(slot, "stops, because the run that kept it for a rollback has ended")

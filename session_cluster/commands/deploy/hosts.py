@@ -114,8 +114,9 @@ def check(run: Run, member: Member) -> None:
         error := address_error(member, facts)
     ):
         host.log_styled(error, fg="yellow", log_func=logger.warning)
-    # With -y, steps only run under the lock, whose files would stay on a host that isn't the kit's.
-    # On the kit's own hosts the step refuses the run, so that it gets a report and an audit entry.
+    # With -y, check_host runs only after the deploy lock has left its files on the host. So a host
+    # that the kit has never deployed is refused here. Other hosts are left to check_host, because
+    # only a run that has taken the lock writes a report and an audit entry.
     if not has_run(run.paths, facts.entries) and _obstacles(run, member):
         raise RefusedError(preflight_refusal(run))
     check_host(run, member)

@@ -120,7 +120,8 @@ def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> Non
 def print_new_plan(run: Run, member: Member) -> Commands:
     if member != run.members[0] or run.stage != StateStage.Execute:
         return
-    # A run with an obstacle has printed no plan, and goes on if that obstacle is gone by now.
+    # `apply` prints no plan if a preflight check fails. If that check passes now, under the lock,
+    # the run goes on and must print its plan here.
     if not has_waited(run) and not preflight_refusal(run):
         return
     try:
@@ -219,6 +220,6 @@ def prepare(run: Run, member: Member) -> None:
 def apply(run: Run, member: Member) -> None:
     prepare(run, member)
     roll_out(run, member)
-    # A run that the preflight checks will refuse must promise nothing.
+    # If the preflight checks will refuse the run, a printed plan would only mislead the user.
     if member == run.members[0] and not preflight_refusal(run):
         announce(run)
