@@ -83,7 +83,6 @@ class SlotFacts:
     can_take: bool = flag()
     # Known after an inspection for Redis: see RedisFit.
     redis_obstacle: str = text("")
-    changeable: str = text("")
     kilobytes: int = number(0)
     # A handover is under way: both slots serve all sessions.
     is_shared: bool = flag()
@@ -114,7 +113,6 @@ def _inspected(slot: SlotFacts, result: SlotFacts) -> SlotFacts:
         unsaveable=result.unsaveable,
         unchecked=result.unchecked,
         redis_obstacle=result.redis_obstacle,
-        changeable=result.changeable,
         kilobytes=result.kilobytes,
         reason_to_stay=slot.reason_to_stay or result.reason_to_stay,
     )

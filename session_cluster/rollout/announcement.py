@@ -1,13 +1,11 @@
 """Puts the planner's output into words."""
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
-from roles.app.dependencies import boot_is_before
 from roles.app.jobs import unlocked_jobs
-from roles.app.spring import canonical
 from roles.app.versions import with_version
 from roles.engine.command import Command
 from session_cluster.rollout.absent_hosts import (
@@ -48,19 +46,6 @@ def _watch(settings: Settings, changes: Changes, plan: Plan) -> Iterator[str]:
         yield "Again after sessions have moved into Redis. A failure then doesn't undo the swap."
     if any(slot.unwatched_since for slot in watched):
         yield "The last deploy of this release was interrupted."
-
-
-def _changed_in_place(
-    names: Collection[str], configuration: Configuration, is_boot4: bool
-) -> Iterator[str]:
-    """Spring Session writes only the attributes that a request has set."""
-    save_mode = f"spring.session.{'data.redis' if is_boot4 else 'redis'}.save-mode"
-    if names and canonical(configuration.value(save_mode)) in ("", canonical("on_set_attribute")):
-        yield (
-            f"The app may change these attributes in place: {', '.join(sorted(names))}. Redis "
-            "keeps such a change only after setAttribute, or with "
-            f'"{save_mode}": "on_get_attribute" in spring_properties.'
-        )
 
 
 def _overlap(settings: Settings, plan: Plan) -> str:
@@ -191,15 +176,11 @@ class Announcer:
         return next(each.cookie for each in found if each.name == slot.name)
 
     def _fit_for_redis(self, site: Site, plan: Plan) -> Iterator[str]:
-        artifact, settings = self.decision.artifact, self.cluster.settings
-        if not (artifact and self.decision.profile.in_redis and plan.slots("accept")):
+        if not (self.decision.artifact and self.decision.profile.in_redis and plan.slots("accept")):
             return
         for slot in site.slots:
             if slot.redis_obstacle and slot.redis_obstacle != slot.reason_to_stay:
                 yield f"Sessions like those on {slot} fail in Redis: {slot.redis_obstacle}."
-        names = {name for slot in site.slots for name in slot.changeable}
-        configuration = Configuration(artifact, settings, self.decision.secrets)
-        yield from _changed_in_place(names, configuration, not boot_is_before(artifact, 4))
 
     def _database(self, plan: Plan) -> Iterator[str]:
         yield from planned(self.changes)

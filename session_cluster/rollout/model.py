@@ -49,7 +49,6 @@ class Slot:
     can_give: bool = False
     can_take: bool = False
     redis_obstacle: str = ""
-    changeable: tuple[str, ...] = ()
     kilobytes: int = 0
     # It restarts in place for a swap, and its saved sessions move into Redis.
     takes_saved: bool = False

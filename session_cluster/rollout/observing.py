@@ -145,7 +145,6 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
         can_give=found.can_give,
         can_take=found.can_take,
         redis_obstacle=found.redis_obstacle,
-        changeable=tuple(found.changeable.split()),
         kilobytes=found.kilobytes,
         is_shared=found.is_shared,
         staying=found.staying,

@@ -207,7 +207,7 @@ class Planner:
         # With a new ID, cookies of the slot's earlier sessions lead nowhere.
         identity = self._new_id(new, other)
         new = replace(new, id=identity, families=(), sessions=0, unsaveable=0, unchecked=0)
-        return replace(new, redis_obstacle="", changeable=(), kilobytes=0)
+        return replace(new, redis_obstacle="", kilobytes=0)
 
     def _new_id(self, slot: Slot, other: Slot) -> str:
         are_related = slot.profile.pins_visitors and other.profile.pins_visitors

@@ -282,9 +282,7 @@ def test_deletion_that_arrives_late_ends_no_session_that_has_moved_since(swap):
     assert visitor.is_logged_in(swap.new)
 
 
-def test_inspection_names_what_redis_cannot_keep_and_what_may_change_in_place(swap):
-    Visitor(swap.old, "ada").ask(swap.old, "/count", "POST")
-    assert swap.inspect()[-1] == "changeable tally"
+def test_inspection_names_what_redis_cannot_keep(swap):
     unfit, fit = Visitor(swap.old, note="lock"), Visitor(swap.old)
     reason = "the class java.lang.Object in the attribute note cannot be serialized. Make it"
     assert any(line.startswith(f"unfit {reason}") for line in swap.inspect())

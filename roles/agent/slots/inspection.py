@@ -20,10 +20,9 @@ from roles.agent.slots.slot import Slot
 
 
 class RedisFit(NamedTuple):
-    """Why Redis can't keep an attribute, those that the app may change in place, and their size."""
+    """Why Redis can't keep an attribute, and the size of all sessions."""
 
     redis_obstacle: str = ""
-    changeable: str = ""
     kilobytes: int = 0
 
 
@@ -34,7 +33,7 @@ def inspect_for_redis(machine: Machine, slot: Slot) -> tuple[Counts, RedisFit]:
         return inspect_sessions(machine, slot), RedisFit()
     answer = _ask(machine, slot, " redis")
     size = numbers_in(answer).get("kilobytes", 0)
-    fit = RedisFit(text_in(answer, "unfit"), text_in(answer, "changeable"), size)
+    fit = RedisFit(text_in(answer, "unfit"), size)
     return _with_answer(counts, answer), fit
 
 

@@ -105,14 +105,11 @@ def test_restart_that_cannot_be_avoided_may_end_sessions(plan, restarts):
     assert (f"If the release can't load the sessions on {BOTH}" in said) == (restarts == "in_place")
 
 
-@pytest.mark.parametrize("save_mode", ["", "on-get-attribute"])
-def test_swap_names_attributes_that_change_in_place_unless_redis_saves_them(plan, hosts, save_mode):
-    hosts.answers["inspect_slots"] = ["blue_unsaveable 0", "blue_changeable cart"]
-    properties = {f"spring.session.{name}.save-mode": save_mode for name in ("redis", "data.redis")}
+def test_swap_announces_the_move_into_redis(plan, hosts):
+    hosts.answers["inspect_slots"] = ["blue_unsaveable 0"]
     facts = ["blue_can_give yes", "blue_needs_inspection yes"]
-    text = plan("sticky", "clustered", facts, spring_properties=properties if save_mode else {})
+    text = plan("sticky", "clustered", facts)
     assert "will move into Redis after the watch." in text
-    assert ("these attributes in place: cart." in text) == (not save_mode)
 
 
 def test_plan_that_skips_a_server_does_not_say_that_no_session_ends(plan):

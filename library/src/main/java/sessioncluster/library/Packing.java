@@ -68,8 +68,6 @@ final class Packing {
     // The objects that a second session must not have too, each with its field or attribute.
     final List<Map.Entry<Object, Object>> state = new ArrayList<>();
 
-    // The attributes with such an object. The app can change them without telling the session.
-    final Set<String> changeable = new TreeSet<>();
     private final Slot slot;
     private final AppState appState;
     private final Limit limit;
@@ -138,12 +136,12 @@ final class Packing {
         if (place instanceof Field) {
             return "the field " + Obstacle.nameOf((Field) place);
         }
-        return "the attribute " + printable(place.toString(), LONGEST_NAME);
+        return "the attribute " + printable(place.toString());
     }
 
-    static String printable(String attribute, int longest) {
+    private static String printable(String attribute) {
         String name = attribute.replaceAll("[^\\w.$-]", "?");
-        return name.substring(0, Math.min(name.length(), longest));
+        return name.substring(0, Math.min(name.length(), LONGEST_NAME));
     }
 
     Optional<Obstacle> obstacle() {
@@ -280,10 +278,6 @@ final class Packing {
             boolean isAppsContainer = shape.isContainer && (holder != null || object == values.get(attribute));
             if (shape.isMutable || (isAppsContainer && !isSafeToCopy(object))) {
                 state.add(Map.entry(object, place));
-                // Apps replace an upload as a whole.
-                if (!(object instanceof byte[])) {
-                    changeable.add(attribute);
-                }
                 noteIfHeldByApp(object, place);
             }
             if (names.size() == 1 && values.size() > 1 && !shape.isValue) {
