@@ -1,5 +1,6 @@
 package sessioncluster.library;
 
+import java.util.stream.Stream;
 import org.springframework.boot.origin.Origin;
 import org.springframework.boot.origin.OriginLookup;
 import org.springframework.core.env.ConfigurableEnvironment;
@@ -20,6 +21,12 @@ final class AppProperties {
         Origin origin = OriginLookup.getOrigin(environment.getPropertySources().get("configurationProperties"), PERSISTENT);
         return String.valueOf(origin).contains("class path resource")
                 || environment.getProperty(PERSISTENT, Boolean.class, true);
+    }
+
+    /** The repository can't tell this save mode from its default. Boot 4 has renamed the property. */
+    boolean savesOnlyOnSet() {
+        return Stream.of("spring.session.redis.save-mode", "spring.session.data.redis.save-mode")
+                .anyMatch(name -> environment.getProperty(name, "").replaceAll("[\\W_]", "").equalsIgnoreCase("onSetAttribute"));
     }
 
     boolean setsAcceptCount() {

@@ -3,15 +3,13 @@ package sessioncluster.library;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
-import java.util.Optional;
-import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Stands between Spring Session's filter and its repository for Redis, and decides which sessions are not saved.
+ * Stands between Spring Session's filter and its repository for Redis. The filter gets each session in a SessionProxy.
  *
  * <p>A session that one of the kit's probes creates stays out of Redis. Deleting it afterwards would not be enough, because the
  * kit counts sessions while it probes. A session that the request already has is read and saved as usual.
@@ -21,29 +19,40 @@ final class RepositoryProxy implements InvocationHandler {
     private static final String PROBE = "probe";
     private static final String SPRING = "org.springframework.session.";
     private static final String FIELD = "sessionRepository";
+    private static final String FILTERS_REQUEST = SPRING + "web.http.SessionRepositoryFilter$SessionRepositoryRequestWrapper";
+    // The filter's request is among this many stack frames if it is the caller.
+    private static final int NEAREST_FRAMES = 10;
     // The message with which the default repository refuses to save a session whose key is gone.
     private static final String HAS_ENDED = "Session was invalidated";
     private static final ThreadLocal<Boolean> IS_PROBE = new ThreadLocal<>();
 
     private final Object repository;
+    // Null if the app has chosen a save mode.
+    private final AttributeSerializer serializer;
     // The repositories for Redis have session classes of their own, so only a probe has this one.
     private final Class<?> inMemory = ClassUtils.resolveClassName(SPRING + "MapSession", getClass().getClassLoader());
     private final Method create = Types.method(SPRING + "SessionRepository", "createSession");
     private final Method save = Types.method(SPRING + "SessionRepository", "save");
+    private final Method find = Types.method(SPRING + "SessionRepository", "findById");
     private final Method delete = Types.method(SPRING + "SessionRepository", "deleteById");
 
-    private RepositoryProxy(Object repository) {
+    private RepositoryProxy(Object repository, AppProperties properties) {
         this.repository = repository;
+        Object target = StoredSessions.targetOf(repository);
+        boolean hasDefaultMode = String.valueOf(new DirectFieldAccessor(target).getPropertyValue("saveMode")).equals("ON_SET_ATTRIBUTE");
+        serializer = hasDefaultMode && !properties.savesOnlyOnSet() ? new AttributeSerializer(target) : null;
     }
 
-    /** Wraps the repository in Spring Session's filter. The app's bean stays as it is. */
-    static void addTo(Object filter) {
+    /** Wraps the repository in Spring Session's filter. The app's bean is not replaced. */
+    static void addTo(Object filter, AppProperties properties) {
         DirectFieldAccessor fields = new DirectFieldAccessor(filter);
         Object bean = fields.getPropertyValue(FIELD);
-        Object target = Optional.ofNullable(AopProxyUtils.getSingletonTarget(bean)).orElse(bean);
+        Object target = StoredSessions.targetOf(bean);
         if (RedisSessions.supports(target)) {
             ClassLoader loader = target.getClass().getClassLoader();
-            fields.setPropertyValue(FIELD, Proxy.newProxyInstance(loader, ClassUtils.getAllInterfaces(target), new RepositoryProxy(bean)));
+            RepositoryProxy handler = new RepositoryProxy(bean, properties);
+            fields.setPropertyValue(FIELD, Proxy.newProxyInstance(loader, ClassUtils.getAllInterfaces(target), handler));
+            StoredSessions.hideHalfWrittenIn(bean);
         }
     }
 
@@ -59,14 +68,39 @@ final class RepositoryProxy implements InvocationHandler {
 
     @Override
     public Object invoke(Object proxy, Method method, Object[] arguments) {
-        if (method.equals(create) && IS_PROBE.get() != null) {
-            return BeanUtils.instantiateClass(inMemory);
+        if (method.equals(create)) {
+            return createSession();
+        }
+        if (method.equals(find)) {
+            return wrapped(StoredSessions.find(repository, (String) arguments[0]));
         }
         if (method.equals(save)) {
-            save(arguments[0]);
+            SessionProxy.save(arguments[0], this::save);
+            return null;
+        }
+        if (method.equals(delete)) {
+            StoredSessions.delete(repository, (String) arguments[0]);
             return null;
         }
         return ReflectionUtils.invokeMethod(method, repository, arguments);
+    }
+
+    private Object createSession() {
+        if (IS_PROBE.get() != null) {
+            return BeanUtils.instantiateClass(inMemory);
+        }
+        Object session = ReflectionUtils.invokeMethod(create, repository);
+        SessionProxy.translateDefaultTimeout(session);
+        return wrapped(session);
+    }
+
+    /** An app finds this proxy in a request attribute, and may pass its sessions to the bean, which accepts only its own class. */
+    private Object wrapped(Object session) {
+        return session != null && isCalledByFilter() ? SessionProxy.around(session, serializer) : session;
+    }
+
+    private static boolean isCalledByFilter() {
+        return StackWalker.getInstance().walk(frames -> frames.limit(NEAREST_FRAMES).anyMatch(frame -> frame.getClassName().equals(FILTERS_REQUEST)));
     }
 
     private void save(Object session) {

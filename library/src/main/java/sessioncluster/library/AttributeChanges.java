@@ -1,0 +1,129 @@
+package sessioncluster.library;
+
+import java.io.NotSerializableException;
+import java.lang.reflect.Field;
+import java.util.ConcurrentModificationException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** Finds the attributes that one request has changed in place, by comparing checksums of their serialized form. */
+final class AttributeChanges {
+    static final String TASK = "find changed attributes with this version of Spring Session";
+    private static final String FIELD_PREFIX = "sessionAttr:";
+    // Failures are logged once for each class, because an app can make up any number of attribute names.
+    private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
+
+    private final Object session;
+    private final AttributeSerializer serializer;
+    private final Map<String, Watched> watched = new ConcurrentHashMap<>();
+
+    AttributeChanges(Object session, AttributeSerializer serializer) {
+        this.session = session;
+        this.serializer = serializer;
+    }
+
+    /** Takes the value that the app has just read or set; null if the attribute is gone. */
+    void watch(String name, Object value) {
+        if (name == null) {
+            return;
+        }
+        Watched known = watched.get(name);
+        if (value == null || value instanceof String || value instanceof Enum || ClassUtils.isPrimitiveWrapper(value.getClass())) {
+            watched.remove(name);
+        } else if (known == null || known.value != value) {
+            watched.put(name, new Watched(name, value));
+        }
+    }
+
+    /** With `flush-mode=immediate`, setAttribute has already written the value, so it needs a new checksum. */
+    void watchAfterSet(String name, Object value) {
+        if (name != null && !delta().containsKey(FIELD_PREFIX + name)) {
+            watched.remove(name);
+        }
+        watch(name, value);
+    }
+
+    /** Makes the repository's save write the watched attributes that have changed, and none of the others. */
+    void saveWith(Runnable save) {
+        Map<Watched, Long> written = new HashMap<>();
+        Tasks.attempt(TASK, () -> watched.values().forEach(each -> written.put(each, each.prepareSave())));
+        save.run();
+        written.forEach((each, checksum) -> each.stored = checksum);
+    }
+
+    /** Returns the hash fields that the next save writes. The indexed repository replaces this map after each save. */
+    @SuppressWarnings("unchecked")
+    private Map<String, Object> delta() {
+        Field delta = ReflectionUtils.findField(session.getClass(), "delta");
+        ReflectionUtils.makeAccessible(delta);
+        return (Map<String, Object>) ReflectionUtils.getField(delta, session);
+    }
+
+    private final class Watched {
+        final Object value;
+        private final String name;
+        private final String field;
+        // The checksum of the value when it was read or last written; null if it is unknown.
+        private volatile Long stored;
+
+        Watched(String name, Object value) {
+            this.name = name;
+            this.value = value;
+            field = FIELD_PREFIX + name;
+            stored = delta().containsKey(field) ? null : attempt(() -> serializer.checksumOf(value));
+        }
+
+        /** Returns the checksum of what Redis has after the save. */
+        Long prepareSave() {
+            Long current = attempt(() -> serializer.checksumOf(value));
+            if (current == null) {
+                return stored;
+            }
+            if (current.equals(stored)) {
+                // Spring sets each session-scoped bean again that a request has read, which would undo another request's change.
+                delta().remove(field);
+                return stored;
+            }
+            return delta().get(field) == value || addCopy() ? current : stored;
+        }
+
+        /** The copy proves that the next request can read the value, and no other thread can change it during the save. */
+        private boolean addCopy() {
+            Object copy = attempt(() -> serializer.copyOf(value));
+            if (copy != null && watched.get(name) == this) {
+                delta().put(field, copy);
+            }
+            return copy != null;
+        }
+
+        /** Returns null if the serializer fails. */
+        private <T> T attempt(Supplier<T> work) {
+            try {
+                return work.get();
+            } catch (RuntimeException | LinkageError | StackOverflowError failure) {
+                Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
+                // Another thread of an asynchronous request is changing the value, and a later save sees the result.
+                if (!(cause instanceof ConcurrentModificationException)) {
+                    log(cause);
+                }
+                return null;
+            }
+        }
+
+        private void log(Throwable cause) {
+            // The messages of other exceptions may quote the session's content.
+            String reason = cause instanceof NotSerializableException ? cause.toString() : cause.getClass().getName();
+            String type = value.getClass().getName();
+            if (LOGGED.add(type + reason)) {
+                Tasks.say("cannot save changes to " + SessionFolder.withoutIds(Packing.describe(name)) + " (" + type + "): " + reason
+                        + ". Redis keeps its previous value. Make sure that the session serializer can write and read all that it contains");
+            }
+        }
+    }
+}

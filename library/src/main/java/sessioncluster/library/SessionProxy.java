@@ -1,0 +1,101 @@
+package sessioncluster.library;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import org.springframework.util.ReflectionUtils;
+
+/** Makes one request's session from Redis behave like Tomcat's: changes in place are kept, and it can have no timeout. */
+final class SessionProxy implements InvocationHandler {
+    // A timeout of zero or less means "never" to Tomcat and "now" to Redis, so Redis gets this one instead.
+    static final Duration NEVER = Duration.ofSeconds(Integer.MAX_VALUE);
+    private static final Duration NEVER_FOR_APP = Duration.ofSeconds(-1);
+    private static final String SESSION = "org.springframework.session.Session";
+    private static final Method GET_TIMEOUT = Types.method(SESSION, "getMaxInactiveInterval");
+    private static final Method SET_TIMEOUT = Types.method(SESSION, "setMaxInactiveInterval");
+
+    private final Object session;
+    // Null if the app has chosen a save mode.
+    private final AttributeChanges changes;
+    // Two threads of an asynchronous request can save at once, and each save clears the session's pending changes.
+    private final Lock saving = new ReentrantLock();
+
+    private SessionProxy(Object session, AttributeSerializer serializer) {
+        this.session = session;
+        changes = serializer == null ? null : new AttributeChanges(session, serializer);
+    }
+
+    /** Without a serializer, the proxy doesn't look for changes. */
+    static Object around(Object session, AttributeSerializer serializer) {
+        Class<?> type = GET_TIMEOUT.getDeclaringClass();
+        return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, new SessionProxy(session, serializer));
+    }
+
+    /** Passes the repository its own session, whether or not that is in a proxy. */
+    static void save(Object session, Consumer<Object> repository) {
+        Object handler = Proxy.isProxyClass(session.getClass()) ? Proxy.getInvocationHandler(session) : null;
+        if (handler instanceof SessionProxy) {
+            ((SessionProxy) handler).saveTo(repository);
+        } else {
+            repository.accept(session);
+        }
+    }
+
+    /** The app's properties can ask for "never" too. */
+    static void translateDefaultTimeout(Object newSession) {
+        if (meansNever(ReflectionUtils.invokeMethod(GET_TIMEOUT, newSession))) {
+            ReflectionUtils.invokeMethod(SET_TIMEOUT, newSession, NEVER);
+        }
+    }
+
+    @Override
+    public Object invoke(Object proxy, Method method, Object[] arguments) {
+        if (method.equals(SET_TIMEOUT) && meansNever(arguments[0])) {
+            return ReflectionUtils.invokeMethod(method, session, NEVER);
+        }
+        Object result = ReflectionUtils.invokeMethod(method, session, arguments);
+        if (changes != null) {
+            Tasks.attempt(AttributeChanges.TASK, () -> watch(method.getName(), arguments, result));
+        }
+        return method.equals(GET_TIMEOUT) && NEVER.equals(result) ? NEVER_FOR_APP : result;
+    }
+
+    private static boolean meansNever(Object timeout) {
+        return ((Duration) timeout).compareTo(Duration.ZERO) <= 0;
+    }
+
+    private void watch(String method, Object[] arguments, Object result) {
+        if (method.equals("getAttribute") || method.equals("removeAttribute")) {
+            changes.watch((String) arguments[0], result);
+        } else if (method.equals("setAttribute")) {
+            changes.watchAfterSet((String) arguments[0], arguments[1]);
+        }
+    }
+
+    private void saveTo(Consumer<Object> repository) {
+        if (changes == null || !awaitOtherSave()) {
+            repository.accept(session);
+            return;
+        }
+        try {
+            changes.saveWith(() -> repository.accept(session));
+        } finally {
+            saving.unlock();
+        }
+    }
+
+    /** The wait is limited, because the other thread may need an attribute's monitor that this thread holds. */
+    private boolean awaitOtherSave() {
+        try {
+            return saving.tryLock() || saving.tryLock(1, TimeUnit.SECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+}

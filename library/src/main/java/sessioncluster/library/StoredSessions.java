@@ -1,0 +1,73 @@
+package sessioncluster.library;
+
+import java.lang.reflect.Method;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Reads and deletes sessions in Redis, and treats a half-written one as ended. Spring Session leaves one behind when a request
+ * saves a session that another request has just deleted: the hash then has only the changed fields, until it expires.
+ */
+final class StoredSessions {
+    private static final String SPRING = "org.springframework.session.";
+    private static final String MAPPER = "redisSessionMapper";
+    private static final Pattern MISSING_FIELD = Pattern.compile("(creationTime|lastAccessedTime|maxInactiveInterval) key must not be null");
+    private static final Method FIND = Types.method(SPRING + "SessionRepository", "findById");
+    private static final Method DELETE = Types.method(SPRING + "SessionRepository", "deleteById");
+    private static final Method CREATION_TIME = Types.method(SPRING + "Session", "getCreationTime");
+
+    private StoredSessions() {
+    }
+
+    /** Returns null if the session has ended or is half-written. The repository is the app's bean. */
+    static Object find(Object repository, String id) {
+        Instant start = Instant.now();
+        Object session = unlessHalfWritten(() -> ReflectionUtils.invokeMethod(FIND, repository, id));
+        // The indexed repository of Spring Session 2 doesn't fail. It uses the current time for a missing creation time.
+        boolean isSuspect = session != null && !((Instant) ReflectionUtils.invokeMethod(CREATION_TIME, session)).isBefore(start);
+        return isSuspect && !hasCreationTime(targetOf(repository), id) ? null : session;
+    }
+
+    /** The indexed repository reads a session before it deletes it. */
+    static void delete(Object repository, String id) {
+        unlessHalfWritten(() -> ReflectionUtils.invokeMethod(DELETE, repository, id));
+    }
+
+    /** Covers the app's own calls too, such as the search for a user's sessions at login. Older repositories have no mapper. */
+    @SuppressWarnings("unchecked")
+    static void hideHalfWrittenIn(Object repository) {
+        DirectFieldAccessor fields = new DirectFieldAccessor(targetOf(repository));
+        if (fields.isReadableProperty(MAPPER)) {
+            BiFunction<Object, Object, Object> strict = (BiFunction<Object, Object, Object>) fields.getPropertyValue(MAPPER);
+            BiFunction<Object, Object, Object> lenient = (id, hash) -> unlessHalfWritten(() -> strict.apply(id, hash));
+            fields.setPropertyValue(MAPPER, lenient);
+        }
+    }
+
+    /** Returns the repository itself if the bean is an AOP proxy. */
+    static Object targetOf(Object repository) {
+        return Optional.ofNullable(AopProxyUtils.getSingletonTarget(repository)).orElse(repository);
+    }
+
+    private static Object unlessHalfWritten(Supplier<Object> read) {
+        try {
+            return read.get();
+        } catch (IllegalStateException failure) {
+            if (MISSING_FIELD.matcher(String.valueOf(failure.getMessage())).matches()) {
+                return null;
+            }
+            throw failure;
+        }
+    }
+
+    private static boolean hasCreationTime(Object repository, String id) {
+        Object hashes = Types.call(Types.call(repository, "getSessionRedisOperations"), "opsForHash");
+        return Boolean.TRUE.equals(Types.call(hashes, "hasKey", Types.call(repository, "getSessionKey", id), "creationTime"));
+    }
+}
