@@ -64,6 +64,7 @@ final class AroundRequest extends ValveBase {
             AroundRequest.<RuntimeException>rethrow(failure);
         } finally {
             RepositoryProxy.endRequest();
+            Tasks.attempt("watch an asynchronous request", () -> AsyncSaves.addTo(request));
             Tasks.attempt("look at a request", () -> observer.accept(request, response));
             if (open != null) {
                 leave(open);

@@ -1,35 +1,62 @@
 package sessioncluster.library;
 
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.core.serializer.Serializer;
+import org.springframework.core.serializer.support.SerializingConverter;
 import org.springframework.util.ReflectionUtils;
 
 /** The serializer with which the app's repository writes attributes to Redis. */
 final class AttributeSerializer {
     private static final String TYPE = "org.springframework.data.redis.serializer.RedisSerializer";
+    private static final String FOR_JAVA = "org.springframework.data.redis.serializer.JdkSerializationRedisSerializer";
 
     private final Method write = Types.method(TYPE, "serialize");
     private final Method read = Types.method(TYPE, "deserialize");
     private final Object serializer;
+    private final Serializer<Object> toStream;
 
     AttributeSerializer(Object repository) {
         serializer = Types.call(Types.call(repository, "getSessionRedisOperations"), "getHashValueSerializer");
+        toStream = streamingSerializer();
     }
 
     /** Two CRCs with different polynomials give 64 bits, and the processor computes both. */
     long checksumOf(Object value) {
-        byte[] bytes = serialize(value);
         CRC32 high = new CRC32();
         CRC32C low = new CRC32C();
-        high.update(bytes);
-        low.update(bytes);
+        try {
+            toStream.serialize(value, new CheckedOutputStream(new CheckedOutputStream(OutputStream.nullOutputStream(), low), high));
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
         return high.getValue() << Integer.SIZE | low.getValue();
     }
 
     /** Returns the value as the next request would read it. */
     Object copyOf(Object value) {
         return ReflectionUtils.invokeMethod(read, serializer, (Object) serialize(value));
+    }
+
+    /** The default serializer can write to a stream, which saves copying a large attribute into growing buffers. */
+    @SuppressWarnings("unchecked")
+    private Serializer<Object> streamingSerializer() {
+        Object converter = serializer.getClass().getName().equals(FOR_JAVA) ? delegateOf(serializer) : null;
+        if (converter != null && converter.getClass() == SerializingConverter.class) {
+            return (Serializer<Object>) delegateOf(converter);
+        }
+        return (value, stream) -> stream.write(serialize(value));
+    }
+
+    private static Object delegateOf(Object owner) {
+        DirectFieldAccessor fields = new DirectFieldAccessor(owner);
+        return fields.isReadableProperty("serializer") ? fields.getPropertyValue("serializer") : null;
     }
 
     private byte[] serialize(Object value) {

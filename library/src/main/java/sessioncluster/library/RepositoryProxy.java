@@ -1,8 +1,10 @@
 package sessioncluster.library;
 
+import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.function.Predicate;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ClassUtils;
@@ -21,14 +23,15 @@ final class RepositoryProxy implements InvocationHandler {
     private static final String FIELD = "sessionRepository";
     private static final String FILTERS_REQUEST = SPRING + "web.http.SessionRepositoryFilter$SessionRepositoryRequestWrapper";
     // The filter's request is among this many stack frames if it is the caller.
-    private static final int NEAREST_FRAMES = 10;
+    private static final int NEAREST_FRAMES = 12;
     // The message with which the default repository refuses to save a session whose key is gone.
     private static final String HAS_ENDED = "Session was invalidated";
     private static final ThreadLocal<Boolean> IS_PROBE = new ThreadLocal<>();
 
     private final Object repository;
-    // Null if the app has chosen a save mode.
+    // Null if the app has chosen a save mode. The probe of `check` reads this field.
     private final AttributeSerializer serializer;
+    private final ThreadLocal<WeakReference<Object>> lastSaved = ThreadLocal.withInitial(() -> new WeakReference<>(null));
     // The repositories for Redis have session classes of their own, so only a probe has this one.
     private final Class<?> inMemory = ClassUtils.resolveClassName(SPRING + "MapSession", getClass().getClassLoader());
     private final Method create = Types.method(SPRING + "SessionRepository", "createSession");
@@ -53,6 +56,7 @@ final class RepositoryProxy implements InvocationHandler {
             RepositoryProxy handler = new RepositoryProxy(bean, properties);
             fields.setPropertyValue(FIELD, Proxy.newProxyInstance(loader, ClassUtils.getAllInterfaces(target), handler));
             StoredSessions.hideHalfWrittenIn(bean);
+            SessionProxy.translateDefaultTimeout(target);
         }
     }
 
@@ -72,10 +76,11 @@ final class RepositoryProxy implements InvocationHandler {
             return createSession();
         }
         if (method.equals(find)) {
-            return wrapped(StoredSessions.find(repository, (String) arguments[0]));
+            return findSession((String) arguments[0]);
         }
         if (method.equals(save)) {
             SessionProxy.save(arguments[0], this::save);
+            lastSaved.set(new WeakReference<>(arguments[0]));
             return null;
         }
         if (method.equals(delete)) {
@@ -89,18 +94,24 @@ final class RepositoryProxy implements InvocationHandler {
         if (IS_PROBE.get() != null) {
             return BeanUtils.instantiateClass(inMemory);
         }
-        Object session = ReflectionUtils.invokeMethod(create, repository);
-        SessionProxy.translateDefaultTimeout(session);
-        return wrapped(session);
+        return wrapped(ReflectionUtils.invokeMethod(create, repository));
+    }
+
+    /** After a save, the filter reads the whole session again, only to compare its ID with the cookie. */
+    private Object findSession(String id) {
+        Object saved = lastSaved.get().get();
+        boolean isRepeated = saved != null && Types.call(saved, "getId").equals(id) && isCalledByFilter("commitSession"::equals);
+        return isRepeated ? saved : wrapped(StoredSessions.find(repository, id));
     }
 
     /** An app finds this proxy in a request attribute, and may pass its sessions to the bean, which accepts only its own class. */
     private Object wrapped(Object session) {
-        return session != null && isCalledByFilter() ? SessionProxy.around(session, serializer) : session;
+        return session != null && isCalledByFilter(anyMethod -> true) ? SessionProxy.around(session, serializer) : session;
     }
 
-    private static boolean isCalledByFilter() {
-        return StackWalker.getInstance().walk(frames -> frames.limit(NEAREST_FRAMES).anyMatch(frame -> frame.getClassName().equals(FILTERS_REQUEST)));
+    private static boolean isCalledByFilter(Predicate<String> method) {
+        return StackWalker.getInstance().walk(frames -> frames.limit(NEAREST_FRAMES)
+                .anyMatch(frame -> frame.getClassName().equals(FILTERS_REQUEST) && method.test(frame.getMethodName())));
     }
 
     private void save(Object session) {

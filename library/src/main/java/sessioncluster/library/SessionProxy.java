@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
 /** Makes one request's session from Redis behave like Tomcat's: changes in place are kept, and it can have no timeout. */
@@ -15,6 +16,7 @@ final class SessionProxy implements InvocationHandler {
     // A timeout of zero or less means "never" to Tomcat and "now" to Redis, so Redis gets this one instead.
     static final Duration NEVER = Duration.ofSeconds(Integer.MAX_VALUE);
     private static final Duration NEVER_FOR_APP = Duration.ofSeconds(-1);
+    private static final String DEFAULT_TIMEOUT = "defaultMaxInactiveInterval";
     private static final String SESSION = "org.springframework.session.Session";
     private static final Method GET_TIMEOUT = Types.method(SESSION, "getMaxInactiveInterval");
     private static final Method SET_TIMEOUT = Types.method(SESSION, "setMaxInactiveInterval");
@@ -36,20 +38,27 @@ final class SessionProxy implements InvocationHandler {
         return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, new SessionProxy(session, serializer));
     }
 
+    static boolean isAround(Object session) {
+        return session instanceof Proxy && Proxy.getInvocationHandler(session) instanceof SessionProxy;
+    }
+
     /** Passes the repository its own session, whether or not that is in a proxy. */
     static void save(Object session, Consumer<Object> repository) {
-        Object handler = Proxy.isProxyClass(session.getClass()) ? Proxy.getInvocationHandler(session) : null;
-        if (handler instanceof SessionProxy) {
-            ((SessionProxy) handler).saveTo(repository);
+        if (isAround(session)) {
+            ((SessionProxy) Proxy.getInvocationHandler(session)).saveTo(repository);
         } else {
             repository.accept(session);
         }
     }
 
-    /** The app's properties can ask for "never" too. */
-    static void translateDefaultTimeout(Object newSession) {
-        if (meansNever(ReflectionUtils.invokeMethod(GET_TIMEOUT, newSession))) {
-            ReflectionUtils.invokeMethod(SET_TIMEOUT, newSession, NEVER);
+    /** The app's properties can ask for "never" too. The indexed repository of Spring Session 2 keeps seconds, or null. */
+    static void translateDefaultTimeout(Object repository) {
+        DirectFieldAccessor fields = new DirectFieldAccessor(repository);
+        Object timeout = fields.getPropertyValue(DEFAULT_TIMEOUT);
+        if (timeout instanceof Duration && meansNever(timeout)) {
+            fields.setPropertyValue(DEFAULT_TIMEOUT, NEVER);
+        } else if (timeout instanceof Integer && (Integer) timeout <= 0) {
+            fields.setPropertyValue(DEFAULT_TIMEOUT, (int) NEVER.getSeconds());
         }
     }
 

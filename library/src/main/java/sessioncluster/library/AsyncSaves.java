@@ -1,0 +1,46 @@
+package sessioncluster.library;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.Arrays;
+import org.apache.catalina.connector.Request;
+import org.apache.catalina.core.AsyncContextImpl;
+import org.springframework.util.ReflectionUtils;
+
+/** Saves the session of a request that ends with AsyncContext.complete(), which doesn't pass Spring Session's filter again. */
+final class AsyncSaves implements InvocationHandler {
+    // The filter names its request attributes after this type.
+    private static final String REPOSITORY = "org.springframework.session.SessionRepository";
+    // The package of AsyncListener differs between Boot 2 and 3.
+    private static final Method ADD_LISTENER = Arrays.stream(AsyncContextImpl.class.getMethods())
+            .filter(each -> each.getName().equals("addListener") && each.getParameterCount() == 1).findFirst().orElseThrow();
+
+    private final Request request;
+
+    private AsyncSaves(Request request) {
+        this.request = request;
+    }
+
+    static void addTo(Request request) {
+        if (request.isAsync() && request.getAttribute(REPOSITORY) != null) {
+            Object listener = Proxy.newProxyInstance(Request.class.getClassLoader(), ADD_LISTENER.getParameterTypes(), new AsyncSaves(request));
+            ReflectionUtils.invokeMethod(ADD_LISTENER, request.getAsyncContextInternal(), listener);
+        }
+    }
+
+    @Override
+    public Object invoke(Object proxy, Method method, Object[] arguments) {
+        if (method.getName().equals("onComplete")) {
+            Tasks.attempt("save the session of an asynchronous request", this::save);
+        }
+        return method.getDeclaringClass() == Object.class ? ReflectionUtils.invokeMethod(method, this, arguments) : null;
+    }
+
+    private void save() {
+        Object session = Types.call(request.getAttribute(REPOSITORY + ".CURRENT_SESSION"), "getSession");
+        if (SessionProxy.isAround(session)) {
+            ReflectionUtils.invokeMethod(Types.method(REPOSITORY, "save"), request.getAttribute(REPOSITORY), session);
+        }
+    }
+}
