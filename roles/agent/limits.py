@@ -22,7 +22,7 @@ NO_STOP_SECONDS = 5 * STOP_SECONDS
 SAVED_SESSIONS_SECONDS = 15 * 60
 # A JVM gets this long for each phase of a handover, in which it reads or writes all sessions.
 HANDOVER_SECONDS = 90
-# A move into Redis is awaited this long. After that, the JVMs finish it by themselves.
+# A move into Redis or out of it is awaited this long. After that, the JVMs finish it by themselves.
 MOVE_SECONDS = 600
 # A slot that should stop gets this long to end its requests, and streams that are idle for 3 s.
 LET_GO_SECONDS = 5

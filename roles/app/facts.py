@@ -49,6 +49,8 @@ class SlotFacts:
     profile: Profile = fact(_profile)
     id: str = text("")
     families: str = text("")
+    # The first characters of the IDs of its share of the sessions from Redis.
+    prefixes: str = text("")
     port: int = number(0)
     # The name of its session cookie, if its JVM has reported one.
     cookie: str = text("")
@@ -81,6 +83,9 @@ class SlotFacts:
     # Its JVM can give sessions to one that saves them in Redis, or take them.
     can_give: bool = flag()
     can_take: bool = flag()
+    # Its JVM can read sessions from Redis for one that keeps them in memory, or be that one.
+    can_export: bool = flag()
+    can_import: bool = flag()
     # Known after an inspection for Redis: see RedisFit.
     redis_obstacle: str = text("")
     kilobytes: int = number(0)

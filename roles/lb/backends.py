@@ -11,6 +11,8 @@ Balancing = Literal["ip_hash", "cookie", "round_robin"]
 ID_LENGTH = 10
 # The state of an app that was started by hand. It gets only visitors who have a session there.
 ADOPTED = "adopted"
+# To the hold service, the prefixes then look like a family that no slot ID belongs to.
+BEFORE_PREFIXES = "+@"
 
 
 @dataclass(frozen=True)
@@ -31,17 +33,31 @@ class Backend:
     held_by: str = ""
     # It also has the sessions of earlier slots, whose IDs begin like this.
     families: tuple[str, ...] = ()
+    # Sessions from Redis belong to it if their own IDs begin with one of these characters.
+    prefixes: str = ""
 
     @classmethod
     def parse(cls, line: str) -> "Backend":
         ids, address, profile, state, until, *held_by = line.split()
+        ids, _, prefixes = ids.partition(BEFORE_PREFIXES)
         identity, *families = ids.split("+")
         holder = "".join(held_by)
-        return cls(identity, address, Profile(profile), state, int(until), holder, tuple(families))
+        return cls(
+            identity,
+            address,
+            Profile(profile),
+            state,
+            int(until),
+            holder,
+            tuple(families),
+            prefixes,
+        )
 
     def __str__(self) -> str:
         # In one word, so that earlier kits can still read the line.
         ids = "+".join([self.id, *self.families])
+        if self.prefixes:
+            ids += BEFORE_PREFIXES + self.prefixes
         fields = (
             ids,
             self.address,

@@ -50,6 +50,11 @@ class SessionCookies:
         return self._name_in(Profile.CLUSTERED, SPRING_COOKIE)
 
     @property
+    def is_redis_name_reported(self) -> bool:
+        """The name is forgotten with the last kept revision that uses Redis."""
+        return bool(self._reported(Profile.CLUSTERED))
+
+    @property
     def redis_patterns(self) -> list[str]:
         """Return regular expressions for the Cookie header of a visitor with a session in Redis."""
         slots = [each for each in self.backends if each.profile.in_redis]

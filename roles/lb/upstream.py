@@ -11,7 +11,7 @@ from roles.engine.templates import render
 from roles.lb.backends import ADOPTED, ID_LENGTH, Backend, balancing_of
 from roles.lb.cookies import CookieNames, SessionCookies, fits_nginx_variable
 from roles.lb.inherited import map_sizes
-from roles.lb.routes import route_by_address, routes_to_memory, routes_to_redis
+from roles.lb.routes import route_by_address, routes_to_redis, routes_to_slots
 from roles.lb.settings import LbSettings
 
 # The suffix of upstreams without keepalive connections.
@@ -63,7 +63,9 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     first = min(servers, key=lambda each: (not each.in_rotation, not each.held_by))
     in_memory = [each for each in backends if each.profile.pins_visitors and each.state != STANDBY]
     in_redis = [each for each in backends if each.profile.in_redis and each.state != "out"]
-    routes = list(routes_to_memory(in_memory, f"{variable_name(settings)}_server"))
+    routes = list(
+        routes_to_slots(in_memory, in_redis, cookies, f"{variable_name(settings)}_server")
+    )
     if in_redis:
         routes += routes_to_redis(cookies) if in_memory else [Route(IN_REDIS, ".")]
     if in_memory and (adopted or not first.held_by):

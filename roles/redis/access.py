@@ -97,12 +97,16 @@ def _external_tls(host: str) -> tuple[str, ...]:
     return "--tls", "--cacert", SYSTEM_CAS, "--sni", host
 
 
-def external_client(store: SessionStore) -> tuple[str, ...]:
-    """Return the client for the external Redis of a slot, without a login."""
+def external_login(store: SessionStore, environment_file: str) -> dict[str, str]:
+    """Return the variables of external_login.sh, for the external Redis of a slot."""
     address, _, port = store.addresses[0].rpartition(":")
     host = address.strip("[]")
     tls = _external_tls(host) if store.uses_tls else ()
-    return RedisPaths.redis_cli, "-h", host, "-p", port, *tls
+    return {
+        "client": " ".join([RedisPaths.redis_cli, "-h", host, "-p", port, *tls]),
+        "print_user": login_in(environment_file, "USERNAME"),
+        "print_password": login_in(environment_file, "PASSWORD"),
+    }
 
 
 def login_in(environment_file: str, part: str) -> str:

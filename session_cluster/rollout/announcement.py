@@ -42,8 +42,8 @@ def _watch(settings: Settings, changes: Changes, plan: Plan) -> Iterator[str]:
     if reason := reason_to_stay(settings, changes):
         result = f"If the new release is worse, the run fails, but the release stays: {reason}."
     yield f"{settings.watch_seconds} s{standby}. {result}"
-    if plan.slots("move"):
-        yield "Again after sessions have moved into Redis. A failure then doesn't undo the swap."
+    if plan.emptied:
+        yield "Again after the sessions have moved."
     if any(slot.unwatched_since for slot in watched):
         yield "The last deploy of this release was interrupted."
 

@@ -1,7 +1,7 @@
 """A rollout's terms: the slots as they are, the goal, the steps to it, and their failures."""
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import dropwhile
 from typing import Literal
 
@@ -15,7 +15,7 @@ AFTER_LINGER = -1
 # site after the cutover, and those of the returning visitors.
 Action = Literal[
     "route", "probe", "suspend", "start", "check", "accept", "recheck", "revert", "drain", "stop",
-    "watch", "share", "try_move", "move", "visit", "return",
+    "watch", "share", "try_move", "move", "assign", "move_out", "visit", "return",
 ]  # fmt: skip
 # How a slot becomes the active one. One that is "running" has the revision already.
 Method = Literal["blue-green", "in place", "running", "first"]
@@ -43,15 +43,20 @@ class Slot:
     unsaveable: int | None = 0
     unchecked: int = 0
     families: tuple[str, ...] = ()
+    prefixes: str = ""
     is_vacant: bool = False
     can_share: bool = False
     reason_to_stay: str = ""
     can_give: bool = False
     can_take: bool = False
+    can_export: bool = False
+    can_import: bool = False
     redis_obstacle: str = ""
     kilobytes: int = 0
     # It restarts in place for a swap, and its saved sessions move into Redis.
     takes_saved: bool = False
+    # It restarts in place for a swap, and loads its share of the sessions in Redis.
+    loads_exported: bool = False
     is_shared: bool = False
     staying: int = 0
     unmovable: int = 0
@@ -104,6 +109,8 @@ class Site:
     now: int
     sessions_in_redis: int | None = None
     redis_room_kb: int | None = None
+    # Why no session can move out of Redis; it continues "because …".
+    reason_to_stay_in_redis: str = ""
 
     @property
     def slots(self) -> list[Slot]:
@@ -128,6 +135,9 @@ class Goal:
     lingers: bool = False
     # The slots whose sessions the active revision has refused in this run.
     staying: frozenset[str] = frozenset()
+    # The slots that have refused the step "assign" or "move_out" in this run.
+    unassigned: frozenset[str] = frozenset()
+    staying_in_redis: frozenset[str] = frozenset()
     # For restarts in place: how many servers at once, and how many must stay in rotation.
     batch: int = 1
     keep: int = 1
@@ -140,6 +150,14 @@ class Goal:
     # For a patch: the server that stops with its requests held, or is checked afterwards.
     suspends: str = ""
     resumes: str = ""
+
+    def after_refusal(self, action: Action, slots: set[str]) -> "Goal":
+        """Return the goal for a plan that does without a step that these slots have refused."""
+        if action == "assign":
+            return replace(self, unassigned=self.unassigned | slots)
+        if action == "move_out":
+            return replace(self, staying_in_redis=self.staying_in_redis | slots)
+        return replace(self, staying=self.staying | slots)
 
 
 @dataclass(frozen=True)
@@ -156,6 +174,8 @@ class Step:
     revisions: tuple[str, ...] = ()
     # For a start or a stop: the plan does without it if a slot has sessions that it would harm.
     is_optional: bool = False
+    # For a step that moves sessions out of Redis: all slots that nginx routes such sessions to.
+    owners: tuple[Slot, ...] = ()
 
 
 @dataclass
@@ -196,25 +216,43 @@ class Plan:
         return next((step for step in self.steps if step.is_final), None)
 
     @property
+    def emptied(self) -> list[Slot]:
+        """The draining slots whose sessions move into Redis, or out of it."""
+        return self.slots("move") + self.slots("move_out")
+
+    @property
+    def moves_out_of_redis(self) -> bool:
+        return any(step.owners for step in self.steps)
+
+    @property
     def standby(self) -> list[Slot]:
         """The slots that run without visitors until the watch ends."""
         after_watch = dropwhile(lambda step: step.action != "watch", self.steps)
         stopped = keys_of(
             slot for step in after_watch if step.action == "stop" for slot in step.slots
         )
-        stopped -= keys_of(self.slots("move"))
+        stopped -= keys_of(self.emptied)
         return [slot for slot in self.slots("drain") if slot.key in stopped]
 
     @property
     def lingering(self) -> list[Slot]:
         """The slots that begin to drain, and keep their visitors."""
-        leaving = keys_of(self.standby + self.slots("move"))
+        leaving = keys_of(self.standby + self.emptied)
         return [
             slot for slot in self.slots("drain") if slot.key not in leaving and not slot.is_shared
         ]
 
     def slots(self, action: Action) -> list[Slot]:
         return [slot for step in self.steps if step.action == action for slot in step.slots]
+
+
+@dataclass(frozen=True, repr=False)
+class SessionList:
+    """The IDs of the sessions in Redis and those of the run's test visitors, or why it has none."""
+
+    ids: frozenset[str] = frozenset()
+    test_ids: frozenset[str] = frozenset()
+    failure: str = ""
 
 
 @dataclass(frozen=True)

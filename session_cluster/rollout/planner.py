@@ -14,10 +14,11 @@ from hashlib import sha256
 from math import ceil
 
 from roles.agent.hold.backends import STANDBY
-from roles.agent.slots.names import FAMILY_LENGTH, State, families_of, other_slot
+from roles.agent.slots.names import FAMILY_LENGTH, State, families_of, merged_prefixes, other_slot
 from roles.lb.backends import ID_LENGTH, Backend
 from roles.profile import Profile
 from session_cluster.rollout.advice import deploy_command
+from session_cluster.rollout.id_prefixes import share_out
 from session_cluster.rollout.model import (
     AFTER_LINGER,
     IN_REDIS,
@@ -48,6 +49,10 @@ def unfit_for_redis(slot: Slot, reason: str) -> str:
     return f"The sessions on {slot} can't move into Redis, because {reason}. {WAY_THROUGH}"
 
 
+def unfit_for_memory(slot: Slot, reason: str) -> str:
+    return f"The sessions in Redis can't move to {slot}, because {reason}. {WAY_THROUGH}"
+
+
 def plan_rollout(site: Site, goal: Goal) -> Plan:
     planner = Planner(site, goal)
     planner.revert_unfinished()
@@ -71,6 +76,8 @@ class Planner:
         self.loaded = set(site.loaded)
         # The slots that are stopped for a migration, with their sessions saved and requests held.
         self.paused = set[str]()
+        # By key, what nginx takes a slot for while it restarts out of Redis: see _announce_exports.
+        self.successors: dict[str, Slot] = {}
         for slot in self._having("active"):
             if slot.server in goal.failing:
                 self._note(replace(slot, answers=False))
@@ -98,6 +105,8 @@ class Planner:
             self._note(replace(slot, sessions=0, can_share=False))
         self._share(filter(self._must_hand_over, self._in_the_way()))
         self._move(slot for slot in self._in_the_way() if self._has_other_profile(slot))
+        if any(s.profile.in_redis and self._has_other_profile(s) for s in self._in_the_way()):
+            self._move_out_of_redis()
         self._stop(list(filter(self._can_make_way, self._in_the_way())))
 
     def suspend_for_patch(self) -> None:
@@ -115,6 +124,7 @@ class Planner:
             self._pause_previous()
         targets = [slot for server in self.site.servers if (slot := self._target(server))]
         self._refuse_unfit_swap(targets)
+        targets = self._with_exports(targets)
         for number, batch in enumerate(self._batches(targets)):
             for slot in batch:
                 self._note_method(slot)
@@ -150,8 +160,9 @@ class Planner:
         self._cut_over(stopping)
         if watched:
             self._watch(watched, standby)
-        self._empty_into_redis()
-        if self._had_redis() and not any(slot.profile.in_redis for slot in self.slots.values()):
+        self._finish_swap()
+        uses_redis = any(slot.profile.in_redis for slot in self.slots.values())
+        if self._had_redis() and not uses_redis and not self.plan.moves_out_of_redis:
             self._count_loss(IN_REDIS, self.site.sessions_in_redis)
 
     # Updating a server.
@@ -198,6 +209,9 @@ class Planner:
             can_share=profile.saves_sessions,
             can_give=profile.saves_sessions,
             can_take=profile.in_redis,
+            can_export=profile.in_redis,
+            can_import=profile.saves_sessions,
+            prefixes=slot.prefixes if self._keeps_prefixes(slot, profile) else "",
             reason_to_stay="",
             is_vacant=False,
             unwatched_since=0,
@@ -208,6 +222,13 @@ class Planner:
         identity = self._new_id(new, other)
         new = replace(new, id=identity, families=(), sessions=0, unsaveable=0, unchecked=0)
         return replace(new, redis_obstacle="", kilobytes=0)
+
+    def _keeps_prefixes(self, slot: Slot, next_profile: Profile) -> bool:
+        if not next_profile.in_redis:
+            return next_profile == slot.profile
+        # While nginx routes by prefix, new sessions in Redis must not get another server's.
+        others = (each for each in self.slots.values() if each.server != slot.server)
+        return any(each.prefixes and each.profile.pins_visitors for each in others)
 
     def _new_id(self, slot: Slot, other: Slot) -> str:
         are_related = slot.profile.pins_visitors and other.profile.pins_visitors
@@ -283,7 +304,7 @@ class Planner:
         """Return the draining slots that restart with the active revision, and those that stop."""
         restarting, stopping = [], []
         for slot in self._having("draining"):
-            if self._stands_in(slot) or self._can_move(slot):
+            if self._stands_in(slot) or self._can_move(slot) or self._can_move_out(slot):
                 continue
             # A server has no active slot if its first deploy has ended just before that step.
             revision = (self._having("active", slot.server) or [slot])[0].revision
@@ -293,7 +314,9 @@ class Planner:
             if is_lost or self.goal.draining == "stop" or slot not in self._in_use(slot.server):
                 stopping.append(slot)
             elif moves and (is_forced or self._survives_restart(slot)):
-                restarting.append(_running(replace(slot, revision=revision, until=0)))
+                # The new JVM has today's library, also if an earlier kit has started the old one.
+                restarted = replace(slot, revision=revision, until=0, can_export=slot.can_take)
+                restarting.append(_running(restarted))
             elif moves:
                 self.plan.unmoved.append(slot)
         return restarting, stopping
@@ -346,7 +369,8 @@ class Planner:
         if not slot.profile.in_redis:
             return slot.is_vacant and not slot.is_shared
         is_left = not any(each.profile.in_redis for each in self._having("active"))
-        return is_left and bool(slot.until) and self.site.sessions_in_redis == 0
+        is_empty = bool(slot.until) and self.site.sessions_in_redis == 0
+        return is_left and (slot.is_vacant or is_empty)
 
     def _must_hand_over(self, slot: Slot) -> bool:
         """With `linger`, a release restarts it instead, if that keeps its sessions."""
@@ -423,8 +447,12 @@ class Planner:
             s.answers and s.key not in self.paused for s in pair
         ):
             return False
-        # Each server must find a moved session by its old cookie.
-        return all(each.profile.in_redis and each.can_take for each in self._having("active"))
+        # Each server must find a moved session by its old cookie. A JVM of kit 0.4.0, which can't
+        # export, looks only under the derived ID that it would give the session itself.
+        return all(
+            each.profile.in_redis and each.can_take and (each.can_export or not pair[1].can_export)
+            for each in self._having("active")
+        )
 
     def _move(self, slots: Iterable[Slot]) -> list[Slot]:
         """Return the slots that have no sessions afterwards."""
@@ -434,13 +462,121 @@ class Planner:
             self._note(replace(slot, sessions=0, is_vacant=True))
         return [self.slots[slot.key] for slot in able]
 
-    def _empty_into_redis(self) -> None:
-        """This comes last, because there is no way back from Redis into a JVM's memory."""
-        stopping = self._move(self._having("draining"))
+    def _finish_swap(self) -> None:
+        """This comes after the watch, so that a rollback until then has few sessions to move."""
+        self._move_out_of_redis()
+        draining = self._having("draining")
+        stopping = self._move(draining) + [
+            s for s in draining if s.profile.in_redis and s.is_vacant
+        ]
         if self.goal.draining == "stop":
-            stopping = list(filter(self._can_move, self._having("draining")))
+            draining = self._having("draining")
+            stopping = [s for s in draining if self._can_move(s) or self._can_move_out(s)]
         if stopping:
             self._stop(stopping, is_final=True)
+
+    # The swap out of Redis.
+
+    def _redis_slots(self) -> list[Slot]:
+        """Return the slots that serve visitors from Redis now."""
+        in_use = (slot for server in self.site.servers for slot in self._in_use(server.name))
+        return [slot for slot in in_use if slot.profile.in_redis and slot.answers]
+
+    def _exporters(self) -> list[Slot]:
+        """Return those slots, if each of them drains beside a JVM that can take its sessions."""
+
+        def is_ready(slot: Slot) -> bool:
+            other = self._other(slot)
+            is_able = slot.can_export and other.can_import and other.answers
+            return is_able and slot.state == "draining" and slot.key not in self.paused
+
+        slots = self._redis_slots()
+        has_left = all(slot.profile.saves_sessions for slot in self._having("active"))
+        return slots if has_left and all(map(is_ready, slots)) else []
+
+    def _can_move_out(self, slot: Slot) -> bool:
+        is_possible = self._moves_sessions and not self.site.reason_to_stay_in_redis
+        return is_possible and slot in self._exporters()
+
+    def _move_out_of_redis(self) -> None:
+        """Route the sessions in Redis through the `sticky` slots, and let these take them.
+
+        The routing is also needed for draining: a visitor whose session has expired would otherwise
+        log in on the draining slot again, and keep it running.
+        """
+        exporters = [slot for slot in self._exporters() if not slot.is_vacant]
+        importers = list(map(self._other, exporters))
+        if not exporters or not self._assign(importers):
+            return
+        moving = [
+            slot
+            for slot in exporters
+            if self._can_move_out(slot) and slot.key not in self.goal.staying_in_redis
+        ]
+        self._route(drains=any(map(self._can_move_out, exporters)))
+        self._add("move_out", moving)
+        for slot in moving:
+            self._note(replace(slot, is_vacant=True))
+
+    def _assign(self, slots: Sequence[Slot]) -> bool:
+        """Share the sessions in Redis out among slots; return False if one of them has refused."""
+        shares = share_out(slots, self.slots.values())
+        changed = [replace(s, prefixes=shares[s.key]) for s in slots if s.prefixes != shares[s.key]]
+        if keys_of(changed) & self.goal.unassigned:
+            return False
+        self._add("assign", changed)
+        # A server without prefixes has made IDs of all kinds, but only these slots can take any.
+        servers = {slot.server for slot in slots}
+        has_other_owner = any(s.prefixes and s.server not in servers for s in self._owners())
+        if has_other_owner and not all(slot.prefixes for slot in slots):
+            self._count_loss(IN_REDIS, self.site.sessions_in_redis)
+        return True
+
+    def _with_exports(self, targets: list[Slot]) -> list[Slot]:
+        """If all slots that use Redis restart in place, let each take a share of the sessions."""
+        slots = self._redis_slots()
+        restarting = keys_of(slot for slot in targets if slot.profile.saves_sessions)
+        if not slots or self.paused or self.site.reason_to_stay_in_redis:
+            return targets
+        if not self.goal.hands_over or not all(
+            slot.can_export and slot.key in restarting and self._other(slot).state == "empty"
+            for slot in slots
+        ):
+            return targets
+        self._assign(slots)
+        return [
+            replace(slot, loads_exported=True, prefixes=self.slots[slot.key].prefixes)
+            if slot.key in keys_of(slots)
+            else slot
+            for slot in targets
+        ]
+
+    def _announce_exports(self, slots: Sequence[Slot]) -> None:
+        """Route to slots as if they had restarted out of Redis already.
+
+        That routing suits both the old JVM and the new one, so it stays right if the run dies.
+        """
+        exporting = {slot.key: slot for slot in slots if slot.loads_exported}
+        self.successors |= exporting
+        if exporting and len(self._redis_slots()) > 1:
+            # Other servers must end their requests for these sessions before the export.
+            self._route(drains=True)
+
+    def _owners(self) -> tuple[Slot, ...]:
+        in_use = (slot for server in self.site.servers for slot in self._in_use(server.name))
+        routed = (self.successors.get(slot.key, slot) for slot in in_use)
+        return tuple(slot for slot in routed if slot.profile.pins_visitors)
+
+    def _serves_own_share(self, slot: Slot) -> bool:
+        """Return whether some sessions in Redis reach no other slot than this one."""
+        other = self._other(slot)
+        is_behind_owner = other.profile.pins_visitors and bool(other.prefixes)
+        return slot.profile.in_redis and (is_behind_owner or slot.key in self.successors)
+
+    def _count_share_in_redis(self, leaving: Slot) -> None:
+        """Count the sessions that end with a slot, although other slots may still use Redis."""
+        if self._serves_own_share(leaving) and not leaving.is_vacant:
+            self._count_loss(IN_REDIS, self.site.sessions_in_redis)
 
     # Steps, with the reloads of nginx and the lost sessions that they bring.
 
@@ -448,7 +584,9 @@ class Planner:
         """Add a step, unless it has no slots."""
         if not (slots := tuple(slots)):
             return
-        self.plan.steps.append(Step(action, slots, is_optional=is_optional))
+        is_export = action == "start" and any(slot.loads_exported for slot in slots)
+        owners = self._owners() if is_export or action == "move_out" else ()
+        self.plan.steps.append(Step(action, slots, is_optional=is_optional, owners=owners))
         # A candidate counts only once it is accepted.
         if action not in ("start", "check"):
             self.slots |= {slot.key: slot for slot in slots}
@@ -457,6 +595,7 @@ class Planner:
 
     def _start(self, slots: Sequence[Slot], is_optional: bool = False) -> None:
         if slots:
+            self._announce_exports(slots)
             self._hold([self.slots[slot.key] for slot in slots], slots)
             self._add("start", slots, is_optional)
 
@@ -472,6 +611,7 @@ class Planner:
         for slot in slots:
             if not (is_optional and slot.is_shared):
                 self._count_loss(f"on {slot}", slot.loss())
+                self._count_share_in_redis(slot)
                 if slot.staying:
                     self.plan.cut_off.append(slot)
             self._note_stop(slot)
@@ -496,11 +636,14 @@ class Planner:
         waiting = [
             slot
             for slot in slots
-            if slot in self._in_use(slot.server) and slot.profile not in served_elsewhere
+            if slot in self._in_use(slot.server)
+            if slot.profile not in served_elsewhere or self._serves_own_share(slot)
         ]
         self.plan.held += [slot for slot in waiting if slot.key not in self.paused]
         for old, new in zip(slots, next_states, strict=True):
             self._count_loss(f"on {old}", 0 if new.takes_saved else self._loss(old, new.profile))
+            if not new.profile.in_redis and not new.loads_exported:
+                self._count_share_in_redis(old)
         if self.goal.migrates == "compatible" and self.plan.slots("accept") and not is_routed:
             # The server that has migrated gets no visitors before the others do, and the watch.
             return
@@ -513,7 +656,7 @@ class Planner:
         if not any(slot.profile.in_redis and slot.answers for slot in in_use if slot not in slots):
             return
         for old, new in zip(slots, next_states, strict=True):
-            if old.profile.in_redis and not new.profile.in_redis:
+            if old.profile.in_redis and not new.profile.in_redis and not new.loads_exported:
                 out, gone = replace(old, answers=False), Slot(old.server, old.name)
                 self._note(out if old.state == "active" else gone)
 
@@ -538,14 +681,16 @@ class Planner:
         for slot in self._in_use(server.name):
             is_out = slot.state == "active" and not slot.answers and self._serving()
             is_held = slot in held or slot.key in self.paused
+            routed = self.successors.get(slot.key, slot)
             yield Backend(
-                slot.id,
+                routed.id,
                 f"{server.host}:{slot.port}",
-                slot.profile,
+                routed.profile,
                 "out" if is_out else slot.state,
                 slot.until,
                 self.goal.lock_id if is_held else "",
                 slot.families,
+                slot.prefixes,
             )
             if slot.is_shared:
                 other = self._other(slot)
@@ -579,10 +724,13 @@ class Planner:
         """Note that both slots of a server serve the sessions of both."""
         pair = (slot, self._other(slot))
         families = families_of(name for each in pair for name in (each.id, *each.families))
+        prefixes = merged_prefixes(*(each.prefixes for each in pair))
         counts = [each.sessions or 0 for each in pair]
         sessions = max(counts) if slot.is_shared else sum(counts)
         for each in pair:
-            joined = replace(each, is_shared=True, families=families, sessions=sessions)
+            joined = replace(
+                each, is_shared=True, families=families, prefixes=prefixes, sessions=sessions
+            )
             self._note(
                 replace(joined, redis_obstacle=pair[0].redis_obstacle or pair[1].redis_obstacle)
             )
@@ -622,6 +770,8 @@ class Planner:
 
     def _survives_restart(self, slot: Slot) -> bool:
         """Return whether its sessions work as before after a restart, as far as is known."""
+        if slot.profile.in_redis and slot.key in self.goal.staying:
+            return False
         has_doubt = slot.sessions != 0 and bool(slot.unchecked or slot.reason_to_stay)
         return slot.unsaveable is not None and not has_doubt and not self._loss(slot, slot.profile)
 

@@ -1,6 +1,7 @@
 """Tells the user and the report what a rollout does."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from time import time
 
@@ -25,10 +26,14 @@ TITLES = {
     "share": "Hand the sessions over",
     "try_move": "Test whether Redis can keep the sessions",
     "move": "Move the sessions into Redis",
+    "assign": "Share out the sessions in Redis",
+    "move_out": "Move the sessions out of Redis",
     "drain": "Drain",
     "stop": "Stop",
     "watch": "Watch the release",
 }
+# The steps that begin a phase of the output.
+PHASES = ("suspend", "start", "check", "recheck", "revert", "watch", "share", "move", "move_out")
 # Begins the line of each step.
 STEP = "- "
 
@@ -41,7 +46,7 @@ def step_title(step: Step, plan: Plan) -> str:
 
 def phase_title(step: Step, plan: Plan) -> str:
     """Return the phase that a step belongs to; "" if it continues the current one."""
-    if step.action in ("suspend", "start", "check", "recheck", "revert", "watch", "share", "move"):
+    if step.action in PHASES:
         return f"{TITLES[step.action]}: {listed(step.slots)}"
     if step.action == "accept" and any(slot.takes_saved for slot in step.slots):
         return f"{TITLES['move']}: {listed(step.slots)}"
@@ -61,6 +66,7 @@ def count_lost_sessions(
     if action == "stop":
         record.stopped.add(jvm)
     had_sessions = before.profile.saves_sessions and has_run and before.sessions != 0
+    had_sessions |= action == "start" and slot.loads_exported
     if lost is None and not had_sessions:
         lost = 0
     if action == "start":
@@ -116,14 +122,30 @@ class Progress:
         logger.info("That step has failed.", extra={PHASE: FAILED})
         self.record.fail_phase()
 
+    @contextmanager
+    def counting_imports(self, slots: Collection[Slot]) -> Iterator[None]:
+        """Add up the rounds of a move out of Redis, and print one line for each server."""
+        moved = self.record.moved_sessions
+        moved |= {slot.server: 0 for slot in slots}
+        yield
+        for slot in slots:
+            self.say(
+                slot.server, [f"{slot.name}: sessions moved out of Redis: {moved[slot.server]}"]
+            )
+
     def action_ran(self, action: str, slot: Slot, output: Found) -> None:
         """Report what counts also if the action has failed."""
-        if action in ("suspend", "start", "revert", "stop", "share", "move"):
+        if action in ("suspend", "start", "revert", "stop", "share", "move", "move_out"):
             self.record.changed.add((slot.server, slot.name))
         self.record.started |= action == "start"
         for count in output["moved"]:
             self.record.moved_sessions[slot.server] = int(count)
             self.say(slot.server, [f"{slot.name}: sessions moved into Redis: {count}"])
+        for count in output["imported"]:
+            self.record.moved_sessions[slot.server] += int(count)
+        if output["crashed"]:
+            self.record.has_crashed = True
+            self.record.lost_sessions.append(None)
         self.warn(slot.server, (f"{slot.name}: {cause}." for cause in output["cause"]))
         for name, outcome in outcomes(output["migration"]).items():
             self.record.migrations[slot.server, name] = outcome

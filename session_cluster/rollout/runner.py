@@ -16,12 +16,14 @@ from roles.lb.backends import Backend
 from roles.lb.steps import Routing
 from roles.profile import Profile
 from session_cluster.rollout.advice import stop_draining_command
+from session_cluster.rollout.id_prefixes import reason_against_routing
 from session_cluster.rollout.load_balancers import LoadBalancers, Router
 from session_cluster.rollout.model import (
     IN_REDIS,
     Goal,
     Plan,
     Problem,
+    SessionList,
     Site,
     Slot,
     Step,
@@ -30,8 +32,9 @@ from session_cluster.rollout.model import (
     listed,
 )
 from session_cluster.rollout.observing import Observer
+from session_cluster.rollout.out_of_redis import OutOfRedis
 from session_cluster.rollout.parallel import problems_of
-from session_cluster.rollout.planner import plan_rollout, unfit_for_redis
+from session_cluster.rollout.planner import plan_rollout, unfit_for_memory, unfit_for_redis
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.slots import SlotAction, Slots
 from session_cluster.rollout.start_page_check import StartPageCheck
@@ -46,10 +49,6 @@ OLD_APP_HAS_VISITORS = (
 WOULD_END_SESSIONS = (
     "the draining slot can't hand its sessions over, because {}. The run stops, since going on "
     "would end them. Wait until that slot has stopped, or stop it with its sessions: {drain}."
-)
-MOVE_IS_FINAL = (
-    "the sessions have moved into Redis, and going back would leave them there. To give new "
-    "visitors sessions in memory again, deploy with `--data session_profile=sticky`"
 )
 NO_SLOT_IS_FREE = (
     "it can't load the active slot's sessions, and the other slot is still draining. Wait until "
@@ -69,6 +68,7 @@ class Runner:
     progress: Progress
     # Most runs start nothing, and the checks' HTTP client takes long to load.
     make_checks: Callable[[], "Checks"]
+    list_sessions: Callable[[], SessionList]
     rehearses: bool = False
     # Only a deploy is undone if it breaks the start page.
     start_pages: StartPageCheck | None = None
@@ -79,6 +79,7 @@ class Runner:
     def __post_init__(self) -> None:
         # The slots that restart although the printed plan didn't say so. They must lose nothing.
         self._unannounced = set[str]()
+        self._out_of_redis = OutOfRedis(self.slots, self.list_sessions, self.progress)
         self.plan = self._make_plan()
 
     @cached_property
@@ -103,10 +104,11 @@ class Runner:
                 self._check_start_pages(step)
                 self._check_sessions(returning.after, step)
                 done += 1
-            elif step.action in ("share", "move"):
+            elif step.action in ("share", "move", "assign", "move_out"):
                 self._plan_without_handover(step, problems)
-                # The new plan has this step only for the servers where it has worked.
-                if len(problems) < len(step.slots):
+                # The new plan has this step only for the servers where it has worked. Prefixes
+                # are of use only if all servers have theirs.
+                if len(problems) < len(step.slots) and step.action != "assign":
                     returning.note(self.plan.steps[done])
                     done += 1
             else:
@@ -131,9 +133,7 @@ class Runner:
                 return self._act(Actions.suspend, step.slots)
             case "start":
                 self._prepare_restart(step)
-                return self._act(
-                    Actions.start, step.slots, self._declining(step) | self._unannounced
-                )
+                return self._start(step)
             case "check":
                 return self._check(step)
             case "accept":
@@ -146,6 +146,10 @@ class Runner:
                 return self._try_move(step)
             case "move":
                 return self._act(Actions.move, step.slots)
+            case "assign":
+                return self._act(Actions.assign, step.slots)
+            case "move_out":
+                return self._out_of_redis.move(step)
             case "drain":
                 return self._act(Actions.drain, step.slots)
             case "watch":
@@ -194,6 +198,22 @@ class Runner:
         if not self.is_recovery:
             starting = step.slots if step.action == "start" else self.plan.slots("start")
             Group().map(visitors.prepare, starting)
+
+    def _start(self, step: Step) -> list[Problem]:
+        declining = self._declining(step) | self._unannounced
+
+        def start(slot: Slot) -> Problem | None:
+            can_drain = slot.key in declining
+            if not slot.loads_exported:
+                return self.slots.act(Actions.start, self.router.timed(slot), can_drain=can_drain)
+            problem = self._out_of_redis.restart(step, slot, can_drain)
+            # A second JVM is no way out here: the plan would have used one if it could.
+            if problem and (problem.is_refusal or problem.retry_with == "blue-green"):
+                reason = problem.reason if problem.is_refusal else "the release can't load them"
+                return Problem(slot.server, unfit_for_memory(slot, reason))
+            return problem
+
+        return problems_of(start, step.slots)
 
     def _still_answers(self, slot: Slot) -> bool:
         return slot.answers and slot.key not in self._restarted
@@ -317,7 +337,7 @@ class Runner:
 
     def _watch_moved_sessions(self, began: int) -> None:
         """Watch again after a swap: during the first watch, these visitors were on the old JVM."""
-        has_moved = self.plan.slots("move") and any(self.progress.record.moved_sessions.values())
+        has_moved = self.plan.emptied and any(self.progress.record.moved_sessions.values())
         if not (self.goal.watches and has_moved):
             return
         # The watch compares with the requests from before `unwatched_since`.
@@ -325,8 +345,7 @@ class Runner:
         self.progress.phase_begins(f"Watch the moved sessions: {listed(slots)}")
         if problems := self.checks.watch(slots, ()):
             self.progress.step_failed()
-            staying = [replace(each, stays=each.stays or MOVE_IS_FINAL) for each in problems]
-            raise StepError(Step("watch", slots), staying)
+            raise StepError(Step("watch", slots), problems)
 
     def _check_start_pages(self, step: Step) -> None:
         if self.start_pages and (step.is_final or step.action == "watch"):
@@ -352,6 +371,11 @@ class Runner:
         if plan.changed_servers:
             self.observer.inspect(plan.changed_servers)
             self.site = self.observer.site()
+            plan = plan_rollout(self.site, self.goal)
+        if plan.moves_out_of_redis:
+            found = self.list_sessions()
+            reason = found.failure or reason_against_routing(found.ids, len(self.site.servers))
+            self.site = replace(self.site, reason_to_stay_in_redis=reason)
             plan = plan_rollout(self.site, self.goal)
         if self.goal.migrates == "breaking" and self._old_apps:
             plan.refusal = OLD_APP_HAS_VISITORS.format(drain=_drain_command(self.site))
@@ -379,7 +403,10 @@ class Runner:
         reasons = {each.host: each.reason for each in problems}
         draining = keys_of(plan.lingering + plan.unmoved)
         for slot in step.slots:
-            if slot.server in reasons:
+            if slot.server in reasons and step.action == "assign":
+                because = reasons[slot.server]
+                logger.warning(f"    The sessions drain in Redis, because on {slot} {because}.")
+            elif slot.server in reasons:
                 verb = "drains instead" if slot.key in draining else "keeps its sessions"
                 logger.warning(f"    {slot} {verb}, because {reasons[slot.server]}.")
         if held := [slot for slot in plan.held if slot.key not in keys_of(self.plan.held)]:
@@ -418,14 +445,14 @@ class Runner:
         self._note_staying(step, problems)
         for each in problems:
             logger.warning(
-                f"    The draining slot of {each.host} returns to its release, because the active "
+                f"    The draining slot of {each.host} keeps its release, because the active "
                 "one can't load its sessions."
             )
 
     def _note_staying(self, step: Step, problems: list[Problem]) -> None:
         hosts = {each.host for each in problems}
         staying = keys_of(slot for slot in step.slots if slot.server in hosts)
-        self.goal = replace(self.goal, staying=self.goal.staying | staying)
+        self.goal = self.goal.after_refusal(step.action, staying)
 
     def _change_method(self, problems: list[Problem]) -> bool:
         """Let failed servers try the other method once; return whether all can."""
@@ -494,6 +521,9 @@ def may_decline(step: Step, slot: Slot, site: Site, plan: Plan, goal: Goal) -> b
         return True
     if step.action == "stop":
         return f"on {slot}" not in plan.losses and goal.draining != "stop"
+    if slot.loads_exported:
+        # A rollback is too urgent to be stopped.
+        return goal.draining == "keep"
     # It restarts in place, although a second JVM is possible.
     server = next(each for each in site.servers if each.name == slot.server)
     has_choice = bool(server.drawback) and any(each.state == "empty" for each in server.slots)

@@ -42,12 +42,20 @@ How = Literal["deploy", "rollback", "restore"]
 # Runs a script under the deploy lock: the host, the script, its variables and its time limit.
 Change = Callable[[Member, str, Mapping[str, str], int], ScriptResult]
 # If one of these fails, the slots serve as before.
-REFUSABLE = (Actions.offer, Actions.share, Actions.try_move, Actions.move)
+REFUSABLE = (
+    Actions.offer,
+    Actions.share,
+    Actions.try_move,
+    Actions.move,
+    Actions.assign,
+    Actions.move_out,
+)
 # How often a JVM reads or writes all its sessions in an action.
 HANDOVER_PHASES: dict[SlotAction, int] = {
     Actions.offer: 3,
     Actions.share: 1,
     Actions.accept: 1,
+    Actions.assign: 1,
     Actions.stop: 2,
 }
 
@@ -65,10 +73,12 @@ class Slots:
     change: Change
     progress: Progress
 
-    def act(self, action: SlotAction, slot: Slot, can_drain: bool = False) -> Problem | None:
+    def act(
+        self, action: SlotAction, slot: Slot, can_drain: bool = False, id_lines: str = ""
+    ) -> Problem | None:
         """Run an action. With `can_drain`, a start or a stop fails rather than end sessions."""
         name, before = action.__name__, self._facts_of(slot)
-        result = self._run(action, slot, can_drain=can_drain)
+        result = self._run(action, slot, can_drain=can_drain, id_lines=id_lines)
         output = facts_in(result.lines)
         self.progress.action_ran(name, slot, output)
         if result.succeeded:
@@ -99,7 +109,12 @@ class Slots:
     # What the agent must know.
 
     def _run(
-        self, action: SlotAction, slot: Slot, can_drain: bool = False, seconds: int = 0
+        self,
+        action: SlotAction,
+        slot: Slot,
+        can_drain: bool = False,
+        seconds: int = 0,
+        id_lines: str = "",
     ) -> ScriptResult:
         settings, member = self.cluster.settings, self.cluster.member(slot.server)
         order = SlotOrder(
@@ -116,6 +131,9 @@ class Slots:
             process=self._facts_of(slot).process,
             can_drain=can_drain,
             takes_saved=slot.takes_saved,
+            loads_exported=slot.loads_exported,
+            prefixes=slot.prefixes,
+            id_lines=id_lines,
             keep_releases=settings.keep_releases,
             seconds=seconds,
             migration_lines=LINES,
@@ -133,7 +151,7 @@ class Slots:
         stop = stop_seconds(*settings.given_properties)
         timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
         timeout += HANDOVER_SECONDS * HANDOVER_PHASES.get(action, 0)
-        if action in (Actions.try_move, Actions.move) or slot.takes_saved:
+        if action in (Actions.try_move, Actions.move, Actions.move_out) or slot.takes_saved:
             timeout += MOVE_SECONDS
         return self.change(member, *call, timeout)
 

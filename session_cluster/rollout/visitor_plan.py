@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterator, Sequence
 from roles.engine.command import Command
 from session_cluster.rollout.goals import rehearses
 from session_cluster.rollout.load_balancers import longest_linger
-from session_cluster.rollout.model import Plan, Site, Slot, keys_of, listed
+from session_cluster.rollout.model import IN_REDIS, Plan, Site, Slot, keys_of, listed
 from session_cluster.rollout.runner import rehearsed_slots
 from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.cluster.settings import Settings
@@ -33,12 +33,16 @@ def sessions(
     """`other_losses` are sentences about sessions that end outside the rollout."""
     is_forced = command is DRAIN and settings.allow_session_loss
     risks = [*_in_restarts(site, plan), *other_losses]
-    if is_forced and (plan.slots("share") or plan.slots("move")):
+    if is_forced and (plan.slots("share") or plan.emptied):
         risks.append("Those that don't move will end, because of allow_session_loss.")
+    if command.goes_back and any(slot.loads_exported for slot in plan.slots("start")):
+        risks.append("Any that can't leave Redis, or that the release can't load, will end.")
     lines = [
         *_in_redis(settings, command, site, plan),
         *_handovers(command, site, plan),
         *_moves_into_redis(site, plan, is_forced),
+        *_moves_out_of_redis(site, plan, is_forced),
+        *_reasons_to_stay_in_redis(settings, site, plan),
         *risks,
         *_draining(settings, plan),
     ]
@@ -47,7 +51,7 @@ def sessions(
         return [*lines, f"Sessions that end: {', '.join(counts)}."]
     if any(slot.unchecked for slot in plan.held):
         return lines
-    if risks or any(slot.takes_saved for slot in plan.slots("accept")):
+    if risks:
         return [*lines, NO_OTHERS_END]
     return [*lines, NONE_ENDS] if lines[1:] else [" ".join([*lines, NONE_ENDS])]
 
@@ -100,10 +104,35 @@ def _moves_into_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str]:
         others = "" if is_forced else " Any that can't will stay with the old JVM."
         yield f"{_of_slots(site, moving)} will move into Redis{when}.{others}"
     if restarting := [slot for slot in plan.slots("accept") if slot.takes_saved]:
-        yield (
-            f"{_of_slots(site, restarting)} will move into Redis during the restart. They end if "
-            "the run then has to go back, as after a failed watch."
-        )
+        yield f"{_of_slots(site, restarting)} will move into Redis during the restart."
+
+
+def _moves_out_of_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str]:
+    if not plan.moves_out_of_redis:
+        return
+    when, others = " during the restart", ""
+    if plan.slots("move_out"):
+        when = " after the watch" if plan.slots("watch") else ""
+        others = "" if is_forced else " Any that can't will stay with the old JVM."
+    yield (
+        f"{_counted(site.sessions_in_redis)} will move from Redis into memory{when}, where a crash "
+        f"of their JVM would end them.{others}"
+    )
+
+
+def _reasons_to_stay_in_redis(settings: Settings, site: Site, plan: Plan) -> Iterator[str]:
+    if site.reason_to_stay_in_redis:
+        yield f"The sessions can't move out of Redis, because {site.reason_to_stay_in_redis}."
+    outdated = [slot for slot in site.slots if slot.can_take and not slot.can_export]
+    if not (outdated and settings.handover):
+        return
+    cause = (
+        f"Kit 0.4.0 has started {listed(outdated)}, so the sessions can't move out of Redis yet."
+    )
+    if keys_of(outdated) & keys_of(plan.lingering):
+        yield f"{cause} `drain` restarts that JVM, and moves them."
+    elif IN_REDIS in plan.losses:
+        yield f"{cause} To keep them, make a release in `clustered` first."
 
 
 def _in_restarts(site: Site, plan: Plan) -> Iterator[str]:

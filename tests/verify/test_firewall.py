@@ -52,22 +52,14 @@ def test_firewall_lets_in_who_belongs_there_and_will_after_a_reboot(
         two_ports = cluster.settings.model_copy(update={"restarts": "auto"})
         cluster = replace(cluster, settings=two_ports)
     expected = render_rules(cluster.settings, services(cluster, member), ports, asks)
-    # After a switch to sticky, the previous release needs Redis for its visitors.
+    # Neither a rollback to sticky nor the end of draining closes Redis's port.
     clustered = cluster.settings.model_copy(update={"session_profile": Profile.CLUSTERED})
     earlier = services(replace(cluster, settings=clustered), member)
     before_switch = render_rules(clustered, earlier, ports, asks)
     if rules == before_switch and rules != expected:
-        in_redis = f"grep -x slot_store=clustered {target.paths.slots}/*/checked/record"
-        check(
-            member.name,
-            "Redis is open to the app servers only while a slot there needs it",
-            expected=True,
-            found=any(target.host(each).run(in_redis).stdout for each in cluster.app)
-            or "draining has ended: deploy again to close it",
-            command=f"cat {target.paths.firewall_rules}",
-        )
         expected = before_switch
-        evidence.saw(member.name, "Redis stays open to the app servers for a draining slot")
+        until = "until a deploy finds that no slot uses it"
+        evidence.saw(member.name, f"Redis stays open to the app servers, {until}")
     check(
         member.name,
         "its firewall accepts only configured sources",

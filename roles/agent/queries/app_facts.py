@@ -15,6 +15,7 @@ from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.counts import Counts, count_sessions, is_vacant
+from roles.agent.slots.description import has_flag
 from roles.agent.slots.environment import (
     CONFIGURE_ACTIONS,
     comment_in,
@@ -118,6 +119,8 @@ def _running(
         "can_share": counts.can_share,
         "can_give": counts.can_give,
         "can_take": can_take(files, slot),
+        "can_export": has_flag(files, slot, "exports"),
+        "can_import": has_flag(files, slot, "imports"),
         "unchecked": counts.unchecked,
         "reason_to_stay": left.reason or counts.reason_to_stay,
         "staying": left.sessions,

@@ -10,7 +10,7 @@ The unit reads two marks (00-slot.conf): while `.unchecked` exists, it starts on
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import handover, into_redis
+from roles.agent.slots import handover, move_order, out_of_redis
 from roles.agent.slots.description import reported_cookie
 from roles.agent.slots.environment import with_profile_of
 from roles.agent.slots.installing import install_slot
@@ -27,13 +27,15 @@ from roles.agent.slots.slot import Record, Slot, read_other, read_slot, with_rec
 FIRST_TO_END = 1000
 
 
-def suspend(machine: Machine, slot: Slot, owner: str) -> None:
-    """Stop a slot for a restart, and keep its sessions."""
+def suspend(machine: Machine, slot: Slot, owner: str, exported_ids: str | None = None) -> None:
+    """Stop a slot for a restart, and save its sessions: those in memory, or `exported_ids`."""
     handover.conclude(machine, slot.layout)
-    # A revert loads the saved sessions again, so no candidate may give them away.
-    into_redis.pause(machine.files, slot)
+    # A revert loads the saved sessions again, so no candidate may move any.
+    move_order.pause(machine.files, slot)
     machine.files.write(slot.path("suspended"), f"{owner}\n")
     machine.files.remove(slot.path("saved"))
+    if exported_ids is not None:
+        out_of_redis.order_export(machine, slot, exported_ids)
     if slot.state != "empty":
         stop_and_save(machine, slot)
 
@@ -58,7 +60,9 @@ def start(machine: Machine, slot: Slot, checks: Readiness, must_load: int = 0) -
     files = machine.files
     install_slot(files, slot, must_load)
     checked = read_slot(files, slot.layout, slot.name)
-    offer_saved(machine, slot, is_same_store=checked.record.id == slot.record.id)
+    # A JVM that uses Redis saves sessions only for its successor, which has another ID.
+    are_own = checked.record.id == slot.record.id or checked.record.profile.in_redis
+    offer_saved(machine, slot, are_own and not slot.record.profile.in_redis)
     machine.systemd.reload()
     files.write(slot.runtime(".unchecked"), "")
     files.write(slot.runtime(".start"), "")
@@ -100,7 +104,7 @@ def accept(machine: Machine, slot: Slot) -> Slot:
 def activate(machine: Machine, slot: Slot) -> Slot:
     files, other = machine.files, read_other(machine.files, slot)
     handover.call_back(machine, slot)
-    into_redis.call_back(files, slot)
+    move_order.adjust_to_active(machine, slot)
     if other.state != "empty":
         other = with_record(files, other, other.record._replace(until=0, is_past=False))
         install_slot(files, other._replace(state="draining"))
@@ -125,6 +129,9 @@ def revert(machine: Machine, slot: Slot, checks: Readiness) -> str:
         return ""
     machine.systemd.stop(slot.unit)
     machine.files.remove(slot.path("candidate"))
+    if slot.record.profile.in_redis:
+        # The JVM puts exported sessions back into Redis, so they must not count as lost.
+        machine.files.remove(slot.path("saved"))
     start(machine, slot, checks)
     _end_suspension(machine.files, slot)
     return await_readiness(machine, slot, checks)
@@ -136,10 +143,13 @@ def empty(machine: Machine, slot: Slot) -> SessionCounts | None:
         # It shares its changes until its last request has ended.
         machine.systemd.stop(slot.unit)
         handover.leave(machine.files, slot)
+    if slot.record.profile.in_redis:
+        # Otherwise the other JVM would hold requests until this one is back.
+        move_order.forget(machine.files, slot.layout)
     machine.files.remove(slot.path("checked"), slot.path("saved"), slot.path(handover.REFUSED))
     machine.systemd.stop(slot.unit)
     machine.systemd.forget_failure(slot.unit)
-    into_redis.forget(machine.files, slot.layout)
+    move_order.forget(machine.files, slot.layout)
     _end_suspension(machine.files, slot)
     machine.files.remove(slot.sessions_folder, slot.environment, slot.properties, slot.app_files)
     return handover.conclude(machine, slot.layout)
@@ -147,5 +157,6 @@ def empty(machine: Machine, slot: Slot) -> SessionCounts | None:
 
 def _end_suspension(files: Files, slot: Slot) -> None:
     discard_saved(files, slot)
+    out_of_redis.tidy_up(files, slot.layout)
     marks = (slot.runtime(".unchecked"), slot.runtime(".start"))
     files.remove(slot.path("former"), slot.path("candidate"), *marks, slot.path("suspended"))

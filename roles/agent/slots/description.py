@@ -4,12 +4,15 @@ The app writes this file, so only lines of plain text count.
 """
 
 import re
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from roles.agent.machine.files import Files, as_text
 from roles.agent.slots.slot import Slot
 
 MOST_BYTES = 8192
+# A JVM with Spring Session "takes" sessions into Redis and "exports" them. One with sessions in
+# memory "imports" them; it is "memoryonly" if its JAR lacks Spring Session for Redis.
+Flag = Literal["takes", "exports", "imports", "memoryonly"]
 # The name goes into nginx's configuration, where other characters could have a meaning.
 COOKIE_NAME = re.compile(r"[\w.-]{1,128}", re.ASCII)
 
@@ -22,13 +25,15 @@ class Description(NamedTuple):
     sessions: str
     actuator: str
     locations: list[str]
-    # It can save moving sessions in Redis, and finds them by their old cookies.
-    takes_sessions: bool
 
 
 def _lines(files: Files, slot: Slot) -> list[tuple[str, str]]:
     text = as_text(files.read_untrusted(slot.runtime("/app"), MOST_BYTES))
     return re.findall(r"^([a-z]+) ([\w -~]+)\n", text, re.MULTILINE)
+
+
+def has_flag(files: Files, slot: Slot, flag: Flag) -> bool:
+    return (flag, "1") in _lines(files, slot)
 
 
 def reported_cookie(files: Files, slot: Slot) -> str:
@@ -49,5 +54,4 @@ def read_description(files: Files, slot: Slot) -> Description | None:
         found.get("sessions", "memory"),
         found.get("actuator", ""),
         [value for key, value in lines if key == "migrations"],
-        "takes" in found,
     )

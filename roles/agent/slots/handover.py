@@ -18,7 +18,7 @@ from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.counts import count_sessions, numbers_in, read_report, reason_in
 from roles.agent.slots.layout import Layout
-from roles.agent.slots.names import families_of
+from roles.agent.slots.names import families_of, merged_prefixes
 from roles.agent.slots.saved_sessions import SessionCounts
 from roles.agent.slots.slot import Slot, is_suspended, read_other, read_slots, user_in, with_record
 
@@ -132,7 +132,8 @@ def leave(files: Files, slot: Slot) -> None:
     """Leave a stopped slot's sessions to the other one, and the IDs by which nginx finds them."""
     other = read_other(files, slot)
     families = families_of(slot.record.ids + other.record.ids)
-    with_record(files, other, other.record._replace(families=",".join(families)))
+    prefixes = merged_prefixes(slot.record.prefixes, other.record.prefixes)
+    with_record(files, other, other.record._replace(families=",".join(families), prefixes=prefixes))
     order = read_order(files, slot.layout)._replace(phase="share", ids=(other.record.id,))
     _write(files, slot.layout, order)
 
@@ -185,7 +186,7 @@ def _clear(files: Files, layout: Layout) -> None:
     files.remove(layout.handover_order)
     for name in files.names(layout.shared_sessions):
         path = f"{layout.shared_sessions}/{name}"
-        if path == layout.copies_in_redis:
+        if path == layout.copies_in_redis or path.startswith(layout.exported_sessions):
             continue
         # Renamed first: a JVM takes a file that is missing in its folder for a logout.
         with suppress(OSError):

@@ -50,5 +50,18 @@ class Layout(NamedTuple):
         return f"{self.configuration}/move"
 
     @property
+    def ids_to_move(self) -> str:
+        return f"{self.move_order}.ids"
+
+    @property
+    def id_prefixes(self) -> str:
+        return f"{self.move_order}.prefixes"
+
+    @property
+    def exported_sessions(self) -> str:
+        """The path of such a file ends with the ID of the slot that has written it."""
+        return f"{self.shared_sessions}/exported-"
+
+    @property
     def copies_in_redis(self) -> str:
         return f"{self.shared_sessions}/copies"

@@ -22,3 +22,8 @@ def second_port_of(port: int) -> int:
 
 def families_of(ids: Iterable[str]) -> tuple[str, ...]:
     return tuple(sorted({each[:FAMILY_LENGTH] for each in ids if each}))
+
+
+def merged_prefixes(*prefixes: str) -> str:
+    """Join sets of first characters of session IDs (session_cluster/rollout/id_prefixes.py)."""
+    return "".join(sorted(set("".join(prefixes))))

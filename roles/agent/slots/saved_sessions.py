@@ -45,12 +45,12 @@ def stop_and_save(machine: Machine, slot: Slot) -> None:
     files.write(slot.path("saved"), f"{saved} {damaged}\n")
 
 
-def offer_saved(machine: Machine, slot: Slot, is_same_store: bool) -> None:
+def offer_saved(machine: Machine, slot: Slot, are_own: bool) -> None:
     """Let the next start load the saved sessions, if they are its own and recent."""
     _delete(machine.files, slot, "next.ser")
     saved = f"{slot.sessions_folder}/saved.ser"
     status = machine.files.status(saved, follow_link=False)
-    if is_same_store and status and machine.clock.now() - status.modified < SAVED_SESSIONS_SECONDS:
+    if are_own and status and machine.clock.now() - status.modified < SAVED_SESSIONS_SECONDS:
         with suppress(OSError):
             machine.files.hard_link(f"{slot.sessions_folder}/next.ser", saved)
 

@@ -25,6 +25,7 @@ class Record(NamedTuple):
 
     The run `drained_by` lets it drain `until` a Unix time, which `is_past` once the host has acted.
     It has taken over the sessions of the slots whose IDs begin with one of the `families`.
+    Sessions from Redis belong to it if their own IDs begin with a character in `prefixes`.
     """
 
     revision: str = ""
@@ -36,6 +37,7 @@ class Record(NamedTuple):
     is_past: bool = False
     drained_by: str = ""
     families: str = ""
+    prefixes: str = ""
 
     @property
     def ids(self) -> list[str]:

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from roles.agent.deploy_lock import has_live_run, is_alive
 from roles.agent.limits import EARLIEST_RESTART, LATEST_RESTART, LEAST_MB, NO_STOP_SECONDS
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import changes, handover
+from roles.agent.slots import changes, handover, out_of_redis
 from roles.agent.slots.counts import Counts, count_sessions
 from roles.agent.slots.inspection import inspect_sessions
 from roles.agent.slots.installing import install_slot
@@ -95,7 +95,7 @@ class Supervisor(NamedTuple):
         newer = read_other(files, slot).record.revision
         if newer == slot.record.revision:
             return
-        if slot.record.profile.saves_sessions and (reason := self._reason_against_restart(slot)):
+        if reason := self._reason_against_restart(slot):
             machine.say(f"{slot.name} keeps its release, because {reason}")
             return
         folder = slot.path(".next")
@@ -115,6 +115,10 @@ class Supervisor(NamedTuple):
         self._note_outcome(slot)
 
     def _reason_against_restart(self, slot: Slot) -> str:
+        if slot.record.profile.in_redis:
+            return out_of_redis.reason_to_keep_release(self.machine.files, slot)
+        if not slot.record.profile.saves_sessions:
+            return ""
         if self.machine.files.exists(slot.path(handover.REFUSED)):
             return "the active release has refused its sessions"
         counts = inspect_sessions(self.machine, slot)

@@ -9,7 +9,7 @@ from typing import NamedTuple, NoReturn
 from roles.agent.limits import LET_GO_SECONDS
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
-from roles.agent.slots import changes, handover, into_redis
+from roles.agent.slots import changes, handover, into_redis, out_of_redis
 from roles.agent.slots.candidate import (
     NewRevision,
     RedisToday,
@@ -20,6 +20,7 @@ from roles.agent.slots.candidate import (
 from roles.agent.slots.counts import count_sessions
 from roles.agent.slots.description import read_description, reported_cookie
 from roles.agent.slots.layout import Layout
+from roles.agent.slots.move_order import Moved
 from roles.agent.slots.readiness import Readiness, await_readiness, probe
 from roles.agent.slots.revisions import (
     has_whole,
@@ -28,7 +29,7 @@ from roles.agent.slots.revisions import (
     remove_unused_releases,
 )
 from roles.agent.slots.saved_sessions import outcome, saved_count, saved_counts
-from roles.agent.slots.slot import Record, Slot, is_suspended, read_slot, with_record
+from roles.agent.slots.slot import Record, Slot, is_suspended, read_other, read_slot, with_record
 from roles.profile import Profile
 
 # Ports, files and memory that two instances can't both have.
@@ -62,6 +63,11 @@ class SlotOrder(NamedTuple):
     can_drain: bool
     # It restarts in place, and the sessions that it has saved move into Redis.
     takes_saved: bool
+    # It restarts in place, and loads the sessions that its previous JVM exports from Redis.
+    loads_exported: bool
+    # Its share of the sessions in Redis: the first characters of their IDs, and the IDs themselves.
+    prefixes: str
+    id_lines: str
     keep_releases: int
     # How far the log goes back.
     seconds: int
@@ -107,19 +113,26 @@ class Actions:
         # One that runs sees the suspension by itself.
         if not self._machine.systemd.is_active(self._slot.layout.supervisor_unit):
             self._supervise()
-        changes.suspend(self._machine, self._slot, self._order.lock_id)
+        exported_ids = self._order.id_lines if self._order.loads_exported else None
+        changes.suspend(self._machine, self._slot, self._order.lock_id, exported_ids)
 
     def start(self) -> None:
         machine, slot, order = self._machine, self._slot, self._order
+        if order.desired_state == "draining" and order.profile.in_redis and order.can_drain:
+            self._require_release_for_redis()
         folder = self._write_revision(self._new, self._redis)
         # Before a breaking migration, the run has stopped it already.
         if machine.files.line(slot.path("suspended")) != order.lock_id:
             self.suspend()
+        if order.loads_exported:
+            self._require_export()
         if not machine.systemd.is_active(slot.layout.unit):
             machine.systemd.start(slot.layout.unit, slot.unit)
         # With loaded sessions, its size would not tell what a start needs.
         start_mb = slot.record.start_mb if machine.files.exists(slot.path("saved")) else 0
-        record = Record(order.revision, order.profile, order.id, order.port, start_mb)
+        record = Record(
+            order.revision, order.profile, order.id, order.port, start_mb, prefixes=order.prefixes
+        )
         if order.id == slot.record.id:
             record = record._replace(families=slot.record.families)
         self._start(changes.begin_candidate(machine.files, slot, folder, record))
@@ -179,9 +192,20 @@ class Actions:
     def move(self) -> None:
         moved = into_redis.move(self._machine, self._slot)
         self._machine.say(f"moved {moved.sessions}")
-        if moved.staying or moved.reason:
-            self._supervise()
-            raise FailedError(f"failure {moved.reason or HAVE_OPEN_REQUESTS}")
+        self._require_all(moved)
+
+    def assign(self) -> None:
+        if reason := out_of_redis.assign(self._machine, self._slot, self._order.prefixes):
+            raise FailedError(f"failure {reason}")
+
+    def move_out(self) -> None:
+        machine, importer = self._machine, read_other(self._machine.files, self._slot)
+        process = machine.systemd.main_process(importer.unit)
+        moved = out_of_redis.move(machine, self._slot, self._order.id_lines)
+        machine.say(f"imported {moved.sessions}")
+        if machine.systemd.main_process(importer.unit) != process:
+            machine.say("crashed yes")
+        self._require_all(moved)
 
     def stop(self) -> None:
         machine, slot = self._machine, self._slot
@@ -201,6 +225,26 @@ class Actions:
         since = int(self._began) - self._order.seconds
         for line in self._machine.systemd.log(self._slot.unit, since)[-MOST_LOG_LINES:]:
             self._machine.say(f"log {line}")
+
+    def _require_all(self, moved: Moved) -> None:
+        if moved.staying or moved.reason:
+            self._supervise()
+            raise FailedError(f"failure {moved.reason or HAVE_OPEN_REQUESTS}")
+
+    def _require_release_for_redis(self) -> None:
+        """Decline a draining slot's restart before its JVM stops, if the restart can only fail."""
+        if reason := out_of_redis.reason_to_keep_release(self._machine.files, self._slot):
+            self._machine.say("unloadable yes")
+            self._machine.say(f"cause {reason}")
+            self._fail(f"start: {reason}")
+
+    def _require_export(self) -> None:
+        if not (reason := out_of_redis.export_failure(self._machine.files, self._slot)):
+            return
+        if self._order.can_drain:
+            self._machine.say("unfit yes")
+            raise FailedError(f"failure {reason}")
+        self._machine.say(f"cause not all sessions have left Redis, because {reason}")
 
     def _accept_with_saved_sessions(self) -> Slot:
         """In one step, because a revert would leave each session both in memory and in Redis."""

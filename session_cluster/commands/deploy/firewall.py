@@ -1,7 +1,11 @@
 """The firewall's steps, with the connections of each host's roles."""
 
+from contextlib import suppress
+from dataclasses import replace
+
 from pyinfra.api.state import StateStage
 
+from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.firewall import steps as firewall
 from session_cluster.shared.cluster.peers import services
@@ -13,7 +17,14 @@ def announced_firewall(run: Run) -> list[str]:
 
 
 def let_in(run: Run, member: Member) -> None:
-    firewall.let_in(run, member, services(run.cluster, member))
+    cluster = run.cluster
+    # The preflight checks report a rollback that has no target.
+    with suppress(RefusedError):
+        if run.command.goes_back and run.decision.profile.in_redis:
+            # The settings may say `sticky`, and the swap to it has closed Redis's port.
+            restored = cluster.settings.model_copy(update={"session_profile": run.decision.profile})
+            cluster = replace(cluster, settings=restored)
+    firewall.let_in(run, member, services(cluster, member))
 
 
 def shut_out(run: Run, member: Member) -> None:

@@ -24,6 +24,7 @@ from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.proof.asking import ask_site
 from session_cluster.rollout.proof.start_pages import StartPages
 from session_cluster.rollout.recovery import Recovery
+from session_cluster.rollout.redis_listing import list_sessions
 from session_cluster.rollout.runner import Runner
 from session_cluster.rollout.slots import How, Slots
 from session_cluster.rollout.start_page_check import StartPageCheck
@@ -68,6 +69,7 @@ def runner_of(run: Run, goal: Goal, is_recovery: bool = False) -> Runner:
         lbs=LoadBalancers(run.cluster, run, progress),
         progress=progress,
         make_checks=partial(checks_of, run, slots),
+        list_sessions=partial(list_sessions, run),
         rehearses=rehearses(run.settings, run.command) and not is_recovery,
         is_recovery=is_recovery,
     )

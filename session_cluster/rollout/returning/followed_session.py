@@ -19,7 +19,7 @@ from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
 
 # The steps that reroute or move sessions. Visitors use their sessions before and after each.
-CHECKED_ACTIONS = ("route", "move", "stop")
+CHECKED_ACTIONS = ("route", "move", "move_out", "stop")
 # Limits the requests of one check, and the logins that try to explain a loss.
 MOST_REPEATS = 5
 # With these statuses, nginx_site turns clients away: auth_basic, deny, no location, limit_req.
@@ -168,7 +168,8 @@ class FollowedSession:
     @property
     def _is_with_first_jvm(self) -> bool:
         """Whether the run has left it to the JVM where it began."""
-        given = (step for step in self.steps if step.action in ("share", "move", "stop"))
+        leaving = ("share", "move", "move_out", "stop")
+        given = (step for step in self.steps if step.action in leaving)
         has_left = any(self.slot.key in keys_of(step.slots) for step in given)
         is_balanced = self.slot.profile.in_redis and self._routes.servers_in_round_robin > 0
         return not (self.has_restarted or has_left or is_balanced)

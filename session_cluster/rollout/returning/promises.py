@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 
-from session_cluster.rollout.model import Action, Plan, Site, Slot, Step
+from session_cluster.rollout.model import IN_REDIS, Action, Plan, Site, Slot, Step
 
 # Each continues "Sessions were not checked: …".
 ANNOUNCED = "the run has announced that sessions end, or may end"
@@ -16,6 +16,8 @@ NO_REAL_SESSIONS = "the test session did not survive, but no real visitor had a 
 def keeps_sessions_of(slot: Slot, site: Site, plan: Plan) -> bool:
     """Return whether a plan means to keep any of the sessions that a running slot serves."""
     if slot.profile.in_redis:
+        if plan.moves_out_of_redis:
+            return IN_REDIS not in plan.losses
         routes = [step for step in plan.steps if step.action == "route"]
         if routes and not any(each.profile.in_redis for each in routes[-1].backends):
             return False

@@ -45,7 +45,7 @@ class Routes:
         if step.action == "route":
             self._backends = step.backends
             self.has_cut_over |= step.is_final
-        elif step.action in ("start", "accept", "stop"):
+        elif step.action in ("start", "accept", "assign", "stop"):
             self._slots |= {slot.key: slot for slot in step.slots}
 
     @property
@@ -84,8 +84,9 @@ class Routes:
         """Return the running slots whose store or SessionRegistry may have this slot's sessions."""
         running = [each for each in self._slots.values() if each.runs]
         if slot.profile.in_redis:
-            return [each for each in running if each.profile.in_redis]
-        return [each for each in running if each.server == slot.server]
+            return [each for each in running if each.profile.in_redis or each.prefixes]
+        # After a swap and its recovery, any slot with prefixes may have the session.
+        return [each for each in running if each.server == slot.server or each.prefixes]
 
     def known_process(self, slot: Slot) -> int:
         slots = self.run.facts(self._server(slot)).slots

@@ -24,6 +24,7 @@ from session_cluster.rollout.returning.followed_session import (
 )
 from session_cluster.rollout.returning.promises import (
     ANNOUNCED,
+    NO_REAL_SESSIONS,
     excuse_in_memory,
     keeps_sessions_of,
 )
@@ -92,7 +93,9 @@ class ReturningVisitors:
             self._routes.read(site)
         self._site, self._plan = site, plan
         for session in self._sessions:
-            has_stayed = not any(step.action in ("share", "move") for step in session.steps)
+            has_stayed = not any(
+                step.action in ("share", "move") or step.owners for step in session.steps
+            )
             if has_stayed and not keeps_sessions_of(session.slot, site, plan):
                 session.excuse = ANNOUNCED
 
@@ -117,6 +120,8 @@ class ReturningVisitors:
         self._done.append(step)
         for each in self._sessions:
             each.steps.append(step)
+            if step.action == "start" and step.owners and not each.excuse:
+                each.excuse = self._excuse_after_export(step)
             if each.excuse or each.slot.profile.in_redis:
                 continue
             each.excuse = excuse_in_memory(
@@ -218,6 +223,12 @@ class ReturningVisitors:
         session.end()
 
     # Judging them.
+
+    def _excuse_after_export(self, start: Step) -> str:
+        """A restart in place leaves a test session in Redis if it can't move."""
+        if any(self._record.lost_by_candidate.get(slot.key, 0) != 0 for slot in start.slots):
+            return ANNOUNCED
+        return NO_REAL_SESSIONS if self._site.sessions_in_redis == 0 else ""
 
     def _check(self, sessions: Iterable[FollowedSession], can_undo: bool = False) -> None:
         routes, command = self._routes, self._run.command

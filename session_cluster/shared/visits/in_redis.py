@@ -12,7 +12,7 @@ from pyinfra import logger
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import change
-from roles.redis.access import external_client, login_in, redis_access
+from roles.redis.access import external_login, redis_access
 from roles.site import NAMESPACE_PATTERN
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.redis_sessions import hosts_of_store, slot_with_redis_sessions
@@ -93,12 +93,7 @@ def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[Scrip
         if hosts := hosts_of_store(run.cluster, facts, store):
             own = {**keys, "port": str(facts(hosts[0]).redis_listens)}
             return [_on_host(run, each, "redis_forget_here", own, FORGET_TIMEOUT) for each in hosts]
-        environment = f"{run.paths.configuration}/{slot.name}.env"
-        login = {
-            "client": " ".join(external_client(store)),
-            "print_user": login_in(environment, "USERNAME"),
-            "print_password": login_in(environment, "PASSWORD"),
-        }
+        login = external_login(store, f"{run.paths.configuration}/{slot.name}.env")
         return [_on_host(run, server, "redis_forget_external", keys | login, FORGET_TIMEOUT)]
     return []
 

@@ -15,8 +15,8 @@ from session_cluster.shared.cluster.settings import Settings
 SESSION_COOKIES = ("SESSION", "JSESSIONID")
 # Safe in a command, and enough for Spring's session IDs.
 SESSION = re.compile(r"[0-9A-Za-z._-]+")
-# Tomcat's session ID with a slot's. After a move into Redis, the visitor keeps this cookie, and the
-# library derives the session's ID from it (RedisSessions.newId).
+# Tomcat's session ID with a slot's. After a move into Redis, the visitor keeps this cookie. A JVM
+# that version 0.4.0 has started derives the session's new ID from it (SessionIds.derivedFrom).
 SLOT_SESSION = re.compile(r"[0-9A-Za-z]{16,}\.[0-9a-f]{8,10}")
 # How long Redis keeps an expired session of the indexed repository, so that the app can remove it
 # from its index of users.

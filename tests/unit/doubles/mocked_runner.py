@@ -2,6 +2,7 @@
 
 from unittest.mock import Mock
 
+from session_cluster.rollout.model import SessionList
 from session_cluster.rollout.runner import Runner
 
 
@@ -16,6 +17,7 @@ def runner_for(goal, read_site, checks=None, **parts):
         "slots": Mock(**{"act.return_value": None}),
         "router": Mock(timed=lambda slot: slot),
         "lbs": Mock(**{"load.return_value": [], "unreached.return_value": []}),
+        "list_sessions": SessionList,
         "progress": Mock(**{"record.moved_sessions": {}}),
     }
     return Runner(goal=goal, make_checks=lambda: checks, **mocks | parts)

@@ -41,6 +41,9 @@ final class AroundRequest extends ValveBase {
     public void invoke(Request request, Response response) throws IOException {
         // An asynchronous request comes here again.
         OpenRequests.Open open = (OpenRequests.Open) request.getNote(NOTE);
+        if (open == null && slot.id().isPresent()) {
+            SessionIds.resolve(request);
+        }
         if (open != null) {
             open.resume();
         } else if (slot.receiver != null && slot.receiver.answers(request)) {
@@ -93,11 +96,11 @@ final class AroundRequest extends ValveBase {
         int hops = OtherJvm.receive(request);
         SharedSessions sessions = shared.get();
         if (sessions == null) {
-            OpenRequests.Open open = slot.requests.begin(request);
+            OpenRequests.Open open = slot.swap == null ? slot.requests.begin(request) : slot.swap.admit(request);
             // A handover that begins after this line finds the request.
             sessions = shared.get();
-            if (sessions == null) {
-                return slot.giver != null && slot.giver.answers(open) ? null : open;
+            if (sessions == null || open == null) {
+                return open;
             }
             open.end();
         }

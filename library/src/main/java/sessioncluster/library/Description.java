@@ -12,6 +12,7 @@ final class Description {
 
     private final Optional<Path> file;
     private final Set<String> locations = new LinkedHashSet<>();
+    private final Set<String> flags = new LinkedHashSet<>();
     private String server = "";
     private String store = "";
     private String containerCookie = "";
@@ -19,7 +20,6 @@ final class Description {
     private Optional<String> libraryCookie = Optional.empty();
     private String actuator = "";
     private boolean isReady;
-    private boolean takesSessions;
 
     Description(Optional<Path> file) {
         this.file = file;
@@ -49,8 +49,8 @@ final class Description {
         write();
     }
 
-    synchronized void takeSessions() {
-        takesSessions = true;
+    synchronized void addFlag(String name) {
+        flags.add(name);
         write();
     }
 
@@ -74,7 +74,7 @@ final class Description {
         add(lines, "server", server);
         add(lines, "sessions", store.isEmpty() ? "memory" : store);
         add(lines, "cookie", libraryCookie.orElse(containerCookie));
-        add(lines, "takes", takesSessions ? "1" : "");
+        flags.forEach(name -> add(lines, name, "1"));
         add(lines, "actuator", actuator);
         locations.forEach(location -> add(lines, "migrations", location));
         file.ifPresent(path -> Tasks.attempt(TASK, () -> Report.replace(path, lines.toString())));

@@ -26,6 +26,9 @@ import org.apache.tomcat.util.http.MimeHeaders;
  */
 final class Forwarding {
 
+    // A request has this note once its response has turned out to be a stream of server-sent events.
+    static final String EVENT_STREAM_NOTE = "session-cluster.event-stream";
+
     private static final Set<String> OF_THE_CONNECTION = Set.of("connection", "keep-alive", "transfer-encoding", "expect");
     private static final int SWITCHING_PROTOCOLS = 101;
     private static final int BAD_GATEWAY = 502;
@@ -135,6 +138,9 @@ final class Forwarding {
         if (response.getStatus() == SWITCHING_PROTOCOLS) {
             openTunnel();
             return;
+        }
+        if (String.valueOf(response.getMimeHeaders().getHeader("Content-Type")).startsWith(EventStreams.EVENTS)) {
+            request.setNote(EVENT_STREAM_NOTE, true);
         }
         // A stream may send its first event much later.
         flushToVisitor();

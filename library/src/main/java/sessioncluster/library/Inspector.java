@@ -25,8 +25,8 @@ final class Inspector {
         answered = question();
         Tasks.every(Tasks.IDLE_LOOK, "inspect the sessions", () -> {
             // Here, because another thread that wakes up would cost an idle app as much again.
-            if (slot.giver != null) {
-                slot.giver.wakeIfOrdered();
+            if (slot.swap != null) {
+                slot.swap.wakeIfOrdered();
             }
             answer();
         });

@@ -9,11 +9,10 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.apache.catalina.Lifecycle;
 import org.apache.catalina.Session;
 import org.apache.catalina.session.StandardManager;
 import org.apache.catalina.session.StandardSession;
@@ -27,9 +26,7 @@ import sessioncluster.library.Visitors.Travel;
  * <p>A session is served from memory or from Redis, never from both: otherwise one copy could undo a logout in the other.
  */
 final class MoveGiver {
-    private static final String TASK = "move the sessions into Redis";
     private static final int SAMPLE = 200;
-    private static final int UNAVAILABLE = 503;
     // A session's requests wait for its move. After this time, they get status 503.
     private static final Duration RESERVATION = OtherSlot.PATIENCE.multipliedBy(2);
     // Until it tries again with sessions that have had an obstacle.
@@ -39,82 +36,41 @@ final class MoveGiver {
     private final StandardManager manager;
     private final Slot slot;
     private final OtherSlot receiver;
-    private final AtomicBoolean hasThread = new AtomicBoolean();
-    private volatile MoveOrder order;
+    private final Consumer<String> whenMoved;
     // Redis may have a copy of this session: it is being saved, or that has failed.
     private volatile StandardSession inDoubt;
-    private String attempt = "";
     private boolean hasStopped;
     private long moved;
     private long retryAt;
 
-    MoveGiver(StandardManager manager, Slot slot) {
+    MoveGiver(StandardManager manager, Slot slot, OtherSlot receiver, Consumer<String> whenMoved) {
         this.manager = manager;
         this.slot = slot;
-        receiver = new OtherSlot(manager.getContext());
-    }
-
-    /** Before the port opens, because some sessions may have moved before a restart. */
-    void start() throws IOException {
-        readOrder();
-        manager.addLifecycleListener(event -> {
-            if (Lifecycle.BEFORE_STOP_EVENT.equals(event.getType())) {
-                stop();
-            }
-        });
+        this.receiver = receiver;
+        this.whenMoved = whenMoved;
     }
 
     /** Before the sessions are saved, so that none is both in that file and in Redis. */
-    private synchronized void stop() {
+    synchronized void stop() {
         hasStopped = true;
         if (inDoubt != null) {
             manager.remove(inDoubt);
         }
     }
 
-    /** An app that never moves gets no thread for it. */
-    void wakeIfOrdered() {
-        if (!hasThread.get() && slot.moveOrderFile().orElseThrow().toFile().exists() && !hasThread.getAndSet(true)) {
-            Tasks.every(Duration.ofMillis(100), TASK, this::followOrder);
-        }
+    /** Returns null unless Redis may have a copy of a session in memory. */
+    Session sessionInDoubt() {
+        return inDoubt;
     }
 
-    /** Returns true if the request has been answered, because this JVM must not serve it. */
-    boolean answers(OpenRequests.Open open) throws IOException {
-        MoveOrder current = order;
-        if (current == null) {
-            return false;
-        }
-        // Read first, because a session that has moved leaves the manager before the doubt ends.
-        Session doubtful = inDoubt;
-        Session own = manager.findSession(open.requestedId);
-        boolean isElsewhere = own == null && (current.phase.equals("move") || receiver.hasSessionFor(open.request, current));
-        if (!isElsewhere && (own == null || own != doubtful)) {
-            return false;
-        }
-        open.end();
-        if (!isElsewhere || !receiver.forward(open.request, current)) {
-            open.request.getResponse().setStatus(UNAVAILABLE);
-        }
-        return true;
+    /** Without an order, no slot of this server is left that could delete the copy. */
+    void endMove() {
+        inDoubt = null;
     }
 
-    private void readOrder() throws IOException {
-        MoveOrder found = MoveOrder.read(slot);
-        order = found != null && found.giverId.equals(slot.ownId()) && !found.phase.equals("load") ? found : null;
-    }
-
-    private void followOrder() throws IOException {
-        readOrder();
-        MoveOrder current = order;
-        if (current == null) {
-            // No slot of this server is left that could delete the copy.
-            inDoubt = null;
-            return;
-        }
-        boolean isNew = !current.attempt.equals(attempt);
+    /** Call this repeatedly in every phase, because a doubt can outlast the phase `move`. */
+    void follow(MoveOrder current, boolean isNew) throws IOException {
         if (isNew) {
-            attempt = current.attempt;
             moved = 0;
             retryAt = System.nanoTime();
         }
@@ -127,7 +83,7 @@ final class MoveGiver {
             current.answer(slot, 0, 0, reason);
         } else if (current.phase.equals("move") && System.nanoTime() - retryAt >= 0) {
             String reason = offerAll(current, Question.SAVE);
-            if (!isFailure(reason)) {
+            if (!OtherSlot.isFailure(reason)) {
                 moveTests(current, slot.visitors::isKept);
             }
             retryAt = System.nanoTime() + (reason.isEmpty() ? 0 : RETRY.toNanos());
@@ -157,11 +113,11 @@ final class MoveGiver {
         String obstacle = "";
         int count = question == Question.TRY ? Math.min(sessions.size(), SAMPLE) : sessions.size();
         for (StandardSession session : sessions.subList(0, count)) {
-            if (!isStillOrdered(current)) {
-                return "another run has taken the order back";
+            if (!current.isStillGiven(slot)) {
+                return MoveOrder.WITHDRAWN;
             }
             answer = offerIfIdle(current, question, session, appState);
-            if (isFailure(answer)) {
+            if (OtherSlot.isFailure(answer)) {
                 return answer;
             }
             if (!answer.equals(DONE)) {
@@ -179,7 +135,7 @@ final class MoveGiver {
         }
         AppState appState = AppState.of(slot);
         long deadline = System.nanoTime() + FOR_TESTS.toNanos();
-        while (!waiting.isEmpty() && System.nanoTime() - deadline < 0 && isStillOrdered(current)) {
+        while (!waiting.isEmpty() && System.nanoTime() - deadline < 0 && current.isStillGiven(slot)) {
             StandardSession session = waiting.remove();
             String answer = offerIfIdle(current, Question.SAVE, session, appState);
             if (inDoubt != null) {
@@ -194,11 +150,6 @@ final class MoveGiver {
                 LockSupport.parkNanos(Inspection.PAUSE.toNanos());
             }
         }
-    }
-
-    private boolean isStillOrdered(MoveOrder current) throws IOException {
-        readOrder();
-        return order != null && order.phase.equals(current.phase);
     }
 
     private String offerIfIdle(MoveOrder current, Question question, StandardSession session, AppState appState) throws IOException {
@@ -221,7 +172,7 @@ final class MoveGiver {
         if (hasStopped || !session.isValid()) {
             return DONE;
         }
-        if (!OldCookies.canFind(session.getIdInternal())) {
+        if (!SessionIds.canMove(session.getIdInternal())) {
             return "the app makes its own session IDs. Such sessions can only drain";
         }
         Packing packing = Packing.ofIdle(slot, appState, session, Packing.Limit.NONE);
@@ -245,7 +196,7 @@ final class MoveGiver {
             moved += slot.visitors.isTest(session) ? 0 : 1;
             release(session);
         }
-        if (isFailure(answer)) {
+        if (OtherSlot.isFailure(answer)) {
             settleDoubt(current);
         } else {
             inDoubt = null;
@@ -255,14 +206,11 @@ final class MoveGiver {
 
     /** The app hears nothing, since the session goes on. The report counts it as expired. */
     private void release(StandardSession session) {
+        whenMoved.accept(session.getIdInternal());
         manager.remove(session, true);
         slot.visitors.forget(session);
         // This JVM would never hear of its logout, and might refuse the user's next login.
         slot.logins.forget(session.getIdInternal());
-    }
-
-    private static boolean isFailure(String answer) {
-        return answer.startsWith(MoveReceiver.REDIS_FAILS) || answer.equals(OtherSlot.NO_ANSWER);
     }
 
     private List<StandardSession> realSessions() {

@@ -6,24 +6,31 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
-/** The kit's order for a move into Redis. Only the two slots can read it, so its secret lets them trust each other. */
+/** The kit's order for a move into Redis, or out of it. Only the two slots can read it, so its secret lets them trust each other. */
 final class MoveOrder {
     // Marks a request of the giver, and the receiver's answer.
     static final String HEADER = "Session-Cluster-Move";
+    static final String WITHDRAWN = "another run has taken the order back";
     final String phase;
     // Differs for each attempt.
     final String attempt;
-    final String giverId;
-    final int receiverPort;
+    // The slot that carries the order out, and the port of the slot with Spring Session.
+    final String slotId;
+    final int otherPort;
     final String secret;
+    // The name of Spring Session's cookie; "" if it is unknown.
+    final String cookie;
 
     private MoveOrder(String[] words) {
         phase = words[0];
         attempt = words[1];
-        giverId = words[2];
-        receiverPort = Integer.parseInt(words[3]);
+        slotId = words[2];
+        otherPort = Integer.parseInt(words[3]);
         secret = words[4];
+        cookie = words.length > 5 ? words[5] : "";
     }
 
     /** Returns null if there is none. */
@@ -34,6 +41,20 @@ final class MoveOrder {
         } catch (NoSuchFileException withdrawn) {
             return null;
         }
+    }
+
+    /** Returns the IDs of the sessions that should leave Redis, each with whether it is a test visitor's. */
+    static Map<String, Boolean> readSessionIds(Slot slot) throws IOException {
+        Map<String, Boolean> isTestById = new LinkedHashMap<>();
+        for (String line : Files.readAllLines(Path.of(slot.moveOrderFile().orElseThrow() + ".ids"))) {
+            isTestById.put(line.split(" ")[0], line.endsWith(" test"));
+        }
+        return isTestById;
+    }
+
+    boolean isStillGiven(Slot slot) throws IOException {
+        MoveOrder latest = read(slot);
+        return latest != null && latest.slotId.equals(slotId) && latest.phase.equals(phase);
     }
 
     boolean hasSecret(String given) {

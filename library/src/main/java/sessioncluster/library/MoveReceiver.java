@@ -1,6 +1,10 @@
 package sessioncluster.library;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,6 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.apache.catalina.Manager;
 import org.apache.catalina.connector.Request;
@@ -16,10 +21,13 @@ import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.core.NestedExceptionUtils;
 
-/** In a JVM with Spring Session: saves the sessions of the other slot, or those of this slot's previous JVM, in Redis. */
+/**
+ * In a JVM with Spring Session: answers the other slot's questions, and saves that slot's sessions, or those of this slot's
+ * previous JVM, in Redis.
+ */
 final class MoveReceiver {
-    // What the giver can ask. An answer is DONE, NO, or a reason.
-    enum Question { PING, TRY, SAVE, DELETE, FIND }
+    // What the other slot can ask; the last two belong to a move out of Redis. An answer is DONE, NO, or a reason.
+    enum Question { PING, TRY, SAVE, DELETE, FIND, EXPORT, RELEASE }
 
     static final String DONE = "done";
     static final String NO = "no";
@@ -32,6 +40,7 @@ final class MoveReceiver {
     private final OldCookies cookies;
     private final Fence fence = new Fence();
     private volatile Manager manager;
+    private volatile RedisExport export;
     private String answered = "";
 
     private MoveReceiver(Slot slot, Object filter, Object repository) {
@@ -50,23 +59,35 @@ final class MoveReceiver {
     /** Before the port opens. Tomcat's manager has no sessions here, but can read saved ones. */
     void start(Manager tomcats) throws IOException {
         manager = tomcats;
+        export = new RedisExport(slot, sessions, manager);
+        export.start();
         deleteAbandonedCopies();
-        slot.description.takeSessions();
+        slot.description.addFlag("takes");
+        slot.description.addFlag("exports");
         if (Files.exists(slot.savedForRedis())) {
             Tasks.every(Tasks.IDLE_LOOK, "move the saved sessions into Redis", this::followOrder);
         }
     }
 
-    /** Sees each request before the app; returns true if it was a question of the giver, and has been answered. */
+    /** Sees each request before the app; returns true if it has been answered here. */
     boolean answers(Request request) throws IOException {
+        if (export != null && export.isRestoring()) {
+            request.getResponse().setStatus(HttpURLConnection.HTTP_UNAVAILABLE);
+            return true;
+        }
         String question = request.getCoyoteRequest().getHeader(MoveOrder.HEADER);
         boolean isMarked = question != null || request.getCoyoteRequest().getHeader(OtherJvm.HEADER) != null;
         MoveOrder order = isMarked ? MoveOrder.read(slot) : null;
         if (order != null) {
             String[] words = String.valueOf(question).split(" ");
             if (words.length == 2 && order.hasSecret(words[0])) {
-                String answer = answerTo(Question.valueOf(words[1]), request);
+                ByteArrayOutputStream body = new ByteArrayOutputStream();
+                // While this slot restarts, the other one must not forward visitors to a revision that has yet to pass its checks.
+                boolean mustWait = !order.phase.equals("try") && slot.isUnchecked();
+                String answer = mustWait ? OtherSlot.NO_ANSWER : answerTo(Question.valueOf(words[1]), request, body);
                 request.getResponse().setHeader(MoveOrder.HEADER, answer.replaceAll("[^ -~]", "?"));
+                request.getResponse().setContentLength(body.size());
+                request.getResponse().getCoyoteResponse().doWrite(ByteBuffer.wrap(body.toByteArray()));
                 return true;
             }
             OtherJvm.receive(request, order.secret);
@@ -75,19 +96,23 @@ final class MoveReceiver {
         return false;
     }
 
-    private String answerTo(Question question, Request request) throws IOException {
+    private String answerTo(Question question, Request request, OutputStream body) throws IOException {
         try {
             switch (question) {
                 case PING:
                     fence.beginRound();
-                    sessions.has(RedisSessions.newId(""));
+                    sessions.has("ping");
                     slot.singletons.update();
                     return DONE;
                 case FIND:
                     return cookies.hasSession(request) ? DONE : NO;
                 case DELETE:
-                    String id = RedisSessions.newId(new String(request.getStream().readAllBytes(), StandardCharsets.UTF_8));
-                    return changeRedis(question, request, () -> sessions.delete(id));
+                    String id = idIn(request);
+                    return changeRedis(question, request, () -> sessions.remove(id));
+                case EXPORT:
+                    return writeExport(idIn(request), body);
+                case RELEASE:
+                    return release(idIn(request), request);
                 default:
                     MovingSession session = MovingSession.read(request.getStream(), slot, classes());
                     sessions.roundTrip.require(session.attributes);
@@ -100,12 +125,33 @@ final class MoveReceiver {
         }
     }
 
+    private static String idIn(Request question) throws IOException {
+        return new String(question.getStream().readAllBytes(), StandardCharsets.UTF_8);
+    }
+
+    private String writeExport(String id, OutputStream body) throws IOException {
+        byte[] packed = export.pack(id);
+        if (packed == null) {
+            return NO;
+        }
+        body.write(packed);
+        return DONE;
+    }
+
+    private String release(String id, Request request) {
+        AtomicBoolean hasExisted = new AtomicBoolean();
+        String answer = changeRedis(Question.RELEASE, request, () -> hasExisted.set(sessions.remove(id)));
+        // This JVM would never hear of the session's logout, and might refuse the user's next login.
+        slot.logins.forget(id);
+        return answer.equals(DONE) && !hasExisted.get() ? NO : answer;
+    }
+
     private String changeRedis(Question question, Request request, Runnable change) {
         return fence.runInOrder(question, request.getHeader(Fence.HEADER), change) ? DONE : OtherSlot.NO_ANSWER;
     }
 
     /** The exception's message may quote a session's key. */
-    private static String reasonOf(RuntimeException failure) {
+    static String reasonOf(RuntimeException failure) {
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
         if (String.valueOf(cause.getMessage()).startsWith("OOM ")) {
             return REDIS_FAILS + "is full. Raise redis_memory_percent, and deploy again";
@@ -115,7 +161,7 @@ final class MoveReceiver {
 
     private void followOrder() throws IOException {
         MoveOrder order = MoveOrder.read(slot);
-        boolean isOwn = order != null && order.phase.equals("load") && order.giverId.equals(slot.ownId());
+        boolean isOwn = order != null && order.phase.equals("load") && order.slotId.equals(slot.ownId());
         if (!isOwn || order.attempt.equals(answered)) {
             return;
         }
@@ -141,7 +187,7 @@ final class MoveReceiver {
             prepare(each).ifPresent(saved::add);
         }
         List<String> lines = new ArrayList<>(List.of(slot.ownId()));
-        Stream.concat(saved.stream(), tests.stream()).forEach(session -> lines.add(RedisSessions.newId(session.oldId)));
+        Stream.concat(saved.stream(), tests.stream()).forEach(session -> lines.add(session.id));
         Files.write(copies(), lines, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.SYNC);
         try {
             saveWhileOrdered(saved, order);
@@ -157,7 +203,7 @@ final class MoveReceiver {
     private Optional<MovingSession> prepare(StandardSession saved) throws IOException {
         MovingSession session = MovingSession.of(saved);
         sessions.roundTrip.require(session.attributes);
-        return !session.hasExpired() && OldCookies.canFind(session.oldId) ? Optional.of(session) : Optional.empty();
+        return !session.hasExpired() && SessionIds.canMove(session.id) ? Optional.of(session) : Optional.empty();
     }
 
     /** The kit withdraws the order when it stops waiting. Visitors then go on, and a late copy would undo their logout. */
@@ -179,7 +225,7 @@ final class MoveReceiver {
     }
 
     private void deleteCopies() throws IOException {
-        Files.readAllLines(copies()).stream().skip(1).forEach(sessions::delete);
+        Files.readAllLines(copies()).stream().skip(1).forEach(sessions::remove);
         Files.delete(copies());
     }
 

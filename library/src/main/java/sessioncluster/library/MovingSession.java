@@ -8,18 +8,20 @@ import java.io.InputStream;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.apache.catalina.Manager;
 import org.apache.catalina.session.StandardSession;
+import org.springframework.beans.DirectFieldAccessor;
 
-/** A session on its way from Tomcat's memory into Redis. */
+/** A session on its way between Tomcat's memory and Redis. */
 final class MovingSession {
-    final String oldId;
+    final String id;
     final long created;
     final long lastUsed;
     final int timeout;
     final Map<String, Object> attributes;
 
-    private MovingSession(String oldId, long created, long lastUsed, int timeout, Map<String, Object> attributes) {
-        this.oldId = oldId;
+    MovingSession(String id, long created, long lastUsed, int timeout, Map<String, Object> attributes) {
+        this.id = id;
         this.created = created;
         this.lastUsed = lastUsed;
         this.timeout = timeout;
@@ -46,7 +48,7 @@ final class MovingSession {
     /** Throws an Obstacle if this release can't load it. */
     static MovingSession read(InputStream source, Slot slot, ClassLoader classes) throws IOException {
         DataInputStream data = new DataInputStream(source);
-        String oldId = data.readUTF();
+        String id = data.readUTF();
         long lastUsed = data.readLong();
         Snapshot snapshot = Snapshot.read(data);
         Map<String, Object> attributes = new TreeMap<>();
@@ -54,7 +56,22 @@ final class MovingSession {
             // Spring Session calls no activation listener that could restore a field.
             SessionInput.requireRestored(part.unpack(slot, classes, attributes));
         }
-        return new MovingSession(oldId, snapshot.created, lastUsed, snapshot.timeout, attributes);
+        return new MovingSession(id, snapshot.created, lastUsed, snapshot.timeout, attributes);
+    }
+
+    /** Returns a session that has not joined the manager. The app's listeners hear nothing, since the session goes on. */
+    StandardSession toTomcat(Manager manager) {
+        StandardSession session = (StandardSession) manager.createEmptySession();
+        session.setValid(true);
+        session.setCreationTime(created);
+        // Tomcat's setId would add the session to the manager, and it has no setter for the time of the last access.
+        DirectFieldAccessor fields = new DirectFieldAccessor(session);
+        fields.setPropertyValue("id", id);
+        fields.setPropertyValue("thisAccessedTime", lastUsed);
+        fields.setPropertyValue("lastAccessedTime", lastUsed);
+        attributes.forEach((name, value) -> session.setAttribute(name, value, false));
+        session.setMaxInactiveInterval(timeout);
+        return session;
     }
 
     boolean hasExpired() {

@@ -4,7 +4,6 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.catalina.connector.Request;
 import org.springframework.beans.DirectFieldAccessor;
@@ -19,11 +18,6 @@ import org.springframework.util.ReflectionUtils;
  */
 final class OldCookies implements InvocationHandler {
     private static final String RESOLVER = "org.springframework.session.web.http.HttpSessionIdResolver";
-    // Tomcat's ID, a dot and a slot's ID, in any cookie. templates/nginx/conf.d/upstream.conf.j2 has the same pattern.
-    private static final String OLD_ID = "[0-9A-Za-z]{16,}\\.[0-9a-f]{8,10}";
-    private static final Pattern OLD_COOKIE = Pattern.compile("=(" + OLD_ID + ")(?:;|$)");
-    // Limits the lookups in Redis for one request.
-    private static final int MOST_COOKIES = 3;
     private static final String ATTRIBUTE = OldCookies.class.getName();
     private final RedisSessions sessions;
     private final Object resolver;
@@ -38,10 +32,6 @@ final class OldCookies implements InvocationHandler {
         Class<?> type = resolve.getDeclaringClass();
         fields.setPropertyValue("httpSessionIdResolver",
                 java.lang.reflect.Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, this));
-    }
-
-    static boolean canFind(String oldId) {
-        return oldId.matches(OLD_ID);
     }
 
     /** Before the app gets a request. Redis is only asked if the app wants the session. */
@@ -73,12 +63,7 @@ final class OldCookies implements InvocationHandler {
     }
 
     private static List<String> movedIds(Request request) {
-        String cookies = request.getCoyoteRequest().getHeader("Cookie");
-        if (cookies == null) {
-            return List.of();
-        }
-        return OLD_COOKIE.matcher(cookies).results().limit(MOST_COOKIES).map(found -> RedisSessions.newId(found.group(1)))
-                .collect(Collectors.toList());
+        return SessionIds.movedIntoRedis(request).collect(Collectors.toList());
     }
 
     /** The visitor of one request, who has an old cookie. */

@@ -1,41 +1,86 @@
 package sessioncluster.library;
 
+import static sessioncluster.library.MoveReceiver.NO;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.ConnectException;
-import java.net.HttpURLConnection;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.URI;
-import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.catalina.Container;
 import org.apache.catalina.Context;
 import org.apache.catalina.connector.Request;
 import sessioncluster.library.MoveReceiver.Question;
 
-/** The receiver of a move into Redis, as the giver reaches it: at the same address, and the port in the order. */
+/** The slot with Spring Session, as the slot with sessions in memory reaches it: at the same address, and the order's port. */
 final class OtherSlot {
-    static final String NO_ANSWER = "the new slot does not answer. Deploy again when it does";
+    /** Only the answer to EXPORT has a body. */
+    static final class Reply {
+        final String answer;
+        final byte[] body;
+
+        Reply(String answer, byte[] body) {
+            this.answer = answer;
+            this.body = body;
+        }
+    }
+
+    static final String NO_ANSWER = "the slot that uses Redis does not answer. Deploy again when it does";
     static final Duration PATIENCE = Duration.ofSeconds(15);
     // As long as nginx holds a request for a restart by default.
     private static final Duration RESTART = Duration.ofMinutes(2);
+    private static final String END_OF_HEAD = "\r\n\r\n";
+    private static final Pattern ANSWER = Pattern.compile("(?im)^" + MoveOrder.HEADER + ": (.*)");
+    private static final Pattern LENGTH = Pattern.compile("(?im)^Content-Length: (\\d+)");
     private final Context context;
 
     OtherSlot(Context context) {
         this.context = context;
     }
 
-    String ask(MoveOrder order, Question question, byte[] body) {
-        return ask(order, question, body, null);
+    /** Returns whether an answer leaves it open what Redis has. */
+    static boolean isFailure(String answer) {
+        return answer.startsWith(MoveReceiver.REDIS_FAILS) || answer.equals(NO_ANSWER);
     }
 
-    boolean hasSessionFor(Request request, MoveOrder order) {
-        String cookies = request.getCoyoteRequest().getHeader("Cookie");
-        return cookies != null && ask(order, Question.FIND, new byte[0], cookies).equals(MoveReceiver.DONE);
+    String ask(MoveOrder order, Question question, byte[] body) {
+        return send(order, question, body, "").answer;
+    }
+
+    Reply export(MoveOrder order, String id) {
+        return send(order, Question.EXPORT, id.getBytes(StandardCharsets.UTF_8), "");
+    }
+
+    /** Asks whether Redis has a session for the request's cookies. Waits for a restart of the slot while `mayWait` holds. */
+    String findSession(Request request, MoveOrder order, BooleanSupplier mayWait) {
+        String cookies = SessionIds.cookiesOf(request);
+        if (cookies.isEmpty()) {
+            return NO;
+        }
+        long end = System.nanoTime() + RESTART.toNanos();
+        ExtraThread extra = ExtraThread.addFor(request);
+        try {
+            while (true) {
+                String answer = send(order, Question.FIND, new byte[0], cookies).answer;
+                if (!answer.equals(NO_ANSWER) || !mayWait.getAsBoolean() || System.nanoTime() - end >= 0) {
+                    return answer;
+                }
+                LockSupport.parkNanos(Tasks.IDLE_LOOK.toNanos());
+            }
+        } finally {
+            extra.remove();
+        }
     }
 
     /** Lets it answer a visitor, also after a restart; returns false if it takes no connection. */
@@ -64,7 +109,7 @@ final class OtherSlot {
         Socket socket = Forwarding.newSocket();
         boolean isTunnel = false;
         try {
-            socket.connect(new InetSocketAddress(address(), order.receiverPort), (int) PATIENCE.toMillis());
+            socket.connect(new InetSocketAddress(address(), order.otherPort), (int) PATIENCE.toMillis());
             Forwarding forwarding = new Forwarding(request, socket);
             forwarding.run(order.secret + " 1 " + request.getRemoteAddr());
             isTunnel = forwarding.isTunnel();
@@ -75,29 +120,50 @@ final class OtherSlot {
         }
     }
 
-    private String ask(MoveOrder order, Question question, byte[] body, String cookies) {
-        try {
-            URI uri = new URI("http", null, address().getHostAddress(), order.receiverPort, context.getPath() + "/", null, null);
-            HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection(java.net.Proxy.NO_PROXY);
-            connection.setConnectTimeout((int) PATIENCE.toMillis());
-            connection.setReadTimeout((int) PATIENCE.toMillis());
-            connection.setInstanceFollowRedirects(false);
-            connection.setRequestProperty(MoveOrder.HEADER, order.secret + " " + question);
-            connection.setRequestProperty(Fence.HEADER, Fence.nextToken());
-            connection.setRequestProperty("Content-Type", "application/octet-stream");
-            if (cookies != null) {
-                connection.setRequestProperty("Cookie", cookies);
-            }
-            connection.setDoOutput(true);
-            try (OutputStream out = connection.getOutputStream()) {
-                out.write(body);
-            }
-            // This keeps the connection for the next question.
-            connection.getInputStream().close();
-            return Objects.requireNonNullElse(connection.getHeaderField(MoveOrder.HEADER), NO_ANSWER);
-        } catch (IOException | URISyntaxException failure) {
-            return NO_ANSWER;
+    /**
+     * Connects from loopback, which the JDK's HTTP clients can't. The host stops a draining slot when no other connections reach
+     * it any more, and questions about expired cookies must not keep the slot running.
+     */
+    private Reply send(MoveOrder order, Question question, byte[] body, String cookies) {
+        String head = String.join("\r\n",
+                "POST " + context.getEncodedPath() + "/ HTTP/1.0",
+                MoveOrder.HEADER + ": " + order.secret + " " + question,
+                Fence.HEADER + ": " + Fence.nextToken(),
+                "Content-Type: application/octet-stream",
+                "Content-Length: " + body.length,
+                "Cookie: " + cookies,
+                "\r\n");
+        try (Socket socket = new Socket(java.net.Proxy.NO_PROXY)) {
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(address() instanceof Inet6Address ? "::1" : "127.0.0.1", 0));
+            socket.connect(new InetSocketAddress(address(), order.otherPort), (int) PATIENCE.toMillis());
+            socket.setSoTimeout((int) PATIENCE.toMillis());
+            socket.setTcpNoDelay(true);
+            OutputStream out = new BufferedOutputStream(socket.getOutputStream());
+            out.write(head.getBytes(StandardCharsets.ISO_8859_1));
+            out.write(body);
+            out.flush();
+            return readReply(new DataInputStream(new BufferedInputStream(socket.getInputStream())));
+        } catch (IOException failure) {
+            return new Reply(NO_ANSWER, new byte[0]);
         }
+    }
+
+    private static Reply readReply(DataInputStream response) throws IOException {
+        StringBuilder head = new StringBuilder();
+        while (head.indexOf(END_OF_HEAD, head.length() - END_OF_HEAD.length()) < 0) {
+            head.append((char) response.readUnsignedByte());
+        }
+        Matcher answer = ANSWER.matcher(head);
+        if (!answer.find()) {
+            throw new IOException("the app has answered instead of the library");
+        }
+        Matcher length = LENGTH.matcher(head);
+        byte[] body = new byte[length.find() ? Integer.parseInt(length.group(1)) : 0];
+        response.readFully(body);
+        // If this side closed first, each question would occupy a local port for a minute.
+        response.read();
+        return new Reply(answer.group(1), body);
     }
 
     private InetAddress address() {

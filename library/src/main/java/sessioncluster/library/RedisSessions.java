@@ -1,14 +1,11 @@
 package sessioncluster.library;
 
 import java.lang.reflect.Method;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
-import java.util.UUID;
+import java.util.Set;
+import java.util.TreeMap;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
@@ -16,12 +13,11 @@ import org.springframework.util.ReflectionUtils;
 final class RedisSessions {
     private static final String SPRING = "org.springframework.session.";
     private static final String SERIALIZER = "org.springframework.data.redis.serializer.";
+    private static final String INDEXED = SPRING + "data.redis.RedisIndexedSessionRepository";
     final RoundTrip roundTrip;
     private final Object repository;
     private final Method create = Types.method(SPRING + "SessionRepository", "createSession");
     private final Method save = Types.method(SPRING + "SessionRepository", "save");
-    private final Method find = Types.method(SPRING + "SessionRepository", "findById");
-    private final Method delete = Types.method(SPRING + "SessionRepository", "deleteById");
     private final Method setAttribute = Types.method(SPRING + "Session", "setAttribute");
     private final Method setLastUse = Types.method(SPRING + "Session", "setLastAccessedTime");
     private final Method setTimeout = Types.method(SPRING + "Session", "setMaxInactiveInterval");
@@ -38,25 +34,44 @@ final class RedisSessions {
 
     static boolean supports(Object repository) {
         return Types.isA(SPRING + "data.redis.RedisSessionRepository")
-                .or(Types.isA(SPRING + "data.redis.RedisIndexedSessionRepository")).test(repository);
-    }
-
-    /** Each server can derive it from the old cookie, and nobody can who lacks that. */
-    static String newId(String oldId) {
-        try {
-            ByteBuffer hash = ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(oldId.getBytes(StandardCharsets.UTF_8)));
-            return new UUID(hash.getLong(), hash.getLong()).toString();
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException(impossible);
-        }
+                .or(Types.isA(INDEXED)).test(repository);
     }
 
     boolean has(String id) {
-        return invoke(find, repository, id) != null;
+        return StoredSessions.find(repository, id) != null;
     }
 
-    void delete(String id) {
-        invoke(delete, repository, id);
+    /** Returns null if the session has ended, or if the app can't read it, so that no visitor can use it either. */
+    MovingSession find(String id) {
+        Object stored = findReadable(id);
+        if (stored == null) {
+            return null;
+        }
+        Map<String, Object> attributes = new TreeMap<>();
+        for (Object name : (Set<?>) Types.call(stored, "getAttributeNames")) {
+            attributes.put((String) name, Types.call(stored, "getAttribute", name));
+        }
+        long seconds = ((Duration) Types.call(stored, "getMaxInactiveInterval")).getSeconds();
+        long created = ((Instant) Types.call(stored, "getCreationTime")).toEpochMilli();
+        long lastUsed = ((Instant) Types.call(stored, "getLastAccessedTime")).toEpochMilli();
+        return new MovingSession(id, created, lastUsed, seconds >= SessionProxy.NEVER.getSeconds() ? -1 : (int) seconds, attributes);
+    }
+
+    /**
+     * Deletes a session that goes on in memory; returns whether Redis had it. With deleteById, the indexed repository would
+     * tell the app that the session has ended. It announces nothing if the session's hash is deleted first.
+     */
+    boolean remove(String id) {
+        boolean isIndexed = Types.isA(INDEXED).test(repository);
+        Object indexed = isIndexed ? findReadable(id) : null;
+        boolean hasExisted = deleteKey(Types.call(repository, "getSessionKey", id));
+        if (isIndexed) {
+            deleteKey(Types.call(repository, "getExpiredKey", id));
+        }
+        if (indexed != null) {
+            Types.call(repository, "cleanupPrincipalIndex", indexed);
+        }
+        return hasExisted;
     }
 
     @SuppressWarnings("unchecked")
@@ -65,16 +80,29 @@ final class RedisSessions {
         // Spring Session has no method that chooses an ID, or the time of creation.
         DirectFieldAccessor fields = new DirectFieldAccessor(session);
         Object values = fields.getPropertyValue("cached");
-        Types.call(values, "setId", newId(old.oldId));
+        Types.call(values, "setId", old.id);
         Types.call(values, "setCreationTime", Instant.ofEpochMilli(old.created));
         ((Map<String, Object>) fields.getPropertyValue("delta")).put("creationTime", old.created);
         old.attributes.forEach((name, value) -> invoke(setAttribute, session, name, value));
-        // To Tomcat, anything less means "never", and to Redis "now".
-        if (old.timeout > 0) {
-            invoke(setTimeout, session, Duration.ofSeconds(old.timeout));
-            invoke(setLastUse, session, Instant.ofEpochMilli(old.lastUsed));
-        }
+        invoke(setTimeout, session, old.timeout > 0 ? Duration.ofSeconds(old.timeout) : SessionProxy.NEVER);
+        invoke(setLastUse, session, Instant.ofEpochMilli(old.lastUsed));
         invoke(save, repository, session);
+    }
+
+    private Object findReadable(String id) {
+        try {
+            return StoredSessions.find(repository, id);
+        } catch (RuntimeException failure) {
+            if (Types.isA(SERIALIZER + "SerializationException").test(failure)) {
+                return null;
+            }
+            throw failure;
+        }
+    }
+
+    private boolean deleteKey(Object key) {
+        Object redis = Types.call(repository, "getSessionRedisOperations");
+        return Boolean.TRUE.equals(invoke(ReflectionUtils.findMethod(redis.getClass(), "delete", Object.class), redis, key));
     }
 
     private static Object invoke(Method method, Object target, Object... arguments) {

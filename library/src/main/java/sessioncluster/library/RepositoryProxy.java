@@ -29,6 +29,7 @@ final class RepositoryProxy implements InvocationHandler {
     private static final ThreadLocal<Boolean> IS_PROBE = new ThreadLocal<>();
 
     private final Object repository;
+    private final IdPrefixes prefixes;
     // Null if the app has chosen a save mode. The probe of `check` reads this field.
     private final AttributeSerializer serializer;
     private final ThreadLocal<WeakReference<Object>> lastSaved = ThreadLocal.withInitial(() -> new WeakReference<>(null));
@@ -39,7 +40,8 @@ final class RepositoryProxy implements InvocationHandler {
     private final Method find = Types.method(SPRING + "SessionRepository", "findById");
     private final Method delete = Types.method(SPRING + "SessionRepository", "deleteById");
 
-    private RepositoryProxy(Object repository, AppProperties properties) {
+    private RepositoryProxy(Object repository, AppProperties properties, IdPrefixes prefixes) {
+        this.prefixes = prefixes;
         this.repository = repository;
         Object target = StoredSessions.targetOf(repository);
         boolean hasDefaultMode = String.valueOf(new DirectFieldAccessor(target).getPropertyValue("saveMode")).equals("ON_SET_ATTRIBUTE");
@@ -47,13 +49,13 @@ final class RepositoryProxy implements InvocationHandler {
     }
 
     /** Wraps the repository in Spring Session's filter. The app's bean is not replaced. */
-    static void addTo(Object filter, AppProperties properties) {
+    static void addTo(Object filter, AppProperties properties, IdPrefixes prefixes) {
         DirectFieldAccessor fields = new DirectFieldAccessor(filter);
         Object bean = fields.getPropertyValue(FIELD);
         Object target = StoredSessions.targetOf(bean);
         if (RedisSessions.supports(target)) {
             ClassLoader loader = target.getClass().getClassLoader();
-            RepositoryProxy handler = new RepositoryProxy(bean, properties);
+            RepositoryProxy handler = new RepositoryProxy(bean, properties, prefixes);
             fields.setPropertyValue(FIELD, Proxy.newProxyInstance(loader, ClassUtils.getAllInterfaces(target), handler));
             StoredSessions.hideHalfWrittenIn(bean);
             SessionProxy.translateDefaultTimeout(target);
@@ -94,7 +96,9 @@ final class RepositoryProxy implements InvocationHandler {
         if (IS_PROBE.get() != null) {
             return BeanUtils.instantiateClass(inMemory);
         }
-        return wrapped(ReflectionUtils.invokeMethod(create, repository));
+        Object session = ReflectionUtils.invokeMethod(create, repository);
+        prefixes.applyTo(session);
+        return wrapped(session);
     }
 
     /** After a save, the filter reads the whole session again, only to compare its ID with the cookie. */
@@ -106,7 +110,7 @@ final class RepositoryProxy implements InvocationHandler {
 
     /** An app finds this proxy in a request attribute, and may pass its sessions to the bean, which accepts only its own class. */
     private Object wrapped(Object session) {
-        return session != null && isCalledByFilter(anyMethod -> true) ? SessionProxy.around(session, serializer) : session;
+        return session != null && isCalledByFilter(anyMethod -> true) ? SessionProxy.around(session, serializer, prefixes) : session;
     }
 
     private static boolean isCalledByFilter(Predicate<String> method) {

@@ -166,7 +166,7 @@ final class SavedSessions {
         Map<StandardSession, Obstacle> damaged = dropIncompleteAttributes(sessions, appState);
         damaged.values().forEach(obstacle -> Tasks.sayOnce("a session is saved with damage, because " + obstacle.getMessage()));
         if (!sessions.isEmpty() || !tests.isEmpty()) {
-            write(sessions, tests);
+            write(folder.resolve(FILE), slot, sessions, tests);
         }
         if (slot.report.hidden().isEmpty()) {
             Report.replace(folder.resolve("SESSIONS.count"), "saved " + sessions.size() + "\ndamaged " + damaged.size() + "\n");
@@ -196,8 +196,8 @@ final class SavedSessions {
         return damaged;
     }
 
-    private void write(List<StandardSession> sessions, List<StandardSession> tests) throws IOException {
-        Path next = folder.resolve(FILE + ".new");
+    static void write(Path file, Slot slot, List<StandardSession> sessions, List<StandardSession> tests) throws IOException {
+        Path next = Path.of(file + ".new");
         try (SessionOutput stream = new SessionOutput(new BufferedOutputStream(Files.newOutputStream(next)), slot)) {
             writeAll(stream, sessions);
             for (StandardSession test : tests) {
@@ -211,7 +211,7 @@ final class SavedSessions {
                 }
             }
         }
-        Files.move(next, folder.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
+        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
     }
 
     private static void writeAll(SessionOutput stream, List<StandardSession> sessions) throws IOException {

@@ -22,20 +22,22 @@ final class SessionProxy implements InvocationHandler {
     private static final Method SET_TIMEOUT = Types.method(SESSION, "setMaxInactiveInterval");
 
     private final Object session;
+    private final IdPrefixes prefixes;
     // Null if the app has chosen a save mode.
     private final AttributeChanges changes;
     // Two threads of an asynchronous request can save at once, and each save clears the session's pending changes.
     private final Lock saving = new ReentrantLock();
 
-    private SessionProxy(Object session, AttributeSerializer serializer) {
+    private SessionProxy(Object session, AttributeSerializer serializer, IdPrefixes prefixes) {
+        this.prefixes = prefixes;
         this.session = session;
         changes = serializer == null ? null : new AttributeChanges(session, serializer);
     }
 
     /** Without a serializer, the proxy doesn't look for changes. */
-    static Object around(Object session, AttributeSerializer serializer) {
+    static Object around(Object session, AttributeSerializer serializer, IdPrefixes prefixes) {
         Class<?> type = GET_TIMEOUT.getDeclaringClass();
-        return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, new SessionProxy(session, serializer));
+        return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, new SessionProxy(session, serializer, prefixes));
     }
 
     static boolean isAround(Object session) {
@@ -68,6 +70,10 @@ final class SessionProxy implements InvocationHandler {
             return ReflectionUtils.invokeMethod(method, session, NEVER);
         }
         Object result = ReflectionUtils.invokeMethod(method, session, arguments);
+        if (method.getName().equals("changeSessionId")) {
+            prefixes.applyTo(session);
+            return Types.call(session, "getId");
+        }
         if (changes != null) {
             Tasks.attempt(AttributeChanges.TASK, () -> watch(method.getName(), arguments, result));
         }

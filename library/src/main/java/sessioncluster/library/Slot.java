@@ -1,5 +1,6 @@
 package sessioncluster.library;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -15,11 +16,12 @@ final class Slot {
     final AppCode code = new AppCode();
     final Singletons singletons = new Singletons(code);
     final Heap heap;
+    final IdPrefixes prefixes;
     final Logins logins = new Logins();
     final TestOrders testOrders = new TestOrders(this);
     final Examination examination = new Examination();
-    // The two sides of a move into Redis; a JVM has one at most.
-    volatile MoveGiver giver;
+    // The two sides of a swap; a JVM has one at most.
+    volatile Swap swap;
     volatile MoveReceiver receiver;
     // State outside the sessions, which would stay behind in a handover.
     volatile Optional<String> reasonToStay = Optional.empty();
@@ -30,6 +32,7 @@ final class Slot {
     Slot(Map<String, String> variables, Heap heap) {
         this.variables = variables;
         this.heap = heap;
+        prefixes = new IdPrefixes(moveOrderFile().map(order -> Path.of(order + ".prefixes")));
         report = new Report(variable("SLOT_REPORT").map(Path::of));
         description = new Description(runtimeFolder().map(folder -> folder.resolve("app")));
         runtimeFolder().ifPresent(folder -> examination.start(Path.of(folder + ".suspect"), folder.resolve("threads")));
@@ -42,6 +45,11 @@ final class Slot {
 
     Optional<Path> runtimeFolder() {
         return variable("SLOT_RUNTIME").map(Path::of);
+    }
+
+    /** Returns whether the kit has yet to accept this JVM. */
+    boolean isUnchecked() {
+        return runtimeFolder().filter(folder -> Files.exists(Path.of(folder + ".unchecked"))).isPresent();
     }
 
     Optional<Path> sessionFolder() {

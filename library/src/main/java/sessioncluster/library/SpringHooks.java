@@ -64,7 +64,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
                 Tasks.attempt("watch this version of Spring Session", () -> slot.receiver = MoveReceiver.behind(bean, slot));
             }
             // After the receiver has taken the filter's own repository.
-            Tasks.attempt("wrap the repository of Spring Session", () -> RepositoryProxy.addTo(bean, new AppProperties(context.getEnvironment())));
+            Tasks.attempt("wrap the repository of Spring Session", () -> RepositoryProxy.addTo(bean, new AppProperties(context.getEnvironment()), slot.prefixes));
         } else if (isWebFluxSessions.test(bean)) {
             describeLibraryCookie(() -> SessionCookies.ofWebFlux(bean));
         } else if (isShiro.test(bean)) {

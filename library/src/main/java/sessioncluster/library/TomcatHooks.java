@@ -123,8 +123,8 @@ final class TomcatHooks implements LifecycleListener {
             handover.start();
         }
         if (saves && slot.moveOrderFile().isPresent()) {
-            slot.giver = new MoveGiver(manager, slot);
-            slot.giver.start();
+            slot.swap = new Swap(manager, slot);
+            slot.swap.start();
         }
         slot.sessionFolder().map(folder -> new SavedSessions(manager, slot, folder)).ifPresent(saved -> {
             loaded = saved.load();
@@ -154,7 +154,7 @@ final class TomcatHooks implements LifecycleListener {
         if (handover == null) {
             return "";
         }
-        String ability = slot.reasonToStay.map(reason -> "stays " + reason).orElse(slot.giver == null ? "handover 2" : "handover 2\ngives 1");
+        String ability = slot.reasonToStay.map(reason -> "stays " + reason).orElse(slot.swap == null ? "handover 2" : "handover 2\ngives 1");
         return "visitors " + slot.visitors.count(manager) + "\n" + ability + "\n";
     }
 

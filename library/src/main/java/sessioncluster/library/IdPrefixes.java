@@ -1,0 +1,61 @@
+package sessioncluster.library;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Keeps new sessions of Spring Session on this server during a swap. nginx then chooses the server by the first character of
+ * the session ID, so an ID with another server's prefix would send its visitor to a JVM that may have left Redis already.
+ */
+final class IdPrefixes {
+    // With one prefix of sixteen, a random ID fails this often in fewer than one of 10^14 cases.
+    private static final int MOST_ATTEMPTS = 500;
+    private static final int MOST_REMEMBERED = 10_000;
+
+    private final Optional<Path> file;
+    private final Deque<String> recent = new ArrayDeque<>();
+
+    IdPrefixes(Optional<Path> file) {
+        this.file = file;
+    }
+
+    /** Changes a session's new ID until it has one of this server's prefixes, if the kit has assigned any. */
+    void applyTo(Object session) {
+        String prefixes = assigned();
+        if (prefixes.isEmpty()) {
+            return;
+        }
+        String id = (String) Types.call(session, "getId");
+        for (int attempt = 0; attempt < MOST_ATTEMPTS && prefixes.indexOf(id.charAt(0)) < 0; attempt++) {
+            id = (String) Types.call(session, "changeSessionId");
+        }
+        remember(id);
+    }
+
+    /** Returns the newest IDs with this server's prefixes, which the kit's list of the sessions in Redis may lack. */
+    synchronized List<String> recentIds() {
+        String prefixes = assigned();
+        return recent.stream().filter(id -> prefixes.indexOf(id.charAt(0)) >= 0).collect(Collectors.toList());
+    }
+
+    private synchronized void remember(String id) {
+        recent.add(id);
+        if (recent.size() > MOST_REMEMBERED) {
+            recent.remove();
+        }
+    }
+
+    private String assigned() {
+        try {
+            return file.isPresent() && file.get().toFile().exists() ? Files.readString(file.get()).strip() : "";
+        } catch (IOException removed) {
+            return "";
+        }
+    }
+}

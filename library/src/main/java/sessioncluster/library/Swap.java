@@ -1,0 +1,145 @@
+package sessioncluster.library;
+
+import static sessioncluster.library.MoveReceiver.DONE;
+
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.apache.catalina.Lifecycle;
+import org.apache.catalina.Session;
+import org.apache.catalina.connector.Request;
+import org.apache.catalina.session.StandardManager;
+
+/**
+ * In a JVM with sessions in memory, while the server's other slot has Spring Session: follows the kit's order, and forwards
+ * the requests whose session is in Redis. MoveGiver moves sessions into Redis, and RedisImport moves them out.
+ */
+final class Swap {
+    private final StandardManager manager;
+    private final Slot slot;
+    private final OtherSlot otherSlot;
+    private final MoveGiver giver;
+    private final RedisImport importer;
+    private final AtomicBoolean hasThread = new AtomicBoolean();
+    private volatile MoveOrder order;
+    private String attempt = "";
+
+    Swap(StandardManager manager, Slot slot) {
+        this.manager = manager;
+        this.slot = slot;
+        otherSlot = new OtherSlot(manager.getContext());
+        importer = new RedisImport(manager, slot, otherSlot);
+        giver = new MoveGiver(manager, slot, otherSlot, importer::forget);
+    }
+
+    /** Call this before the port opens, because the JVM may be restarting in the middle of a swap. */
+    void start() throws IOException {
+        readOrder();
+        manager.addLifecycleListener(event -> {
+            if (Lifecycle.BEFORE_STOP_EVENT.equals(event.getType())) {
+                giver.stop();
+                importer.stop();
+            }
+        });
+        slot.description.addFlag("imports");
+    }
+
+    /** An app that never swaps gets no thread for it. */
+    void wakeIfOrdered() {
+        if (!hasThread.get() && slot.moveOrderFile().orElseThrow().toFile().exists() && !hasThread.getAndSet(true)) {
+            Tasks.every(Duration.ofMillis(100), "move the sessions in a swap", this::followOrder);
+        }
+    }
+
+    /** Begins a request. Returns null if it has been answered, because this JVM must not serve it. */
+    OpenRequests.Open admit(Request request) throws IOException {
+        RedisImport.Visit visit = order == null ? null : importer.begin(request);
+        try {
+            if (visit != null) {
+                if (importer.isInDoubt(request)) {
+                    request.getResponse().setStatus(HttpURLConnection.HTTP_UNAVAILABLE);
+                    return null;
+                }
+                // The session may have arrived while the request was waiting.
+                SessionIds.resolve(request);
+            }
+            OpenRequests.Open open = slot.requests.begin(request);
+            return forwardsOrRefuses(open) ? null : open;
+        } finally {
+            if (visit != null) {
+                visit.end();
+            }
+        }
+    }
+
+    private boolean forwardsOrRefuses(OpenRequests.Open open) throws IOException {
+        MoveOrder current = order;
+        Place place = current == null ? Place.HERE : placeOfSession(open, current);
+        if (place == Place.HERE) {
+            return false;
+        }
+        open.end();
+        if (place == Place.UNKNOWN || !otherSlot.forward(open.request, current)) {
+            open.request.getResponse().setStatus(HttpURLConnection.HTTP_UNAVAILABLE);
+        }
+        return true;
+    }
+
+    private Place placeOfSession(OpenRequests.Open open, MoveOrder current) throws IOException {
+        // Read first, because a session that has moved leaves the manager before the doubt ends.
+        Session doubtful = giver.sessionInDoubt();
+        Session own = manager.findSession(open.requestedId);
+        if (own != null) {
+            return own == doubtful ? Place.UNKNOWN : Place.HERE;
+        }
+        if (current.phase.equals("move")) {
+            return Place.IN_REDIS;
+        }
+        if (importer.hasTaken(open.request)) {
+            return Place.HERE;
+        }
+        // A new session would replace the visitor's cookie, so an outage must not look like the end of their session.
+        BooleanSupplier needsAnswer = () -> order != null && !current.phase.equals("try") && hasCookieOfRedis(open.request, current);
+        String answer = otherSlot.findSession(open.request, current, needsAnswer);
+        if (OtherSlot.isFailure(answer) && needsAnswer.getAsBoolean()) {
+            return Place.UNKNOWN;
+        }
+        return answer.equals(DONE) ? Place.IN_REDIS : Place.HERE;
+    }
+
+    /** Leaves out this slot's own IDs: their visitors must be able to log in again while Redis is down. */
+    private boolean hasCookieOfRedis(Request request, MoveOrder current) {
+        String ownSuffix = "." + slot.ownId();
+        boolean hasSpringCookie = Arrays.stream(SessionIds.cookiesOf(request).split("; *"))
+                .anyMatch(cookie -> cookie.startsWith(current.cookie + "=") && !cookie.endsWith(ownSuffix));
+        return hasSpringCookie || SessionIds.ofTomcat(request).anyMatch(id -> !id.endsWith(ownSuffix));
+    }
+
+    private void readOrder() throws IOException {
+        MoveOrder found = MoveOrder.read(slot);
+        order = found != null && found.slotId.equals(slot.ownId()) ? found : null;
+    }
+
+    private void followOrder() throws IOException {
+        readOrder();
+        MoveOrder current = order;
+        if (current == null) {
+            giver.endMove();
+            importer.endMove();
+            return;
+        }
+        boolean isNewAttempt = !current.attempt.equals(attempt);
+        attempt = current.attempt;
+        giver.follow(current, isNewAttempt);
+        importer.follow(current, isNewAttempt);
+        if (isNewAttempt && current.phase.equals("follow")) {
+            current.answer(slot, 0, 0, "");
+        }
+    }
+
+    /** Where a request's session is. A request without a session is served HERE. */
+    private enum Place { HERE, IN_REDIS, UNKNOWN }
+}

@@ -1,0 +1,96 @@
+"""Moves sessions from Redis into a JVM's memory, in a swap (library/README.md).
+
+assign         the server gets its share of the sessions: those whose IDs have certain prefixes
+move           the `sticky` slot takes them, through the draining slot that uses Redis
+order_export   before a restart in place: the old JVM moves them into a file when it stops
+
+The run lists the session IDs, because the app's Redis user may not.
+"""
+
+from roles.agent.limits import HANDOVER_SECONDS
+from roles.agent.machine.files import Files
+from roles.agent.machine.machine import Machine
+from roles.agent.slots import move_order
+from roles.agent.slots.counts import read_report, reason_in
+from roles.agent.slots.description import has_flag
+from roles.agent.slots.handover import REFUSED
+from roles.agent.slots.layout import Layout
+from roles.agent.slots.move_order import Moved
+from roles.agent.slots.slot import Slot, read_other, read_slots, with_record
+
+CANNOT_IMPORT = "the active release doesn't use Tomcat's own sessions, or their saving is off"
+NOT_EXPORTED = "the old JVM has not written them to the disk before it was stopped"
+LACKS_SPRING_SESSION = "the active release has no Spring Session for Redis"
+
+
+def assign(machine: Machine, slot: Slot, prefixes: str) -> str:
+    """Prepare a slot for the requests whose session IDs have these prefixes; return why not."""
+    files, other = machine.files, read_other(machine.files, slot)
+    if other.record.profile.in_redis and not slot.record.profile.in_redis:
+        if not has_flag(files, slot, "imports"):
+            return CANNOT_IMPORT
+        order = move_order.give(machine, "follow", slot, other)
+        if reason := move_order.await_answer(machine, slot, order, HANDOVER_SECONDS).reason:
+            return reason
+    # The record comes last, because a later run takes it for proof that this step is complete.
+    _write_prefixes(files, slot.layout, prefixes)
+    with_record(files, slot, slot.record._replace(prefixes=prefixes))
+    return ""
+
+
+def move(machine: Machine, redis_slot: Slot, id_lines: str) -> Moved:
+    """The JVMs go on with the sessions that stay, also if the run dies."""
+    files, importer = machine.files, read_other(machine.files, redis_slot)
+    if not has_flag(files, importer, "imports"):
+        return Moved(reason=CANNOT_IMPORT)
+    _write_ids(files, redis_slot.layout, id_lines)
+    order = move_order.give(machine, "take", importer, redis_slot)
+    moved = move_order.await_all_moved(machine, importer, order)
+    if moved.reason:
+        files.write(redis_slot.path(REFUSED), "")
+    return moved
+
+
+def order_export(machine: Machine, redis_slot: Slot, id_lines: str) -> None:
+    _write_ids(machine.files, redis_slot.layout, id_lines)
+    move_order.give(machine, "save", redis_slot, redis_slot)
+
+
+def export_failure(files: Files, slot: Slot) -> str:
+    """Return why the JVM that has just stopped has not exported all of its sessions, or ""."""
+    result = read_report(files, f"{slot.sessions_folder}/SESSIONS.count")
+    return reason_in(result) if result else NOT_EXPORTED
+
+
+def reason_to_keep_release(files: Files, redis_slot: Slot) -> str:
+    """Return why a draining slot could not serve its sessions with the active release, or ""."""
+    if has_flag(files, read_other(files, redis_slot), "memoryonly"):
+        return LACKS_SPRING_SESSION
+    is_refused = files.exists(redis_slot.path(REFUSED))
+    return "the active release has refused its sessions" if is_refused else ""
+
+
+def tidy_up(files: Files, layout: Layout) -> None:
+    """Delete the files that belong to a JVM or a slot that is gone."""
+    records = [slot.record for slot in read_slots(files, layout)]
+    # A slot that uses Redis may have outdated prefixes, so those of the other slot come first.
+    records.sort(key=lambda record: record.profile.in_redis)
+    _write_prefixes(files, layout, next((each.prefixes for each in records if each.prefixes), ""))
+    if (order := move_order.read(files, layout)) and order.phase == "save":
+        move_order.forget(files, layout)
+    needed = [layout.exported_sessions + record.id for record in records]
+    for name in files.names(layout.shared_sessions):
+        path = f"{layout.shared_sessions}/{name}"
+        if path.startswith(layout.exported_sessions) and path not in needed:
+            files.remove(path)
+
+
+def _write_prefixes(files: Files, layout: Layout, prefixes: str) -> None:
+    if prefixes:
+        files.write(layout.id_prefixes, f"{prefixes}\n", 0o640, layout.app_name)
+    else:
+        files.remove(layout.id_prefixes)
+
+
+def _write_ids(files: Files, layout: Layout, id_lines: str) -> None:
+    files.write(layout.ids_to_move, id_lines, 0o640, layout.app_name)

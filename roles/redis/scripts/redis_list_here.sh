@@ -1,0 +1,8 @@
+# shellcheck shell=sh disable=SC2034
+# Lists the sessions in this host's Redis, as it is installed.
+. redis/scripts/parts/redis_cli.sh
+. redis/scripts/parts/list.sh
+REDISCLI_AUTH=$(cat "$redis_admin_password_file")
+export REDISCLI_AUTH
+client="$redis_cli $(redis_options "$port")"
+list_sessions 2>/dev/null

@@ -1,0 +1,44 @@
+"""Decides which server gets which of the sessions in Redis, as pure functions.
+
+A session that moves into memory keeps its ID and its cookie, and neither names a server. So each
+server gets some prefixes, and nginx routes by the first character of the ID (roles/lb/routes.py).
+"""
+
+import re
+from collections.abc import Collection, Iterable, Sequence
+
+from roles.agent.slots.names import merged_prefixes
+from roles.lb.cookies import PLAIN_UUID
+from session_cluster.rollout.model import Slot
+
+ALL_PREFIXES = "0123456789abcdef"
+TOMCAT_ID = r"[0-9A-F]{16,}\.[0-9a-f]{8,10}"
+# UUIDs of version 4. Most of those that kit 0.4.0 has derived from a Tomcat ID don't match.
+RANDOM_UUID = "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"
+
+
+def share_out(slots: Sequence[Slot], all_slots: Iterable[Slot]) -> dict[str, str]:
+    """Return these slots' prefixes, by key. A slot with sessions in memory gives none away."""
+    fixed = {slot.key: slot.prefixes for slot in all_slots if slot.profile.pins_visitors}
+    shares = {slot.key: fixed.get(slot.key, "") for slot in slots}
+    for prefix in ALL_PREFIXES:
+        if shares and prefix not in "".join(fixed.values()):
+            smallest = min(shares, key=lambda key: len(shares[key]))
+            shares[smallest] = merged_prefixes(shares[smallest], prefix)
+    return shares
+
+
+def owner_of(session_id: str, slots: Sequence[Slot]) -> str | None:
+    """Return the server to which nginx sends a session, given the slots with sessions in memory."""
+    slot_id = session_id.partition(".")[2]
+    named = (slot for slot in slots if slot_id.startswith((slot.id, *slot.families)))
+    by_prefix = (slot for slot in slots if session_id[0].lower() in slot.prefixes)
+    return next((slot.server for slot in (*named, *by_prefix)), None)
+
+
+def reason_against_routing(session_ids: Collection[str], servers: int) -> str:
+    """Return why nginx or Tomcat could not find some of these sessions in memory, or ""."""
+    uuid = RANDOM_UUID if servers > 1 else PLAIN_UUID
+    if all(re.fullmatch(f"{uuid}|{TOMCAT_ID}", each) for each in session_ids):
+        return ""
+    return "some have IDs that the app has made itself, or that a swap by kit 0.4.0 has changed"

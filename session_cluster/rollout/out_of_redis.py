@@ -1,0 +1,67 @@
+"""Carries out the move out of Redis: lists the sessions, and sends each server its share."""
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
+
+from roles.agent.steps.slot import Actions
+from session_cluster.rollout.id_prefixes import owner_of
+from session_cluster.rollout.model import Problem, SessionList, Slot, Step
+from session_cluster.rollout.parallel import problems_of
+from session_cluster.rollout.progress import Progress
+from session_cluster.rollout.slots import Slots
+
+MOST_ROUNDS = 10
+KEEP_APPEARING = "new sessions keep appearing in Redis"
+
+
+@dataclass(frozen=True)
+class OutOfRedis:
+    """The move of one rollout."""
+
+    slots: Slots
+    list_sessions: Callable[[], SessionList]
+    progress: Progress
+
+    def move(self, step: Step) -> list[Problem]:
+        """Move the sessions of draining slots into the active ones; return why some stay."""
+        with self.progress.counting_imports(step.slots):
+            return self._move_in_rounds(step)
+
+    def restart(self, step: Step, slot: Slot, may_decline: bool) -> Problem | None:
+        """Restart a slot in place, with its share of the sessions."""
+        listed = self.list_sessions()
+        if listed.failure and may_decline:
+            return Problem(slot.server, listed.failure, is_refusal=True)
+        if listed.failure:
+            self.progress.record.has_left_redis = True
+        return self.slots.act(Actions.start, slot, may_decline, id_lines(listed, slot, step.owners))
+
+    def _move_in_rounds(self, step: Step) -> list[Problem]:
+        """List Redis again after each round, because a login gives a session a new ID."""
+        problems, moving, known = list[Problem](), list(step.slots), set[str]()
+        for number in range(MOST_ROUNDS):
+            listed = self.list_sessions()
+            if listed.failure:
+                return problems + _refusals(moving, listed.failure)
+            due = [slot for slot in moving if number == 0 or id_lines(listed, slot, step.owners)]
+            problems += problems_of(partial(self._move_listed, listed, step), due)
+            moving = [slot for slot in moving if all(slot.server != e.host for e in problems)]
+            # Known IDs may remain, because the indexed repository keeps ended sessions for a time.
+            if not moving or (number > 0 and listed.ids <= known):
+                return problems
+            known |= listed.ids
+        return problems + _refusals(moving, KEEP_APPEARING)
+
+    def _move_listed(self, listed: SessionList, step: Step, slot: Slot) -> Problem | None:
+        return self.slots.act(Actions.move_out, slot, id_lines=id_lines(listed, slot, step.owners))
+
+
+def id_lines(listed: SessionList, slot: Slot, owners: Sequence[Slot]) -> str:
+    """Return a server's share of the sessions, in the library's format."""
+    own = (each for each in sorted(listed.ids) if owner_of(each, owners) == slot.server)
+    return "".join(f"{each} test\n" if each in listed.test_ids else f"{each}\n" for each in own)
+
+
+def _refusals(slots: Sequence[Slot], reason: str) -> list[Problem]:
+    return [Problem(slot.server, reason, is_refusal=True) for slot in slots]
