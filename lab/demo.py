@@ -60,7 +60,7 @@ def _after_the_swap(lab: Lab, visitor: Visitor, server: str) -> list[str]:
     # Before the visitor's next request, which could not have made the key.
     keys = listing(lab, NAMESPACE)
     _require_picture(visitor, "the swap")
-    key = f"{NAMESPACE}:sessions:{visitor.id_in_redis}"
+    key = f"{NAMESPACE}:sessions:{visitor.cookie_in_memory}"
     if key not in keys:
         raise LabError(f"After the swap, Redis lacks {key}. It has: {keys}")
     return [

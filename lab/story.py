@@ -1,8 +1,6 @@
 """Upload a picture as a visitor, and show the session that this creates in Redis."""
 
-from hashlib import sha256
 from io import BytesIO
-from uuid import UUID
 
 import httpx
 from PIL import Image
@@ -41,11 +39,6 @@ class Visitor:
     @property
     def cookie_in_memory(self) -> str:
         return self._client.cookies["JSESSIONID"]
-
-    @property
-    def id_in_redis(self) -> str:
-        """The ID that the swap derives from the cookie (RedisSessions.java)."""
-        return str(UUID(bytes=sha256(self.cookie_in_memory.encode()).digest()[:16]))
 
 
 def server_of(lab: Lab, visitor: Visitor) -> str:

@@ -1,9 +1,7 @@
 """Runs the two slots of a swap on this machine, with a real Redis, and gives them orders."""
 
 from contextlib import ExitStack, contextmanager
-from hashlib import sha256
 from itertools import count
-from uuid import UUID
 
 import httpx
 from tenacity import retry, stop_after_delay, wait_fixed
@@ -66,9 +64,15 @@ class LocalSwap:
     def give(self, phase, slot_id=OLD_ID):
         """Write the order for a phase, and return the lines that the JVM answers."""
         attempt, port = f"{phase}-{next(self._attempts)}", httpx.URL(self.new).port
-        self.order.with_suffix(".new").write_text(f"{phase} {attempt} {slot_id} {port} {SECRET}\n")
+        line = f"{phase} {attempt} {slot_id} {port} {SECRET} SESSION\n"
+        self.order.with_suffix(".new").write_text(line)
         self.order.with_suffix(".new").rename(self.order)
-        return [] if phase == "follow" else answer_to(attempt, self.folder / slot_id / "move")
+        return [] if phase == "save" else answer_to(attempt, self.folder / slot_id / "move")
+
+    def list_sessions(self):
+        keys = self.redis.ask("KEYS", "spring:session:sessions:*").split()
+        ids = {key.rpartition(":")[2] for key in keys}
+        self.order.with_suffix(".ids").write_text("".join(f"{each}\n" for each in ids))
 
     def inspect(self):
         question = f"{next(self._attempts)} redis"
@@ -76,8 +80,7 @@ class LocalSwap:
         return answer_to(question, self.folder / OLD_ID / "inspection")
 
     def key_of(self, old_cookie):
-        digest = sha256(old_cookie.partition("=")[2].encode()).digest()
-        return f"spring:session:sessions:{UUID(bytes=digest[:16])}"
+        return f"spring:session:sessions:{old_cookie.partition('=')[2]}"
 
     def is_in_redis(self, user):
         return self.redis.ask("EXISTS", self.key_of(user.cookie)).strip() == "1"

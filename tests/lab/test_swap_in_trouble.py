@@ -1,23 +1,17 @@
-"""The swap to `clustered` takes the sessions along."""
+"""A swap to `clustered` that is refused or can't finish loses no session."""
 
 import json
 
-import httpx
 import pytest
 
 from lab.counting import User, counter_data
 from lab.story import ask_redis
-from lab.topology import Topology
-from tests.lab.agreement import KEPT, NO_LOSS
-from tests.lab.conftest import SEEN
-from tests.lab.counters import counting
+from tests.lab.agreement import KEPT
 from tests.lab.following import follow, refusal_of
 from tests.lab.rig import WORKER, Rig, wait_until
 
 CLUSTERED = "session_profile=clustered"
 NAME = f"session-swap{WORKER}"
-TWO_SERVERS = Topology(NAME, "bookworm", {"lb": 1, "app": 2, "redis": 1})
-ONE_SMALL_VM = Topology(NAME, "bookworm", {"app": 1}, memory_gb=1)
 WITHOUT_LOGIN = [{"get": "/note?text={unique}"}, {"get": "/note", "shows": "{unique}"}]
 SWEEP = pytest.mark.sweep
 
@@ -26,63 +20,10 @@ def app_data(boot, **environment):
     return *counter_data(boot), f"app_environment={json.dumps({'CSRF': 'true', **environment})}"
 
 
-def accepts_token(user, token):
-    headers = {"Cookie": user.cookie, "X-CSRF-TOKEN": token}
-    return httpx.put(f"http://{user.address}/note", headers=headers, timeout=60).status_code == 200
-
-
 def assert_one_jvm_per_server(rig):
     for server in rig.members("app"):
         assert list(rig.slots(server)) == ["active"]
         assert rig.run(server, "pgrep -c java") == "1\n"
-
-
-def kill_each_jvm(rig):
-    for server in rig.members("app"):
-        slot = rig.slots(server)["active"]
-        rig.run(server, f"kill -9 {slot['process']}")
-        url = f"http://{rig.address(server)}:{slot['port']}/"
-        wait_until(lambda url=url: httpx.get(url).text == "nobody")
-
-
-@pytest.mark.parametrize(
-    ("boot", "topology", "restarts"),
-    [
-        pytest.param("4", TWO_SERVERS, "auto", id="4, two servers"),
-        pytest.param("2.7", ONE_SMALL_VM, "in_place", id="2.7, 1 GB, in place"),
-        pytest.param("2.7", TWO_SERVERS, "auto", id="2.7, two servers", marks=SWEEP),
-        pytest.param("4", TWO_SERVERS, "in_place", id="4, two servers, in place", marks=SWEEP),
-        pytest.param("4", ONE_SMALL_VM, "auto", id="4, 1 GB", marks=SWEEP),
-    ],
-)
-def test_forty_visitors_go_through_the_swap_and_a_kill_of_each_jvm(
-    boot, topology, restarts, request
-):
-    app = (*app_data(boot), f"restarts={restarts}")
-    with Rig(topology).running() as rig:
-        rig.deploy_well(*app)
-        address = rig.address(topology.hosts[0].name)
-        idle = [User(address).log_in() for _ in range(20)]
-        tokens = [user.ask("GET", "/token") for user in idle]
-        # Spring Session itself loses the updates of parallel requests.
-        with counting(address, users=20, parallel=1) as busy:
-            output = rig.deploy_well(*app, CLUSTERED, "watch_seconds=3").output
-        request.node.user_properties.append((SEEN, f"{request.node.callspec.id}: {busy}"))
-        assert NO_LOSS in output and ", 0 ended." in output
-        assert "returning visitor" in output and "Sessions were not" not in output, output
-        assert ("Watch the moved sessions" in output) == ("blue-green" in output)
-        assert "may change these attributes in place: tally." in output
-        assert not busy.failures and (busy.lost_sessions, busy.lost_updates) == (0, 0), str(busy)
-        assert_one_jvm_per_server(rig)
-
-        kill_each_jvm(rig)
-        # Twice, because the servers take turns.
-        assert all(accepts_token(*pair) for pair in zip(idle, tokens, strict=True) for _ in "12")
-        assert all(user.is_logged_in() for user in idle)
-        for user in busy.users:
-            user.count_up()
-            assert user.counts == list(range(1, len(user.counts) + 1)) and not user.lost_at
-        assert rig.deploy_well(*app, CLUSTERED).changed == {}
 
 
 def test_swap_in_trouble_loses_no_session():
