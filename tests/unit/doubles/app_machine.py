@@ -123,7 +123,7 @@ def _variables(root):
             "how": "deploy",
             "lock_id": "",
             "process": 0,
-            "takes_saved": "",
+            **dict.fromkeys(("takes_saved", "loads_exported", "prefixes", "id_lines"), ""),
             "until": 0,
         },
     }

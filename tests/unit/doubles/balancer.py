@@ -27,10 +27,10 @@ class Balancer:
         self._moment = moment
         self.holds = next_holds(self._lines, self.holds, moment, self._start_seconds)
 
-    def addresses(self, slot_id):
+    def addresses(self, slot_id, prefix="0", affinity=""):
         """Return where a request may end up; `slot_id` is "" for Redis, None without a session."""
         found = set()
-        for slot in self._slots_for(slot_id):
+        for slot in self._slots_for(slot_id, prefix, affinity):
             direct = [s for s in self._servers if s.id == slot and s.profile == "sticky"]
             if slot == "any":
                 tried = self._pool()
@@ -42,13 +42,17 @@ class Balancer:
                 found |= {address} if self._is_served(address) else self._fail_over(address)
         return set(filter(self._is_served, found))
 
-    def _slots_for(self, slot_id):
+    def _slots_for(self, slot_id, prefix, affinity):
         in_memory = [s for s in self.backends if s.profile == "sticky" and s.state != STANDBY]
         in_redis = [s.id for s in self.backends if s.profile == "clustered" and s.state != "out"]
         own = [each.id for each in in_memory if each.id == slot_id]
         heirs = [each.id for each in in_memory if slot_id and slot_id.startswith(each.families)]
         if own or heirs:
             return (own + heirs)[:1]
+        without_share = [s.id for s in self.backends if s.state == "active" and not s.prefixes]
+        owners = [each.id for each in in_memory if slot_id is not None and prefix in each.prefixes]
+        if owners and not (affinity in in_redis and affinity in without_share):
+            return owners[:1]
         # Both the new cookie and that of a slot that is gone lead to Redis.
         if (
             slot_id is not None

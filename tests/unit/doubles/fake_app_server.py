@@ -85,7 +85,7 @@ class FakeAppServer:
                 ("redis_password", "redis_place", "can_drain", "migrations", "file_lines"), ""
             ),
             "locations": "",
-            "takes_saved": "",
+            **dict.fromkeys(("takes_saved", "loads_exported", "prefixes", "id_lines"), ""),
             "journey": "",
             "name": "blue",
             "desired_state": "active",

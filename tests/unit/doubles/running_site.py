@@ -23,6 +23,7 @@ class RunningSite:
         self.numbers, self.live_run, self._silence = count(1), "", 0
         # Each visitor's load balancer, by session.
         self.visitors, self.redis, self._alive, self._ended = {}, Redis(), set(), set()
+        self._affinities, self._of_redis = {}, set()
         # The places of the losses in the plans since the last complete run.
         self.doomed = set()
         # Those among them that dead runs have announced; such sessions may still be in a file.
@@ -109,7 +110,8 @@ class RunningSite:
         # Tomcat's own file isn't loaded, unless the agent has taken it over.
         gone = self._alive - self.in_memory(without="SESSIONS.ser").keys()
         # An offer has current copies, which the receiver serves if the run goes on.
-        self._ended |= gone - self.hosts[name].shared_sessions(("rehearse",)) - self.in_redis
+        offered = self.hosts[name].shared_sessions(("rehearse",))
+        self._ended |= gone - offered - self.in_redis - self._exported()
         self._alive -= gone
 
     def expire_sessions(self, jvm):
@@ -140,17 +142,19 @@ class RunningSite:
         for lb in filter(lambda lb: lb.backends, self.lbs):
             for address in sorted(lb.addresses(None) - {HELD}):
                 jvm = self._jvm_at(address)
+                backend = next(each for each in lb.backends if each.address == address)
+                is_known = backend.profile == jvm.profile and jvm.id in ("", backend.id)
                 # A known limit: a run has died between a change of the store and nginx's reload.
-                if not any(
-                    (each.address, each.profile) == (address, jvm.profile)
-                    and jvm.id in ("", each.id)
-                    for each in lb.backends
-                ):
+                if not is_known and backend.prefixes != jvm.prefixes:
                     continue
                 if jvm.is_leaving:
                     continue
                 # Another known limit: an attribute that can't be serialized appears in a handover.
-                session = Session(next(self.numbers), jvm.id, is_saveable or jvm.is_sharing)
+                number = next(self.numbers)
+                prefix = jvm.prefixes[number * 7 // 3 % len(jvm.prefixes)]
+                session = Session(number, jvm.id, is_saveable or jvm.is_sharing, prefix)
+                if any(each.profile == "sticky" for each in lb.backends):
+                    self._affinities[session] = backend.id
                 (jvm.begin if jvm.profile == "sticky" else self.in_redis.add)(session)
                 self.visitors[session] = lb
                 self._share_changes()
@@ -163,7 +167,11 @@ class RunningSite:
         )
         in_jvms = {each for _, unit in self.units() if unit.jvm for each in unit.jvm.sessions}
         assert not in_jvms & self._served_from_redis(), "a session is in memory and in Redis"
-        gone, self._alive = self._alive - places.keys() - self.in_redis, set(places)
+        of_redis = self.in_redis | self._exported()
+        vanished = (self._of_redis - of_redis - places.keys()) & self.visitors.keys()
+        assert not vanished or "in Redis" in self.doomed or self.recovering, "lost on its way"
+        self._of_redis = of_redis
+        gone, self._alive = self._alive - places.keys() - of_redis, set(places)
         self._ended |= gone
         # If the only JVM has crashed, it is luck that the folder of a handover is still there.
         gone -= self._orphans
@@ -185,12 +193,14 @@ class RunningSite:
         for lb in self.lbs:
             reach(lb, None)
         for session, lb in list(self.visitors.items()):
-            if (jvms := reach(lb, session.slot_id)) is not None:
+            by_prefix = any(each.prefixes for each in lb.backends)
+            cookies = (session.prefix, self._affinities.get(session, "")) if by_prefix else ()
+            if (jvms := reach(lb, session.slot_id, *cookies)) is not None:
                 self._check_session(session, jvms, places.get(session))
 
-    def _reach(self, lb, slot_id):
+    def _reach(self, lb, slot_id, *cookies):
         """Return the JVMs that may get a request; None if it can only wait."""
-        addresses = lb.addresses(slot_id) if lb.backends else {HELD}
+        addresses = lb.addresses(slot_id, *cookies) if lb.backends else {HELD}
         assert addresses or self.recovering, "nginx has nowhere to send a request"
         jvms = []
         for address in addresses - {HELD}:
@@ -198,13 +208,32 @@ class RunningSite:
             is_checked = jvm not in self.unchecked and (name, jvm.release) in self.passed
             assert is_checked, "a visitor meets a candidate"
             jvms.append(jvm)
-            if (slot_id and jvm.sessions) or (slot_id == jvm.id == "" and self.in_redis):
+            if (slot_id is not None and jvm.sessions) or (
+                slot_id == jvm.id == "" and self.in_redis
+            ):
                 self.hosts[name].kernel.note_request(jvm.port)
         return None if addresses == {HELD} else jvms
+
+    def _note_forwarded(self, jvms):
+        for host in self.hosts.values():
+            running = host.systemd.jvms()
+            for jvm in running if set(running) & set(jvms) else ():
+                if jvm.profile == "clustered":
+                    host.kernel.note_request(jvm.port)
+
+    def _exported(self):
+        """Return the sessions that a revert would put back into Redis."""
+        found = set()
+        for host in self.hosts.values():
+            for name in host.files.names(host.layout.shared_sessions):
+                if name.startswith("exported-"):
+                    found |= sessions_in(host.files, f"{host.layout.shared_sessions}/{name}")
+        return found
 
     def _check_session(self, session, jvms, place):
         if session in self.in_redis and not place and session not in self._ended:
             if all(jvm.profile == "clustered" or jvm.forwards_to_redis for jvm in jvms):
+                self._note_forwarded(jvms)
                 return
             assert "in Redis" in self.doomed or self.recovering, "a session in Redis is lost"
             self.in_redis.remove(session)

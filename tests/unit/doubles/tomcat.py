@@ -1,6 +1,7 @@
 """A JVM with Tomcat and the kit's Java library, as library/README.md describes them."""
 
 import json
+from os.path import dirname
 from typing import NamedTuple
 
 START_SECONDS = 2
@@ -11,14 +12,19 @@ UNLOADABLE = "java.lang.IllegalStateException: This release cannot load the save
 
 
 class Session(NamedTuple):
-    """`slot_id` is empty for a session in Redis. One that has lost an attribute is another one."""
+    """`slot_id` is empty if it began in Redis. One that has lost an attribute is another one."""
 
     number: int
     slot_id: str
     is_saveable: bool = True
+    prefix: str = "0"
+
+    @property
+    def id(self):
+        return f"{self.prefix}{self.number}.{self.slot_id}"
 
     def after_saving(self):
-        return self if self.is_saveable else Session(-self.number, self.slot_id)
+        return self if self.is_saveable else self._replace(number=-self.number, is_saveable=True)
 
 
 class App(NamedTuple):
@@ -53,6 +59,14 @@ class Redis:
         self.room -= len(saved)
         self.sessions |= saved
         return saved
+
+    def release(self, sessions):
+        """Return those that it deletes before it is lost."""
+        sessions = sorted(sessions)
+        deleted = set(sessions[: self.room] if self.is_lost else sessions)
+        self.room -= len(deleted) * self.is_lost
+        self.sessions -= deleted
+        return deleted
 
 
 def sessions_in(files, path):
@@ -155,11 +169,51 @@ class Jvm:
     def _copies(self):
         return f"{self._variables['SLOT_SHARED']}/copies"
 
+    @property
+    def _undo_file(self):
+        return f"{self._variables['SLOT_SHARED']}/exported-{self._variables['SLOT_OWN_ID']}"
+
+    @property
+    def prefixes(self):
+        """The characters with which the IDs of its new sessions may begin."""
+        assigned = self._files.line(f"{self._variables.get('SLOT_MOVE', '/none')}.prefixes")
+        return assigned if assigned and self._takes_sessions else "0123456789abcdef"
+
+    def _listed_sessions(self):
+        ids = self._files.text(f"{self._variables['SLOT_MOVE']}.ids").split()
+        return {each for each in self._redis.sessions if each.id in ids}
+
+    def _take(self, exporter):
+        listed = self._listed_sessions()
+        if listed and not (exporter and exporter._takes_sessions):
+            return set(), "the slot that uses Redis does not answer"
+        loadable = (each for each in listed if each.is_saveable and self.app.loads_sessions)
+        taken = self._redis.release(loadable)
+        self._set(self.sessions | taken)
+        return taken, "" if taken == listed else "Redis has failed, or a class has changed"
+
+    def _export(self):
+        listed, folder = self._listed_sessions(), dirname(self._variables["SLOT_SAVED"])
+        fit = {each for each in listed if each.is_saveable}
+        self._files.write(self._undo_file, json.dumps(list(fit)))
+        result = "stays Redis has failed\n"
+        if self._redis.release(fit) == fit:
+            self._files.write(f"{folder}/SESSIONS.ser", json.dumps(list(fit)))
+            result = f"saved {len(listed)}\n" + UNSERIALIZABLE * (fit != listed)
+        self._files.write(f"{folder}/SESSIONS.count", result)
+
     def _describe(self):
         if not (folder := self._variables.get("SLOT_RUNTIME")):
             return
         lines = f"ready 1\nserver Tomcat\nsessions memory\ncookie {self.app.cookie}\n"
-        self._files.write(f"{folder}/app", lines + ("takes 1\n" if self._takes_sessions else ""))
+        if self._takes_sessions:
+            lines += "takes 1\nexports 1\n"
+            self._redis.sessions |= sessions_in(self._files, self._undo_file)
+            self._files.remove(self._undo_file)
+        elif self.profile == "sticky":
+            lines += "imports 1\n" * self.app.saves_sessions
+            lines += "memoryonly 1\n" * (not self.app.takes_sessions)
+        self._files.write(f"{folder}/app", lines)
         owner = self._files.line(f"{self._copies}").partition(" ")[0]
         if self._takes_sessions and owner not in ("", self._variables["SLOT_OWN_ID"]):
             self._delete_copies()
@@ -187,12 +241,16 @@ class Jvm:
 
     def follow_move(self):
         phase, attempt, receiver = self._move_order()
-        if phase in (None, "follow") or (attempt == self._attempt and phase != "move"):
+        if phase in (None, "save") or (attempt == self._attempt and phase not in ("move", "take")):
             return
         self._attempt, moved, reason = attempt, set(), ""
         if phase == "load":
             saved = sessions_in(self._files, self._variables["SLOT_SAVED"])
             moved, reason = self._load(saved)
+        elif phase == "take":
+            moved, reason = self._take(receiver)
+        elif phase == "follow":
+            pass
         elif self.sessions and not (receiver and receiver._takes_sessions):
             reason = "the new slot does not answer"
         elif self.sessions and not receiver.app.suits_redis:
@@ -236,6 +294,8 @@ class Jvm:
             self._report()
 
     def shut_down(self):
+        if self._move_order()[0] == "save":
+            self._export()
         if self._shared:
             self.sessions = set()
         if not (self.listens and self._folder and self.app.saves_sessions):

@@ -6,8 +6,9 @@ from dataclasses import replace
 from roles.agent.limits import LATEST_RESTART
 from roles.profile import Profile
 from session_cluster.rollout.goals import recovery_goal
-from session_cluster.rollout.model import AFTER_LINGER, Goal, Server, Site
+from session_cluster.rollout.model import AFTER_LINGER, Goal, Server, SessionList, Site
 from session_cluster.rollout.observing import slot_of
+from session_cluster.rollout.out_of_redis import id_lines
 from session_cluster.rollout.planner import plan_rollout
 from session_cluster.rollout.runner import may_decline
 from tests.unit.doubles.running_site import RunningSite
@@ -37,7 +38,7 @@ class Model(RunningSite):
         self.fuse = None
         # An event in the next watch, which gets the watched slot.
         self.in_watch = None
-        # Sessions couldn't move into Redis in this run.
+        # Sessions couldn't move into Redis, or out of it, in this run.
         self.has_refused = False
         for name in servers:
             self.add_host(name)
@@ -76,7 +77,7 @@ class Model(RunningSite):
         )
         return goal.draining == "stop" or (is_swap and is_stuck) or not is_saveable
 
-    def _act(self, action, slot, can_drain=False):
+    def _act(self, action, slot, can_drain=False, owners=()):
         """Return whether an action, or a check from the control machine, succeeds."""
         host, facts = self.hosts[slot.server], self.facts[slot.server]
         unit = host.systemd.slots[slot.name]
@@ -96,6 +97,7 @@ class Model(RunningSite):
             how="rollback" if is_kept else "deploy",
             process=next(each.process for each in facts.slots if each.name == slot.name),
             can_drain=can_drain,
+            id_lines=id_lines(SessionList({each.id for each in self.in_redis}), slot, owners),
         )
         if action == "start":
             self.unchecked.add(unit.jvm)
@@ -115,13 +117,13 @@ class Model(RunningSite):
         """Return the slots that keep their sessions."""
         staying = set()
         for slot in step.slots:
-            for action in ("offer", "share") if step.action == "share" else ("move",):
-                has_worked = self._act(action, slot)
+            for action in ("offer", "share") if step.action == "share" else (step.action,):
+                has_worked = self._act(action, slot, owners=step.owners)
                 self._changed()
                 if not has_worked:
                     staying.add(str(slot))
                     break
-        self.has_refused |= bool(staying) and step.action == "move"
+        self.has_refused |= bool(staying) and step.action != "share"
         return staying
 
     def _carry_out(self, goal, fails_on=(), is_recovery=False):
@@ -144,12 +146,12 @@ class Model(RunningSite):
         self._allow(plan.losses, goal)
         while done < len(plan.steps):
             step, done = plan.steps[done], done + 1
-            if step.action in ("share", "move"):
+            if step.action in ("share", "move", "assign", "move_out"):
                 if staying := self._give_away(step):
-                    goal = replace(goal, staying=goal.staying | staying)
+                    goal = goal.after_refusal(step.action, staying)
                     before, plan = plan, plan_rollout(site, goal)
                     assert plan.steps[: done - 1] == before.steps[: done - 1]
-                    done -= len(staying) == len(step.slots)
+                    done -= len(staying) == len(step.slots) or step.action == "assign"
                     more = {at: n for at, n in plan.losses.items() if at not in before.losses}
                     self._allow(more, goal)
                     is_exact = False
@@ -168,17 +170,31 @@ class Model(RunningSite):
                 can_drain = may_decline(step, slot, site, plan, goal)
                 if step.action == "accept":
                     can_drain = not is_recovery
-                works = self._act(step.action, timed(slot), can_drain)
+                if slot.loads_exported and step.action == "start" and not can_drain:
+                    # The plan of a rollback says that sessions which can't move will end.
+                    self.in_redis.difference_update([s for s in self.in_redis if not s.is_saveable])
+                    self._of_redis &= self.in_redis
+                works = self._act(step.action, timed(slot), can_drain, step.owners)
                 self._changed()
                 if step.action == "stop" and step.is_optional:
                     continue
-                self.has_refused |= not works and (step.action == "try_move" or slot.takes_saved)
+                if (
+                    not works
+                    and step.is_optional
+                    and "unloadable yes" in self.hosts[slot.server].said
+                ):
+                    self.has_refused = True
+                    goal = goal.after_refusal(step.action, {slot.key})
+                    return self._carry_out(goal, fails_on, is_recovery)
+                is_move = step.action == "try_move" or slot.takes_saved or slot.loads_exported
+                self.has_refused |= is_move and not works
                 if not works or (step.action == failing and slot.server in fails_on):
                     return False
         assert not self.spare or not is_exact, "the plan has counted too many"
         # A dead run may have announced that loss.
         if "in Redis" in self.doomed and all(slot.profile != "clustered" for slot in self.slots()):
             self.in_redis.clear()
+            self._of_redis = set()
         self.doomed, self.given_up = set(), set()
         return True
 
@@ -233,7 +249,10 @@ class Model(RunningSite):
         if len(self.history) > 1 and self.run(self.history[-2], draining="move"):
             self.history.pop()
             left = [s for s in self.slots() if s.revision not in ("", self.history[-1][0])]
-            assert all(slot.state == "draining" and slot.reason_to_stay for slot in left)
+            assert all(
+                slot.state == "draining" and (slot.reason_to_stay or self.has_refused)
+                for slot in left
+            )
 
     def patch(self, name):
         def reboot_and_resume(goal):

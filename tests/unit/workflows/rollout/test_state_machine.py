@@ -78,6 +78,22 @@ class Rollouts(RuleBasedStateMachine):
         self.site.deploy("clustered", watches=watches)
         redis.room, redis.is_lost = float("inf"), False
 
+    @rule(deletions=st.integers(0, 3), watches=st.booleans())
+    def swap_back_while_redis_fails(self, deletions, watches):
+        self.site.deploy("clustered")
+        self.site.arrive()
+        redis = self.site.redis
+        redis.room, redis.is_lost = deletions, True
+        self.site.deploy("sticky", watches=watches)
+        redis.room, redis.is_lost = float("inf"), False
+
+    @rule(steps=st.integers(0, 24), unit=st.none() | ANY)
+    def swap_back_with_a_kill_or_a_crash(self, steps, unit):
+        self.site.deploy("clustered")
+        self.site.arrive()
+        self.site.fuse = (steps, self.site.kill if unit is None else lambda: self.crash(unit))
+        self.site.deploy("sticky")
+
     @rule(flaw=st.sampled_from(["takes_sessions", "suits_redis"]))
     def swap_to_a_release_that_cannot_take_the_sessions(self, flaw):
         self.site.deploy("clustered", **{flaw: False})

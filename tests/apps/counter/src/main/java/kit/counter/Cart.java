@@ -10,6 +10,7 @@ import java.util.stream.IntStream;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.session.FindByIndexNameSessionRepository;
 import org.springframework.session.SaveMode;
 import org.springframework.session.Session;
@@ -35,10 +36,14 @@ class Cart {
         this.beans = beans;
     }
 
-    @Bean
+    /** This bean has its own class, so that the app also starts from a JAR without the repositories for Redis. */
+    @Configuration
     @ConditionalOnProperty("saves.always")
-    static SessionRepositoryCustomizer<RedisIndexedSessionRepository> savesAlways() {
-        return repository -> repository.setSaveMode(SaveMode.ALWAYS);
+    static class SaveModeByCustomizer {
+        @Bean
+        SessionRepositoryCustomizer<RedisIndexedSessionRepository> savesAlways() {
+            return repository -> repository.setSaveMode(SaveMode.ALWAYS);
+        }
     }
 
     @GetMapping("/show")
