@@ -16,10 +16,12 @@ class Rehearsal:
         # The running release's response to each control copy.
         self._usual: dict[str, Response] = {}
         self._readable: list[Copy] = []
+        self._unreadable_versions: set[tuple[str, str]] = set()
 
     def forward(self, copies: Sequence[Copy], own_session: str) -> Reading:
         """Test the new release; `own_session` is one that it has created."""
         responses, classes = self._read(self.new, copies)
+        versions = self.pages.stored_versions
         worse = self._worse(responses, has_cause=bool(classes))
         may_have_moved = any(not responses[copy].is_error for copy in worse)
         if may_have_moved and (moved := self._page_change(own_session)):
@@ -38,6 +40,8 @@ class Rehearsal:
             Counter(responses[copy].symptom for copy in worse),
             count_classes(self.pages.run, [copy.control for copy in worse], classes),
             untested=len(copies) - tested,
+            # A version that the running release can't read either would not help.
+            stored_versions=[each for each in versions if each not in self._unreadable_versions],
         )
 
     def back(self) -> Reading:
@@ -69,6 +73,8 @@ class Rehearsal:
         if self.old:
             unknown = [copy.control for copy in doubtful if copy.control not in self._usual]
             self._usual |= self.pages.request(self.old, unknown)
+            if unknown:
+                self._unreadable_versions.update(self.pages.stored_versions)
 
         def is_unreadable(copy: Copy) -> bool:
             if usual := self._usual.get(copy.control):

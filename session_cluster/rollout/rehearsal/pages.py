@@ -30,8 +30,9 @@ class AppAddress:
 class Pages:
     """One page of the app.
 
-    `classes` are those that the app could not deserialize in the last requests. `issued` are the
-    keys of sessions that it has created.
+    `classes` are those that the app could not deserialize in the last requests, and
+    `stored_versions` their serialVersionUIDs in the sessions, where those are the cause. `issued`
+    are the keys of sessions that the app has created.
     """
 
     def __init__(self, run: Run, path: str, cookie: str | None, is_encoded: bool) -> None:
@@ -39,6 +40,7 @@ class Pages:
         self.run, self.path, self.is_encoded = run, path, is_encoded
         self.cookies = [cookie] if cookie else sorted(session_cookie_names(run.settings))
         self.classes, self.issued = set[str](), set[str]()
+        self.stored_versions: list[tuple[str, str]] = []
 
     def request(self, instance: AppAddress, sessions: Sequence[str]) -> dict[str, Response]:
         """Return the response for each session ID; raises RehearsalError."""
@@ -53,7 +55,9 @@ class Pages:
         result = self.run.ask(instance.member, "request_pages", variables, 2 * ROUND_SECONDS)
         if not result.succeeded:
             raise RehearsalError(f"{instance.member.name} could not request the page")
-        self.classes = {name for (name,) in printed(result.lines, "class")}
+        classes = printed(result.lines, "class")
+        self.classes = {name for name, *_ in classes}
+        self.stored_versions = [(name, version[0]) for name, *version in classes if version]
         ended = set[str]()
         for number, cookie in printed(result.lines, "cookie"):
             name, _, value = cookie.partition("=")

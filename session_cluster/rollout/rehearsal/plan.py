@@ -1,7 +1,7 @@
 """Judges the responses of a rehearsal, and words its result."""
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 NO_RESPONSE = 0
@@ -46,13 +46,15 @@ class Reading:
     """A release's results for the `tested` sessions.
 
     `symptoms` counts the unreadable ones by what their visitors would get, `classes` by the class
-    that is the cause, if it is known. `untested` sessions allow no conclusion.
+    that is the cause, if it is known. `untested` sessions allow no conclusion. `stored_versions`
+    pairs classes with the serialVersionUID that they have in the sessions.
     """
 
     tested: int = 0
     symptoms: Counter[str] = field(default_factory=Counter)
     classes: Mapping[str, int] = field(default_factory=dict)
     untested: int = 0
+    stored_versions: Sequence[tuple[str, str]] = ()
 
     @property
     def unreadable(self) -> int:
@@ -90,7 +92,13 @@ class Verdict:
 def verdict(reading: Reading, tolerated: int, notes: tuple[str, ...]) -> Verdict:
     """Decide whether a release continues."""
     if reading.unreadable > tolerated:
-        advice = (
+        advice = "".join(
+            f"If {name} can work with the old objects, give it "
+            f"`static final long serialVersionUID = {version}L`. "
+            for name, version in reading.stored_versions
+            if name in reading.classes
+        )
+        advice += (
             "Keep the classes in sessions compatible (docs/sessions.md), or accept the loss with "
             f"--data rehearsal_tolerance={reading.unreadable}."
         )

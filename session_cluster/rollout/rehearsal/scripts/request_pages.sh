@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2016
 # Sends the requests of a curl configuration. Prints each status, new session cookies, and the classes that the
-# app could not deserialize. Pages and log messages stay here, because they contain visitors' data.
+# app could not deserialize, each with its stored serialVersionUID if that is the cause.
+# Pages and log messages stay here, because they contain visitors' data.
 . engine/scripts/parts/common.sh
 
 cd "$work"
@@ -15,5 +16,7 @@ timeout 5 journalctl --sync 2>/dev/null || true
 errors='InvalidClassException: |ClassNotFoundException: |ClassCastException: class |does not exist in class '
 errors="$errors"'|resolve type id .|construct instance of .|Unrecognized [a-z]+ "[^"]*" \(class |reference chain: '
 errors="$errors|Cannot locate class ."
+class='[[:alnum:]_]+(\.[[:alnum:]_$]+)+'
+stored="InvalidClassException: ($class); local class incompatible: stream classdesc serialVersionUID = (-?[0-9]{1,19}),"
 journalctl -q -u "$slot_units" --since "@$began" -o cat |
-    sed -nE "s/.*($errors)"'([[:alnum:]_]+(\.[[:alnum:]_$]+)+).*/class \2/p' | sort -u | head -n 20
+    sed -nE -e "s/.*$stored.*/class \\1 \\3/p" -e "s/.*($errors)($class).*/class \\2/p" | sort -u | head -n 20

@@ -43,6 +43,26 @@ def test_unreadable_sessions_are_counted_by_class_and_stay_on_the_hosts(site, lo
     assert without_veto(verdict).error is None
 
 
+def test_advice_names_the_serial_version_that_the_running_release_reads(site):
+    def release(*unreadable_versions):
+        def respond(key, cart):
+            site.log.write_text(
+                "".join(
+                    "java.io.InvalidClassException: shop.Cart; local class incompatible: stream "
+                    f"classdesc serialVersionUID = {each}, local class serialVersionUID = 9\n"
+                    for each in unreadable_versions
+                )
+            )
+            return [500 if any(each in cart for each in unreadable_versions) else 200]
+
+        return site.release(respond)
+
+    site.add(1, "shop.Cart -42")
+    site.add(1, "shop.Cart 77")
+    advice = site.rehearse(release("-42", "77"), release("77")).advice
+    assert re.findall(r"If (\S+) .*?serialVersionUID = (\S+)`", advice) == [("shop.Cart", "-42L")]
+
+
 @pytest.mark.parametrize(
     ("tolerance", "passes"), [(1, False), (2, True), ("49%", False), ("50%", True)]
 )
