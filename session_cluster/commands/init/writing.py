@@ -71,7 +71,7 @@ def write_site(
     with TemporaryDirectory(prefix="site-") as folder:
         site, cluster = _completed(site, artifact, Path(folder, inventory.name))
     to_do = list(app_errors(artifact, cluster))
-    _write(site, inventory)
+    _write(site, cluster, inventory)
     if not site.groups["redis"] and not answers.is_given("redis"):
         explain_sticky(artifact, cluster)
     to_do = _check_site(
@@ -107,7 +107,7 @@ def _adopt(answers: Answers, login: NewSite, inventory: Path, adds_keys: bool) -
         to_do = [*found.to_do, *app_errors(artifact, cluster)]
         notes = [*found.notes, *site_warnings(artifact, cluster)]
         found.files.write(inventory.parent)
-        _write(site, inventory)
+        _write(site, cluster, inventory)
         click.echo(found.files.written)
         to_do = _check_site(site, cluster, artifact, inventory, adds_keys, notes, to_do)
     return conclude(inventory, to_do)
@@ -190,7 +190,10 @@ def _read_like_a_deploy(site: NewSite, inventory: Path) -> Cluster:
     return build_cluster(read_inventory(str(write_draft(site, inventory))))
 
 
-def _write(site: NewSite, inventory: Path) -> None:
+def _write(site: NewSite, cluster: Cluster, inventory: Path) -> None:
     write_files(site, inventory)
     (inventory.parent / "known_hosts").touch()
     click.echo(f"Wrote {inventory} and {inventory.parent / 'group_data' / inventory.name}.")
+    profile = cluster.settings.session_profile
+    effect = "Redis stores the sessions" if profile.in_redis else "each visitor stays on one server"
+    click.echo(f'session_profile is "{profile}": {effect}.')

@@ -61,7 +61,9 @@ def test_site_without_questions_can_be_deployed(folder: Path) -> None:
         ("GET /", True),
         ("GET /", False),
     ]
-    assert "SMOKE_PASSWORD" in (folder / "group_data/production.py").read_text()
+    written = (folder / "group_data/production.py").read_text()
+    assert "SMOKE_PASSWORD" in written and 'session_profile = "clustered"' in written
+    assert 'session_profile is "clustered"' in result.output
 
 
 def test_questions_are_repeated_until_the_answer_is_valid(
@@ -76,6 +78,7 @@ def test_questions_are_repeated_until_the_answer_is_valid(
     assert "The name can't be 'nginx'" in result.output
     assert "The group lb needs at least one host." in result.output
     assert "is 127.0.0.1, a loopback address" in result.output
+    assert 'session_profile is "sticky"' in result.output
     assert 'session_profile = "sticky"' in (folder / "group_data/production.py").read_text()
 
 
