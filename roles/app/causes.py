@@ -3,6 +3,8 @@
 import re
 from posixpath import dirname, splitext
 
+from roles.app.redis_needs import KEEP_REDIS
+
 # A missing path counts too: File.mkdirs() fails silently, and the error comes with the first file.
 CLOSED_PATH = re.compile(
     r"file\.(?:AccessDenied|NoSuchFile)Exception: (/[^\s:]*)"
@@ -21,6 +23,19 @@ NO_LOGIN = re.compile(
 )
 NO_DATABASE = re.compile(r"Failed to configure a (DataSource|ConnectionFactory)")
 PLACEHOLDER = re.compile(r"Could not resolve placeholder '([^']+)'")
+MISSING_BEAN = r"(?:required a|No qualifying|No) bean (?:of type|named) '"
+NO_SESSION_REPOSITORY = re.compile(
+    MISSING_BEAN + r"org\.springframework\.session\.[\w.]*SessionRepository"
+)
+NO_REDIS_BEAN = re.compile(
+    MISSING_BEAN + r"(org\.springframework\.data\.redis\.|(stringR|r)edisTemplate')"
+    r"|No cache manager could be auto-configured.*REDIS"
+)
+NO_REDIS_ADDRESS = re.compile(
+    MISSING_BEAN + r"org\.springframework\.boot\.[\w.]*Redis(Properties|ConnectionDetails)"
+    r"|resolve placeholder 'spring\.(data\.)?redis\.(host|port|username|password|database)'"
+)
+SESSION_CONFIGURATION = re.compile(r"Redis(Indexed)?(Http|Web)SessionConfiguration")
 DATASOURCE = "SPRING_DATASOURCE_URL"
 # What in a log shows who has tried to connect, and the variable with the URL that it uses.
 CLIENTS = {
@@ -41,6 +56,8 @@ def advice(cause: str, log: str) -> str:
         return f'if the app writes there, set app_folders = ["{folder}"]: docs/apps.md'
     if "Read-only file system" in cause:
         return "if the app writes there, add the folder to app_folders: docs/apps.md"
+    if without_redis := _redis_advice(cause, log):
+        return without_redis
     if missing := PLACEHOLDER.search(cause):
         where = "app_environment or app_secrets" if missing[1].isupper() else "spring_properties"
         return f"set {missing[1]} in {where}"
@@ -48,6 +65,28 @@ def advice(cause: str, log: str) -> str:
         variable = DATASOURCE if unset[1] == "DataSource" else "SPRING_R2DBC_URL"
         return f"set {variable} in app_environment"
     return _database_advice(cause, log)
+
+
+def _redis_advice(cause: str, log: str) -> str:
+    if NO_SESSION_REPOSITORY.search(cause):
+        return (
+            "only clustered has a session repository, and an indexed one only with "
+            "repository-type=indexed: inject it as an ObjectProvider, and handle its absence: "
+            "docs/apps.md"
+        )
+    if NO_REDIS_ADDRESS.search(cause):
+        return (
+            "without clustered, the app gets no Redis: delete its own connection factory and the "
+            f"fields for it, or, if it has its own data in Redis, {KEEP_REDIS}"
+        )
+    if not NO_REDIS_BEAN.search(cause):
+        return ""
+    if SESSION_CONFIGURATION.search(log):
+        return (
+            "an annotation such as @EnableRedisHttpSession needs Redis in every profile: delete "
+            "it, because Spring Boot sets Spring Session up in clustered: docs/apps.md"
+        )
+    return f"without clustered, the app gets no Redis: if it has its own data there, {KEEP_REDIS}"
 
 
 def _database_advice(cause: str, log: str) -> str:

@@ -8,6 +8,7 @@ from zipfile import ZipFile
 from roles.app.archive import read_entry
 from roles.app.bytecode import read_annotations
 from roles.app.limits import CLASS_SIZE
+from roles.app.redis_needs import RedisNeed, RedisNeeds
 
 # The folders of the app's own classes in Spring Boot's JARs and WARs.
 CLASSES = ("BOOT-INF/classes/", "WEB-INF/classes/")
@@ -47,6 +48,7 @@ class RedisCode:
     sets_user: bool = False
     caches: frozenset[str] = frozenset()
     has_cache_manager: bool = False
+    needs: tuple[RedisNeed, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -93,9 +95,11 @@ class _RedisBeans:
     def __init__(self) -> None:
         self._factories: list[str] = []
         self._caches: set[str] = set()
+        self._needs = RedisNeeds()
         self._sets_user = self._has_manager = self._in_redis = self._has_own_keys = False
 
     def add(self, name: str, code: bytes) -> None:
+        self._needs.add(name, code)
         if b"/cache/annotation/" in code:
             self._caches.update(_cache_names(code))
         if b"annotation/Bean;" not in code:
@@ -111,7 +115,9 @@ class _RedisBeans:
     def code(self, is_caching: bool) -> RedisCode:
         is_own = self._has_own_keys or (self._has_manager and not self._in_redis)
         caches = frozenset(self._caches if is_caching and not is_own else ())
-        return RedisCode(tuple(self._factories), self._sets_user, caches, self._in_redis)
+        return RedisCode(
+            tuple(self._factories), self._sets_user, caches, self._in_redis, self._needs.result()
+        )
 
 
 def _cache_names(code: bytes) -> Iterator[str]:

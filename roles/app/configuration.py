@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from roles.app.artifact import Artifact
-from roles.app.jar_properties import active_properties
+from roles.app.jar_properties import active_profiles, active_properties
 from roles.app.limits import MOST_REPLACED
 from roles.app.settings import AppSettings
 from roles.app.spring import application_json, canonical, flattened
@@ -42,10 +42,10 @@ class Configuration:
             "the JVM's options": dict(SYSTEM_PROPERTY.findall(" ".join(options))),
             "SPRING_APPLICATION_JSON": application_json(environment),
         }
-        packaged = active_properties(
-            artifact.documents + settings.file_documents,
-            settings.active_profiles,
-            *sources.values(),
+        documents = artifact.documents + settings.file_documents
+        packaged = active_properties(documents, settings.active_profiles, *sources.values())
+        self.active_profiles = active_profiles(
+            documents, settings.active_profiles, *sources.values()
         )
         entries = [Entry(each.name, str(each.value), each.document.file) for each in packaged]
         for source, properties in sources.items():

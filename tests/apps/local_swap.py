@@ -35,7 +35,7 @@ class LocalSwap:
         jar, runtime = jar or self.jar, self.folder / slot_id
         runtime.mkdir(exist_ok=True)
         local = local_cluster(self.settings, profile, self.redis.port)
-        peers = app_peers(local, self.redis.password if profile.in_redis else None, "")
+        peers = app_peers(local, self.redis.password, "")
         text = render_environment(local.settings, HERE, peers, {}, read_artifact(jar))
         variables = variables_in(text) | {
             "JDK_JAVA_OPTIONS": f"{LOADER} -Djava.io.tmpdir={runtime}",

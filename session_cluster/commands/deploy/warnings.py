@@ -21,7 +21,11 @@ from session_cluster.adoption.known_differences import known_differences
 from session_cluster.shared.cluster.database import bypass_errors
 from session_cluster.shared.cluster.jar_checks import other_profiles
 from session_cluster.shared.cluster.journey import StartPage, may_have_session
-from session_cluster.shared.cluster.redis_use import redis_warnings
+from session_cluster.shared.cluster.redis_use import (
+    data_without_redis,
+    forced_redis_sessions,
+    redis_warnings,
+)
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.cluster.validation import SMOKE_DEFAULTS as DEFAULTS
 from session_cluster.shared.cluster.validation import smoke_journey
@@ -32,7 +36,7 @@ SAMPLE_PAGE = "/image/raw"
 
 
 def announced_doubts(run: Run) -> list[str]:
-    """Return warnings; raises RefusedError if a new app would fail.
+    """Return warnings; raises RefusedError if a new app or a swap would fail.
 
     An app that already runs has passed its health checks.
     """
@@ -46,8 +50,15 @@ def announced_doubts(run: Run) -> list[str]:
     bypasses = bypass_errors(artifact, settings, run.decision.secrets)
     if is_new and bypasses:
         raise RefusedError("\n".join(bypasses))
+    runs_clustered = any(facts.profile.in_redis for facts in all_facts)
+    forced = forced_redis_sessions(artifact, settings)
+    # Only a swap is refused: a site may always have run in sticky with its sessions in a Redis.
+    if forced and runs_clustered:
+        raise RefusedError("\n".join(forced))
+    is_changing = any(map(run.needs_update, run.cluster.app))
     return [
         *bypasses,
+        *([*forced, *data_without_redis(artifact, settings)] if is_changing else []),
         *_profiles(artifact, settings),
         *(_journey(artifact, settings) if is_new else []),
         *redis_warnings(artifact, settings),

@@ -25,7 +25,11 @@ from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.jar_checks import refuse_packaged_contradictions
 from session_cluster.shared.cluster.journey import variables
-from session_cluster.shared.cluster.redis_use import redis_warnings
+from session_cluster.shared.cluster.redis_use import (
+    data_without_redis,
+    forced_redis_sessions,
+    redis_warnings,
+)
 from session_cluster.shared.comparison.overrides import overrides_of
 
 
@@ -52,6 +56,8 @@ def site_warnings(artifact: Artifact, cluster: Cluster) -> Iterator[str]:
     for each in overrides_of(cluster, artifact, {}):
         if canonical(each.name) in map(canonical, TIMEOUTS):
             yield each.sentence
+    yield from forced_redis_sessions(artifact, settings)
+    yield from data_without_redis(artifact, settings)
     yield from missing_database(artifact, settings)
     yield from ddl_warnings(artifact, settings)
     configuration = Configuration(artifact, settings, {})

@@ -1,4 +1,4 @@
-"""Finds code in an app that would fail with the kit's Redis, and the lines to change."""
+"""Finds code in an app that would fail with the kit's Redis or without it, and what to change."""
 
 import json
 from collections.abc import Iterator
@@ -6,11 +6,15 @@ from dataclasses import dataclass
 
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
-from roles.app.dependencies import has_library
+from roles.app.dependencies import boot_is_before, has_library
+from roles.app.redis_needs import KEEP_REDIS, RedisNeed
+from roles.engine.short_messages import shortened
 from session_cluster.shared.cluster.settings import Settings
 
 # Spring Boot prefers these providers of caches to Redis.
 BEFORE_REDIS = ("ehcache-", "jcache-", "hazelcast-spring", "infinispan-spring")
+CACHE_TYPE = "spring.cache.type"
+MOST_NAMED = 3
 
 
 @dataclass(frozen=True)
@@ -34,7 +38,7 @@ def factory_changes(artifact: Artifact, settings: Settings) -> Iterator[Change]:
             "would refuse its login.",
             "Delete that @Bean method: Spring Boot then creates one with the kit's login, "
             'time-outs, TLS and Sentinels. Or add the parameters @Value("${spring.data.redis.'
-            'username}") String username and @Value("${spring.data.redis.password}") String '
+            'username:}") String username and @Value("${spring.data.redis.password:}") String '
             "password, and call setUsername(username) and setPassword(password) on its "
             "RedisStandaloneConfiguration.",
         )
@@ -43,8 +47,6 @@ def factory_changes(artifact: Artifact, settings: Settings) -> Iterator[Change]:
 def cache_changes(artifact: Artifact, settings: Settings) -> Iterator[Change]:
     """Yield the caches that the Redis starter moves to keys which the app may not use."""
     code, configuration = artifact.redis_code, Configuration(artifact, settings, {})
-    kind = "redis" if code.has_cache_manager else configuration.value("spring.cache.type").lower()
-    in_redis = kind == "redis" or not (kind or has_library(artifact, *BEFORE_REDIS))
     start = "" if code.has_cache_manager else configuration.value("spring.cache.redis.key-prefix")
     allowed = tuple(settings.redis_key_prefixes)
     denied = {
@@ -52,11 +54,11 @@ def cache_changes(artifact: Artifact, settings: Settings) -> Iterator[Change]:
         for name in sorted(code.caches)
         if not (prefix := f"{start}{name}::").startswith(allowed)
     }
-    if not denied or not in_redis or settings.redis_address:
+    if not denied or not _caches_in_redis(artifact, configuration) or settings.redis_address:
         return
     prefixes = json.dumps([*allowed, *denied.values()])
     fix = f"Set redis_key_prefixes = {prefixes}; the cached values must be serializable."
-    if not kind:
+    if not code.has_cache_manager and not configuration.value(CACHE_TYPE):
         provider = "caffeine" if has_library(artifact, "caffeine-") else "simple"
         fix += (
             f' Or keep them in memory: add "spring.cache.type": "{provider}" to spring_properties.'
@@ -66,6 +68,52 @@ def cache_changes(artifact: Artifact, settings: Settings) -> Iterator[Change]:
         "deny access to them (NOPERM).",
         fix,
     )
+
+
+def _caches_in_redis(artifact: Artifact, configuration: Configuration) -> bool:
+    """Return whether the app's caches are in Redis whenever the app has one."""
+    kind = configuration.value(CACHE_TYPE).lower()
+    is_default = not kind and not has_library(artifact, *BEFORE_REDIS)
+    return artifact.redis_code.has_cache_manager or kind == "redis" or is_default
+
+
+def _active_needs(artifact: Artifact, settings: Settings) -> list[RedisNeed]:
+    profiles = Configuration(artifact, settings, {}).active_profiles
+    return [need for need in artifact.redis_code.needs if need.applies(profiles)]
+
+
+def forced_redis_sessions(artifact: Artifact, settings: Settings) -> list[str]:
+    """Report the annotations that keep the sessions in Redis against the session profile."""
+    if settings.session_profile.in_redis:
+        return []
+    prefix = "spring.session.redis" if boot_is_before(artifact, 4) else "spring.session.data.redis"
+    indexed = f', and add "{prefix}.repository-type": "indexed" to spring_properties'
+    return [
+        f"{shortened(need.class_name)} in app_jar has @{need.session_annotation}, which keeps the "
+        f"sessions in Redis although session_profile is {settings.session_profile}. Delete the "
+        f"annotation{indexed if 'Indexed' in need.session_annotation else ''}: in clustered, "
+        "Spring Boot sets Spring Session up without it (docs/apps.md)."
+        for need in _active_needs(artifact, settings)
+        if need.session_annotation
+    ]
+
+
+def data_without_redis(artifact: Artifact, settings: Settings) -> list[str]:
+    """Report the code that uses Redis for the app's own data, if the app gets no Redis."""
+    if settings.uses_redis:
+        return []
+    needs = _active_needs(artifact, settings)
+    users = [need.class_name for need in needs if not need.session_annotation]
+    # Only an external Redis accepts caches without redis_key_prefixes.
+    if settings.redis_address and _caches_in_redis(artifact, Configuration(artifact, settings, {})):
+        users += [f"the cache {name}" for name in sorted(artifact.redis_code.caches)]
+    if not users:
+        return []
+    named = ", ".join(map(shortened, users[:MOST_NAMED])) + (", …" if users[MOST_NAMED:] else "")
+    return [
+        f"The app has code for its own data in Redis ({named}), but the kit gives it no Redis in "
+        f"{settings.session_profile}. If the app needs that data, {KEEP_REDIS}."
+    ]
 
 
 def redis_warnings(artifact: Artifact, settings: Settings) -> list[str]:

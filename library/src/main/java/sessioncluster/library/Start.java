@@ -25,6 +25,8 @@ public final class Start implements ApplicationContextInitializer<ConfigurableAp
             if (!ClassUtils.isPresent(REDIS_REPOSITORY, context.getClassLoader())) {
                 SLOT.description.addFlag("memoryonly");
             }
+            context.addBeanFactoryPostProcessor(
+                    beans -> Tasks.attempt("look for unused Redis beans", () -> UnusedRedisBeans.makeLazy(beans)));
         });
     }
 
