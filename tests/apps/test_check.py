@@ -75,7 +75,6 @@ def test_app_may_refuse_a_second_login_of_the_test_user():
 # For each profile: the stages in which the journey fails, and a pattern for each cause.
 EXPECTED = {
     "unserializable": (["clustered"], ["error serialization*$Note.author holds a java.util.Opt*"]),
-    "unsaved": (["clustered"], ["error unsaved*POST / changes kit.faults.Pad.lines*"]),
     "redirect": (["sticky", "clustered"], ["error redirect*redirects to http://localhost:8080*"]),
     "state": (
         ["clustered"],
@@ -110,20 +109,29 @@ def test_cause_of_each_fault_is_named(fault):
 
 
 @pytest.mark.thorough
-def test_guide_shows_what_is_printed_for_an_unsaved_change(tmp_path):
+def test_guide_shows_what_is_printed_for_an_unserializable_attribute(tmp_path):
     reader = Reader(InstalledKit(BIN / "session-cluster", tmp_path))
     reader.add("production.py", 'lb = app = redis = ["192.0.2.1"]')
-    settings = (f"app_jar = '{PROJECT / FAULTS}'", "spring_profiles = 'unsaved'", NOTES)
+    settings = (f"app_jar = '{PROJECT / FAULTS}'", "spring_profiles = 'unserializable'", NOTES)
     reader.add("group_data/production.py", "\n".join(settings))
     reader.follow("check#", exit_codes={"check": 1})
 
 
 @pytest.mark.thorough
-@pytest.mark.sweep
-def test_nothing_is_unsaved_if_the_repository_saves_what_is_read():
-    mode = 'spring_properties={"spring.session.redis.save-mode": "on-get-attribute"}'
-    report = check(FAULTS, NOTES, "spring_profiles=unsaved", mode)
-    assert report["passed"] and {each["kind"] for each in report["findings"]} == {"race"}
+@pytest.mark.parametrize(
+    ("mode", "patterns"),
+    [
+        ("", ["warning race: POST / overwrites*"]),
+        ("on-set-attribute", ["error unsaved*POST / changes kit.faults.Pad.lines*"]),
+        pytest.param("on-get-attribute", ["warning race*"] * 2, marks=pytest.mark.sweep),
+    ],
+)
+def test_change_in_place_is_judged_by_the_save_mode(mode, patterns):
+    properties = json.dumps({"spring.session.redis.save-mode": mode} if mode else {})
+    report = check(FAULTS, NOTES, "spring_profiles=unsaved", f"spring_properties={properties}")
+    assert report["passed"] == (mode != "on-set-attribute")
+    for line, pattern in zip(causes(report), patterns, strict=True):
+        assert fnmatch.fnmatch(line, pattern)
 
 
 @pytest.mark.thorough

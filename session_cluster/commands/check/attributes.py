@@ -11,7 +11,8 @@ class Use(NamedTuple):
     """One request's use of an attribute (probe/WatchedRequest.java).
 
     `before` and `after` are checksums of its content; `before` is "" if it was set without being
-    read. `saved_by` is "set", or "read" if the repository saves all that was read, or "".
+    read. `saved_by` is "set", "change" if the library saves a change in place, "read" if the
+    repository saves all that was read, or "".
     """
 
     tag: str
@@ -56,6 +57,7 @@ def attribute_findings(uses: Sequence[Use]) -> Iterator[Finding]:
                 "unsaved",
                 f"{use.request} changes {field}the {use.subject} but doesn't set it again, so the "
                 "change never reaches Redis.",
-                f'Call session.setAttribute("{use.attribute}", …) after the change.',
+                f'Call session.setAttribute("{use.attribute}", …) after the change, or use Spring '
+                "Session's own repository for Redis without a save-mode.",
                 use.place,
             )

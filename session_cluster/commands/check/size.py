@@ -8,7 +8,7 @@ from session_cluster.commands.check.report import Finding, SessionCost, size_tex
 from session_cluster.shared.visits.sessions import session_keys
 
 ATTRIBUTE = "sessionAttr:"
-# Redis sends a session twice per request, so 250 requests a second fill a link of 1 Gbit/s.
+# Redis sends the whole session for each request, so 500 requests a second fill a link of 1 Gbit/s.
 LARGE = 250_000
 # Less may be a number or a date that has become longer.
 LEAST_GROWTH = 100

@@ -41,7 +41,7 @@ def unpack_with_probe(artifact: Artifact, folder: Path) -> list[str]:
     path = os.pathsep.join(map(str, [app, classes, *(app / name for name in names)]))
     return [
         f"-javaagent:{_build_probe(artifact, folder, path)}",
-        # As on a server. Here, the library only has to log the test visitors out.
+        # As on a server, the library saves changes in place and logs the test visitors out.
         f"-javaagent:{LIBRARY / 'loader.jar'}",
         f"-Dprobe.classes={classes}",
         f"-Dprobe.package={main[1].rpartition('.')[0]}",

@@ -1,21 +1,39 @@
 package sessioncluster.probe;
 
 import java.io.NotSerializableException;
+import java.lang.reflect.Proxy;
 import java.util.Map;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.serializer.support.DeserializingConverter;
 import org.springframework.core.serializer.support.SerializingConverter;
+import org.springframework.util.ClassUtils;
 
 /** The app's repository of Spring Session, or its defaults if the app has none. */
 class Store {
 
     private static final String BEAN = "sessionRepository";
+    private static final String FILTER = "springSessionRepositoryFilter";
 
     private final Object repository;
+    private final Object filter;
 
     Store(ApplicationContext context) {
         repository = context.containsBean(BEAN) ? context.getBean(BEAN) : null;
+        filter = context.containsBean(FILTER) ? context.getBean(FILTER) : null;
+    }
+
+    /** Returns whether the library's RepositoryProxy saves changes in place, or will once the app has Spring Session. */
+    boolean savesChanges() {
+        return filter == null || Libraries.field(filter, "sessionRepository") instanceof Proxy proxy
+            && Libraries.field(Proxy.getInvocationHandler(proxy), "serializer") != null;
+    }
+
+    /** Returns whether setting this value again writes nothing, as long as the request hasn't changed it. */
+    boolean skipsUnchanged(Object value) {
+        boolean isPlain = value instanceof String || value instanceof Enum
+            || ClassUtils.isPrimitiveWrapper(value.getClass());
+        return savesChanges() && !isPlain && !"IMMEDIATE".equals(String.valueOf(Libraries.field(repository, "flushMode")));
     }
 
     boolean savesWhatIsRead() {

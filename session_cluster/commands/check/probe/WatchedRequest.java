@@ -19,7 +19,19 @@ class WatchedRequest extends HttpServletRequestWrapper {
         // Null if the request has set the attribute without reading it.
         Content read;
         boolean isSet;
+        boolean isReplaced;
         String caller;
+
+        String savedBy(Store store, Content now) {
+            boolean isChanged = read == null || read.checksum() != now.checksum();
+            if (isSet && (isChanged || isReplaced || !store.skipsUnchanged(value))) {
+                return "set";
+            }
+            if (store.savesWhatIsRead()) {
+                return "read";
+            }
+            return isChanged && store.savesChanges() ? "change" : "";
+        }
     }
 
     private final Map<String, Use> uses = new LinkedHashMap<>();
@@ -72,7 +84,10 @@ class WatchedRequest extends HttpServletRequestWrapper {
     }
 
     private synchronized void noteSet(String name, Object value) {
-        note(name, value).isSet = true;
+        boolean isSame = uses.containsKey(name) && uses.get(name).value == value;
+        Use use = note(name, value);
+        use.isSet = true;
+        use.isReplaced |= !isSame;
     }
 
     private Use note(String name, Object value) {
@@ -91,8 +106,7 @@ class WatchedRequest extends HttpServletRequestWrapper {
                 tag, getMethod() + " " + getRequestURI(), entry.getKey(), use.value.getClass().getTypeName(),
                 use.read == null ? "" : use.read.checksum(), now.checksum(),
                 use.read == null ? "" : now.changedField(use.read),
-                use.isSet ? "set" : store.savesWhatIsRead() ? "read" : "",
-                use.caller, store.error(use.value, now));
+                use.savedBy(store, now), use.caller, store.error(use.value, now));
         }).toList();
     }
 }
