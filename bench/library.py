@@ -1,12 +1,11 @@
 """Measures what the Java library costs between releases, with two JVMs on this machine."""
 
 import os
-import re
 import subprocess
 import time
 from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from itertools import cycle
 from operator import call
 from pathlib import Path
@@ -14,11 +13,10 @@ from tempfile import TemporaryDirectory
 
 from bench.figures import Aim, Figure, Round
 from bench.load import load
-from bench.measure import MeasurementError
+from bench.local_counter import WITH_LIBRARY, started_counter
 from bench.repeating import repeat
-from lab.counting import User, counter_jar
+from lab.counting import User
 from lab.phases import Phases
-from setup.library import COMMITTED
 
 # Two JVMs with the same code differ by some percent, so there are several pairs.
 PAIRS, SECONDS, WARM_UP_SECONDS = 16, 8, 5
@@ -41,22 +39,9 @@ def _pin(process: int) -> None:
     subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
 
 
-@contextmanager
-def _started(variables: Mapping[str, str]) -> Iterator[tuple[int, str]]:
-    """Start the app; provide its process and its address."""
-    command = ["java", "-XX:TieredStopAtLevel=1", "-jar", str(counter_jar("4")), "--server.port=0"]
-    command += ["--server.address=127.0.0.1", f"--spring.autoconfigure.exclude={IN_MEMORY}"]
-    environment = {**os.environ, **variables}
-    with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as app:
-        try:
-            lines = (re.search(r"started on port (\d+)", line) for line in app.stdout or ())
-            if not (started := next(filter(None, lines), None)):
-                raise MeasurementError(f"The app did not start: {' '.join(command)}")
-            if "SLOT_REPORT" in variables and not os.path.exists(variables["SLOT_REPORT"]):
-                raise MeasurementError("The app has not loaded the library.")
-            yield app.pid, f"127.0.0.1:{started[1]}"
-        finally:
-            app.kill()
+def _started(variables: Mapping[str, str]) -> AbstractContextManager[tuple[int, str]]:
+    in_memory = f"-Dspring.autoconfigure.exclude={IN_MEMORY}"
+    return started_counter(variables, "-XX:TieredStopAtLevel=1", in_memory)
 
 
 @contextmanager
@@ -80,7 +65,7 @@ def _app(variables: Mapping[str, str]) -> Iterator[Callable[[], float]]:
 
 def _slot(folder: str) -> dict[str, str]:
     return {
-        "JDK_JAVA_OPTIONS": f"-javaagent:{COMMITTED}/loader.jar",
+        **WITH_LIBRARY,
         "SLOT_ID": "0123456789",
         "SLOT_REPORT": f"{folder}/report",
         "SLOT_HANDOVER": f"{folder}/order",

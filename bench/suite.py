@@ -6,6 +6,7 @@ from functools import partial
 
 from bench import floors, rounds
 from bench.against_ansible import four_hosts_figures, twelve_hosts_figures
+from bench.changed_attributes import changed_attribute_figures
 from bench.edge import edge_figures, second_hop_figures
 from bench.figures import Aim, Figure, Round
 from bench.growth import growth_figures
@@ -125,6 +126,7 @@ PARTS: Mapping[str, Callable[[Phases], list[Figure]]] = {
     "into-redis": swap_figures,
     "session-checks": session_check_figures,
     "library": library_figures,
+    "changed-attributes": changed_attribute_figures,
     "services": service_figures,
     "watch": watch_figures,
     "growth": growth_figures,
