@@ -99,7 +99,7 @@ migrations = "auto"
 # twice watch_seconds where these apply.
 linger: str | None = None
 
-# Whether sessions in memory may move between two running JVMs, or into Redis. With False, no
+# Whether sessions may move between two running JVMs, or into Redis and out of it. With False, no
 # command moves them: the old slot drains, and then restarts with its saved sessions, as it does
 # with `linger`.
 handover = True

@@ -19,7 +19,9 @@ The swap. The JAR is the same in each profile; only its environment differs
    slot (roles/lb/upstream.py).
 3. Towards `clustered`, the old JVM gives its sessions to the new one, which saves them in Redis
    (roles/agent/slots/into_redis.py). Every server then finds them by their old cookies.
-4. The old slot stops when it has no session left. Towards `sticky`, that is when the last one ends.
+   Towards `sticky`, each new JVM takes a share of them out of Redis, through the old one
+   (roles/agent/slots/out_of_redis.py). nginx finds the server by the first character of the ID.
+4. The old slot stops when it has no session left.
 
 A profile therefore belongs to a slot, not to the site: during a swap, both are in use.
 

@@ -26,8 +26,10 @@ def routes_to_slots(
     affinity = f"{COOKIE_START}{affinity_cookie}="
     yield from _routes_by_slot_id(in_memory, r"\.")
     if owners := [slot for slot in in_memory if slot.prefixes]:
-        # In a later swap to `clustered`, the IDs of new sessions in Redis match the prefixes too.
+        # In a later swap to `clustered`, the IDs of sessions in Redis match the prefixes too.
         for slot in in_redis:
+            if slot.families:
+                yield Route(IN_REDIS, rf"\.{_id_in_families(slot)}")
             if slot.state == "active" and not slot.prefixes:
                 yield Route(IN_REDIS, f"{affinity}{slot.id}(;|$)")
         yield from _routes_by_prefix(owners, cookies)
@@ -40,7 +42,11 @@ def _routes_by_slot_id(slots: Sequence[Backend], before_id: str) -> Iterator[Rou
         yield Route(slot.id, f"{before_id}{slot.id}(;|$)")
     for slot in slots:
         if slot.families:
-            yield Route(slot.id, f"{before_id}({'|'.join(slot.families)})[0-9a-f]*(;|$)")
+            yield Route(slot.id, before_id + _id_in_families(slot))
+
+
+def _id_in_families(slot: Backend) -> str:
+    return f"({'|'.join(slot.families)})[0-9a-f]*(;|$)"
 
 
 def _routes_by_prefix(slots: Sequence[Backend], cookies: SessionCookies) -> Iterator[Route]:

@@ -29,10 +29,11 @@ def share_out(slots: Sequence[Slot], all_slots: Iterable[Slot]) -> dict[str, str
 
 
 def owner_of(session_id: str, slots: Sequence[Slot]) -> str | None:
-    """Return the server to which nginx sends a session, given the slots with sessions in memory."""
+    """Return the server to which nginx sends a session, given the slots in use, `sticky` first."""
     slot_id = session_id.partition(".")[2]
     named = (slot for slot in slots if slot_id.startswith((slot.id, *slot.families)))
-    by_prefix = (slot for slot in slots if session_id[0].lower() in slot.prefixes)
+    in_memory = (slot for slot in slots if slot.profile.pins_visitors)
+    by_prefix = (slot for slot in in_memory if session_id[0].lower() in slot.prefixes)
     return next((slot.server for slot in (*named, *by_prefix)), None)
 
 

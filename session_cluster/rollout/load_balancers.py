@@ -46,7 +46,7 @@ def linger_after(route: Step, settings: Settings, watches: bool) -> int:
 
 def longest_linger(settings: Settings, plan: Plan) -> str:
     """Return the longest of these times in a plan, for people."""
-    routes = (step for step in plan.steps if step.action == "route")
+    routes = (step for step in plan.steps if step.action == "route" and plan.begins_linger(step))
     watches = bool(plan.slots("watch"))
     seconds = max((linger_after(route, settings, watches) for route in routes), default=0)
     is_longer = seconds > settings.linger_seconds

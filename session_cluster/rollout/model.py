@@ -242,6 +242,10 @@ class Plan:
             slot for slot in self.slots("drain") if slot.key not in leaving and not slot.is_shared
         ]
 
+    def begins_linger(self, route: Step) -> bool:
+        """After the cutover, the hosts know when `linger` ends, and nginx must keep that time."""
+        return not route.is_final or route is self.cutover
+
     def slots(self, action: Action) -> list[Slot]:
         return [slot for step in self.steps if step.action == action for slot in step.slots]
 

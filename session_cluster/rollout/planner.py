@@ -220,15 +220,30 @@ class Planner:
             return new
         # With a new ID, cookies of the slot's earlier sessions lead nowhere.
         identity = self._new_id(new, other)
-        new = replace(new, id=identity, families=(), sessions=0, unsaveable=0, unchecked=0)
+        families = self._families_in_redis(slot, other) if profile.in_redis else ()
+        new = replace(new, id=identity, families=families, sessions=0, unsaveable=0, unchecked=0)
         return replace(new, redis_obstacle="", kilobytes=0)
 
     def _keeps_prefixes(self, slot: Slot, next_profile: Profile) -> bool:
-        if not next_profile.in_redis:
-            return next_profile == slot.profile
-        # While nginx routes by prefix, new sessions in Redis must not get another server's.
-        others = (each for each in self.slots.values() if each.server != slot.server)
-        return any(each.prefixes and each.profile.pins_visitors for each in others)
+        # New sessions in Redis must not get IDs that nginx sends to another server's memory.
+        return (
+            self._others_own_prefixes(slot)
+            if next_profile.in_redis
+            else next_profile == slot.profile
+        )
+
+    def _others_own_prefixes(self, slot: Slot) -> bool:
+        return any(each.prefixes and each.server != slot.server for each in self._in_memory())
+
+    def _families_in_redis(self, slot: Slot, other: Slot) -> tuple[str, ...]:
+        """Return the families of a server's earlier slots, whose sessions are in Redis now.
+
+        Without them, nginx would route such a session by its prefix to another server's memory.
+        """
+        if not self._others_own_prefixes(slot):
+            return ()
+        inherited = other.families if other.profile.in_redis else ()
+        return families_of([slot.id, *slot.families, *inherited])
 
     def _new_id(self, slot: Slot, other: Slot) -> str:
         are_related = slot.profile.pins_visitors and other.profile.pins_visitors
@@ -513,7 +528,9 @@ class Planner:
             for slot in exporters
             if self._can_move_out(slot) and slot.key not in self.goal.staying_in_redis
         ]
-        self._route(drains=any(map(self._can_move_out, exporters)))
+        has_cut_over = self.plan.cutover is not None
+        if not has_cut_over or importers != list(map(self._other, exporters)):
+            self._route(drains=any(map(self._can_move_out, exporters)), is_final=has_cut_over)
         self._add("move_out", moving)
         for slot in moving:
             self._note(replace(slot, is_vacant=True))
@@ -521,13 +538,21 @@ class Planner:
     def _assign(self, slots: Sequence[Slot]) -> bool:
         """Share the sessions in Redis out among slots; return False if one of them has refused."""
         shares = share_out(slots, self.slots.values())
-        changed = [replace(s, prefixes=shares[s.key]) for s in slots if s.prefixes != shares[s.key]]
+        assigned = (
+            replace(
+                s,
+                prefixes=shares[s.key],
+                families=families_of(s.families + self._other(s).families),
+            )
+            for s in slots
+        )
+        changed = [slot for slot in assigned if slot not in slots]
         if keys_of(changed) & self.goal.unassigned:
             return False
         self._add("assign", changed)
         # A server without prefixes has made IDs of all kinds, but only these slots can take any.
         servers = {slot.server for slot in slots}
-        has_other_owner = any(s.prefixes and s.server not in servers for s in self._owners())
+        has_other_owner = any(s.prefixes and s.server not in servers for s in self._in_memory())
         if has_other_owner and not all(slot.prefixes for slot in slots):
             self._count_loss(IN_REDIS, self.site.sessions_in_redis)
         return True
@@ -545,7 +570,12 @@ class Planner:
             return targets
         self._assign(slots)
         return [
-            replace(slot, loads_exported=True, prefixes=self.slots[slot.key].prefixes)
+            replace(
+                slot,
+                loads_exported=True,
+                prefixes=self.slots[slot.key].prefixes,
+                families=self.slots[slot.key].families,
+            )
             if slot.key in keys_of(slots)
             else slot
             for slot in targets
@@ -562,10 +592,11 @@ class Planner:
             # Other servers must end their requests for these sessions before the export.
             self._route(drains=True)
 
-    def _owners(self) -> tuple[Slot, ...]:
+    def _in_memory(self) -> list[Slot]:
+        """Return the slots that nginx takes for ones with sessions in memory."""
         in_use = (slot for server in self.site.servers for slot in self._in_use(server.name))
         routed = (self.successors.get(slot.key, slot) for slot in in_use)
-        return tuple(slot for slot in routed if slot.profile.pins_visitors)
+        return [slot for slot in routed if slot.profile.pins_visitors]
 
     def _serves_own_share(self, slot: Slot) -> bool:
         """Return whether some sessions in Redis reach no other slot than this one."""
@@ -585,7 +616,8 @@ class Planner:
         if not (slots := tuple(slots)):
             return
         is_export = action == "start" and any(slot.loads_exported for slot in slots)
-        owners = self._owners() if is_export or action == "move_out" else ()
+        leaves_redis = is_export or action == "move_out"
+        owners = (*self._in_memory(), *self._redis_slots()) if leaves_redis else ()
         self.plan.steps.append(Step(action, slots, is_optional=is_optional, owners=owners))
         # A candidate counts only once it is accepted.
         if action not in ("start", "check"):
@@ -710,6 +742,10 @@ class Planner:
             if each.state != "removed":
                 self._count_loss(f"on {each.host} when linger ends", None)
                 each = replace(each, state="removed", until=AFTER_LINGER)
+            if each.prefixes and any(slot.profile.in_redis for slot in self._having("active")):
+                # Its prefixes would also match sessions that have moved into Redis.
+                self._count_loss(f"on {each.host}", None)
+                each = replace(each, prefixes="")
             if is_final and self.goal.draining == "stop":
                 self._count_loss(f"on {each.host}", None)
             elif each.until == AFTER_LINGER or each.until >= self.site.now:

@@ -124,7 +124,8 @@ class Runner:
     def _take(self, step: Step) -> list[Problem]:
         match step.action:
             case "route":
-                self.router.begin_linger(step, watches=bool(self.plan.slots("watch")))
+                if self.plan.begins_linger(step):
+                    self.router.begin_linger(step, watches=bool(self.plan.slots("watch")))
                 return self.lbs.load(self.routing(step))
             case "probe":
                 return self._act(Actions.probe, step.slots)

@@ -126,6 +126,7 @@ class Slots:
             revision=slot.revision,
             profile=slot.profile,
             id=slot.id,
+            families=",".join(slot.families),
             port=slot.port,
             until=slot.until,
             process=self._facts_of(slot).process,

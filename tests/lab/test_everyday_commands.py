@@ -33,7 +33,7 @@ def test_logs_since_a_time_end_with_the_newest_line(cluster: Rig) -> None:
     assert last.count(mark) == 2 and f"{mark}-150." in last
 
 
-def test_redis_may_stay_open_only_while_a_slot_drains(cluster: Rig) -> None:
+def test_redis_stays_open_until_the_deploy_after_the_draining(cluster: Rig) -> None:
     sticky = ("firewall=on", "session_profile=sticky")
     cluster.deploy_well("firewall=on")
     with cluster.client() as visitor:
@@ -42,7 +42,6 @@ def test_redis_may_stay_open_only_while_a_slot_drains(cluster: Rig) -> None:
     verified = cluster.verify_well(*sticky, only="firewall")
     assert "Redis stays open to the app servers" in verified.output
     cluster.stop_draining(*sticky)
-    refused = commands.verify(cluster.topology, *sticky, flags=["-k", "firewall"])
-    assert refused.exit_code == 1 and "draining has ended: deploy again" in refused.output
+    assert "Redis stays open" in cluster.verify_well(*sticky, only="firewall").output
     cluster.deploy_well(*sticky)
     assert "Redis stays open" not in cluster.verify_well(*sticky, only="firewall").output

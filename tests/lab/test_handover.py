@@ -5,7 +5,6 @@ import json
 import pytest
 
 from lab.counting import User, counter_data
-from tests.lab.agreement import NO_LOSS
 from tests.lab.conftest import SEEN
 from tests.lab.counters import counting
 from tests.lab.rig import WORKER, Rig
@@ -46,7 +45,7 @@ def assert_all_have_moved(rig, visitors, name):
         pytest.param("2.7", 2, marks=pytest.mark.sweep),
     ],
 )
-def test_releases_a_crash_rollbacks_and_swaps_lose_nothing(boot, servers, request):
+def test_releases_a_crash_and_rollbacks_lose_nothing(boot, servers, request):
     app = counter_data(boot)
     with Rig.of(f"session-handover{WORKER}", "bookworm", servers=servers).running() as rig:
         rig.deploy_well(*app)
@@ -69,13 +68,6 @@ def test_releases_a_crash_rollbacks_and_swaps_lose_nothing(boot, servers, reques
             for name in "dc":
                 rig.deploy_well(*app, script="rollback.py")
                 assert_all_have_moved(rig, visitors, name)
-
-            for profile in ("clustered", "sticky"):
-                # They drain, because Spring Session itself loses the updates of parallel requests.
-                data = (f"session_profile={profile}", "handover=false")
-                swap = rig.deploy_well(*app, *edition("c"), *data)
-                assert NO_LOSS in swap.output
-                visitors.join(users=2, parallel=1)
         request.node.user_properties.append((SEEN, f"Boot {boot} on {servers}: {visitors}"))
         assert visitors.failures == at_crash
         assert (visitors.lost_sessions, visitors.lost_updates) == (0, 0), str(visitors)

@@ -73,6 +73,8 @@ def two_sites(folder, boot, topology, properties=(), path="", restarts="auto"):
     old_jar = without_spring_session(folder / "new.jar", folder / "old.jar")
     journey = "journey=" + json.dumps(JOURNEY).replace('"/', f'"{path}/')
     settings = (*counter_data(boot), jar, journey, f"restarts={restarts}")
+    if path:
+        settings += (f"spring_properties={json.dumps({'server.servlet.context-path': path})}",)
     options = ("--spring.session.store-type=none", "--server.servlet.session.timeout=2h")
     with local_app(folder, old_jar, *options) as untouched, Rig(topology).running() as rig:
         yield Site(rig, (rig.url + path, untouched + path), settings, f"app_jar={old_jar}")

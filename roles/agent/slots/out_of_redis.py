@@ -23,8 +23,8 @@ NOT_EXPORTED = "the old JVM has not written them to the disk before it was stopp
 LACKS_SPRING_SESSION = "the active release has no Spring Session for Redis"
 
 
-def assign(machine: Machine, slot: Slot, prefixes: str) -> str:
-    """Prepare a slot for the requests whose session IDs have these prefixes; return why not."""
+def assign(machine: Machine, slot: Slot, prefixes: str, families: str) -> str:
+    """Prepare a slot for the requests of its share of the sessions in Redis; return why not."""
     files, other = machine.files, read_other(machine.files, slot)
     if other.record.profile.in_redis and not slot.record.profile.in_redis:
         if not has_flag(files, slot, "imports"):
@@ -34,7 +34,7 @@ def assign(machine: Machine, slot: Slot, prefixes: str) -> str:
             return reason
     # The record comes last, because a later run takes it for proof that this step is complete.
     _write_prefixes(files, slot.layout, prefixes)
-    with_record(files, slot, slot.record._replace(prefixes=prefixes))
+    with_record(files, slot, slot.record._replace(prefixes=prefixes, families=families))
     return ""
 
 

@@ -56,6 +56,7 @@ class SlotOrder(NamedTuple):
     revision: str
     profile: Profile
     id: str
+    families: str
     port: int
     until: int
     process: int
@@ -133,8 +134,8 @@ class Actions:
         record = Record(
             order.revision, order.profile, order.id, order.port, start_mb, prefixes=order.prefixes
         )
-        if order.id == slot.record.id:
-            record = record._replace(families=slot.record.families)
+        families = slot.record.families if order.id == slot.record.id else order.families
+        record = record._replace(families=families)
         self._start(changes.begin_candidate(machine.files, slot, folder, record))
 
     def accept(self) -> None:
@@ -195,7 +196,8 @@ class Actions:
         self._require_all(moved)
 
     def assign(self) -> None:
-        if reason := out_of_redis.assign(self._machine, self._slot, self._order.prefixes):
+        prefixes, families = self._order.prefixes, self._order.families
+        if reason := out_of_redis.assign(self._machine, self._slot, prefixes, families):
             raise FailedError(f"failure {reason}")
 
     def move_out(self) -> None:

@@ -13,6 +13,7 @@ from roles.engine.steps.changes import change, required
 from session_cluster.adoption import state as adoption
 from session_cluster.adoption.runner import AdoptingRunner
 from session_cluster.adoption.wiring import comparisons_of, old_site_of, switch_of
+from session_cluster.commands.deploy.redis_listing import list_sessions
 from session_cluster.rollout.announcement import Announcer
 from session_cluster.rollout.goals import goal_for, rehearses
 from session_cluster.rollout.load_balancers import LoadBalancers, Router
@@ -24,7 +25,6 @@ from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.proof.asking import ask_site
 from session_cluster.rollout.proof.start_pages import StartPages
 from session_cluster.rollout.recovery import Recovery
-from session_cluster.rollout.redis_listing import list_sessions
 from session_cluster.rollout.runner import Runner
 from session_cluster.rollout.slots import How, Slots
 from session_cluster.rollout.start_page_check import StartPageCheck

@@ -123,7 +123,9 @@ def _variables(root):
             "how": "deploy",
             "lock_id": "",
             "process": 0,
-            **dict.fromkeys(("takes_saved", "loads_exported", "prefixes", "id_lines"), ""),
+            **dict.fromkeys(
+                ("takes_saved", "loads_exported", "prefixes", "families", "id_lines"), ""
+            ),
             "until": 0,
         },
     }
@@ -190,7 +192,7 @@ class AppMachine:
             f'SERVER_PORT="8080"\n{no_redis}{environment}',
             "unit_text": f"[Service]\nExecStart=java -jar {folder}/app.jar\n",
         }
-        order = {**vars(slot), "action": action}
+        order = {**vars(slot), "action": action, "families": ",".join(slot.families)}
         order["desired_state"] = order.pop("state")
         with between_steps(self.machine, self.layout.state) as is_free:
             assert is_free

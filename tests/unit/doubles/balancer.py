@@ -51,7 +51,10 @@ class Balancer:
             return (own + heirs)[:1]
         without_share = [s.id for s in self.backends if s.state == "active" and not s.prefixes]
         owners = [each.id for each in in_memory if slot_id is not None and prefix in each.prefixes]
-        if owners and not (affinity in in_redis and affinity in without_share):
+        is_moved = any(
+            s.id in in_redis and (slot_id or "").startswith(s.families) for s in self.backends
+        )
+        if owners and not is_moved and not (affinity in in_redis and affinity in without_share):
             return owners[:1]
         # Both the new cookie and that of a slot that is gone lead to Redis.
         if (

@@ -85,7 +85,9 @@ class FakeAppServer:
                 ("redis_password", "redis_place", "can_drain", "migrations", "file_lines"), ""
             ),
             "locations": "",
-            **dict.fromkeys(("takes_saved", "loads_exported", "prefixes", "id_lines"), ""),
+            **dict.fromkeys(
+                ("takes_saved", "loads_exported", "prefixes", "families", "id_lines"), ""
+            ),
             "journey": "",
             "name": "blue",
             "desired_state": "active",

@@ -207,7 +207,7 @@ class Jvm:
             return
         lines = f"ready 1\nserver Tomcat\nsessions memory\ncookie {self.app.cookie}\n"
         if self._takes_sessions:
-            lines += "takes 1\nexports 1\n"
+            lines += "takes 1\nexports 1\n" if self.app.knows_handover else ""
             self._redis.sessions |= sessions_in(self._files, self._undo_file)
             self._files.remove(self._undo_file)
         elif self.profile == "sticky":
@@ -267,7 +267,7 @@ class Jvm:
             self._files.write(path, answer)
 
     def _load(self, saved):
-        if not self.app.suits_redis:
+        if not self.app.suits_redis and any(each.slot_id for each in saved):
             return set(), UNFIT
         owner = self._variables["SLOT_OWN_ID"]
         self._files.write(self._copies, f"{owner} {json.dumps(list(saved))}")

@@ -157,7 +157,8 @@ class Model(RunningSite):
                     is_exact = False
                 continue
             if step.action == "route":
-                linger_ends = self.clock.now() + LINGER
+                if plan.begins_linger(step):
+                    linger_ends = self.clock.now() + LINGER
                 for lb in self.lbs:
                     lb.load(tuple(map(timed, step.backends)))
                     self._changed()
@@ -201,11 +202,17 @@ class Model(RunningSite):
     def _active(self):
         return {s.server: (s.revision, s.profile) for s in self.slots() if s.state == "active"}
 
+    def _has_gained_abilities(self, unable):
+        """Return whether a restart has enabled a draining slot to move its sessions."""
+        draining = (slot for slot in self.slots() if slot.state == "draining")
+        return any(slot.id in unable and (slot.can_give or slot.can_take) for slot in draining)
+
     def _run(self, goal, fails_on):
         before, self.has_refused = self._active(), False
         is_disturbed = any(
             (self.fuse, self.in_watch, self.recovering, fails_on, not goal.revisions)
         )
+        unable = {s.id for s in self.slots() if s.runs and not (s.can_give or s.can_take)}
         began, ends = self.clock.now(), {each.until for each in self.lbs[0].backends}
         if self._carry_out(goal, fails_on):
             # Unless a JVM has crashed or a `linger` has ended meanwhile, nothing is left to do.
@@ -213,7 +220,7 @@ class Model(RunningSite):
             # A rollback would try a handover again, and the run has yet to note its end.
             again = self.plan(replace(goal, draining="keep", watches=False))
             routes = {_present(step.backends) for step in again.steps}
-            is_disturbed |= self.has_refused
+            is_disturbed |= self.has_refused or self._has_gained_abilities(unable)
             assert is_disturbed or routes == {_present(self.lbs[0].backends)}
             return True
         assert is_disturbed or self.has_refused, "the run does not complete"

@@ -30,12 +30,12 @@ def plan(site, store, ports=(8080, 18080), **options):
         ("sticky sticky", "sticky", {}, "blue-green", False, {}),
         ("sticky sticky", "sticky", {"lingers": True}, "blue-green", True, {}),
         ("sticky sticky", "clustered", {"lingers": True}, "blue-green", False, {}),
-        ("clustered sticky", "sticky", {}, "in place", True, {}),
-        ("clustered sticky", "clustered", {}, "blue-green", True, {}),
+        ("clustered sticky", "sticky", {"lingers": True}, "in place", True, {}),
+        ("clustered sticky", "clustered", {"lingers": True}, "blue-green", True, {}),
         ("sticky", "sticky", {"drawback": "log"}, "in place", True, {}),
         ("sticky", "clustered", {"drawback": "log"}, "blue-green", False, {}),
         ("sticky", "clustered", {"obstacle": "files"}, "in place", True, {}),
-        ("clustered", "sticky", {"obstacle": "files"}, "in place", True, {"in Redis": 1}),
+        ("clustered", "sticky", {"obstacle": "files"}, "in place", True, {}),
     ],
 )
 def test_release_goes_to_the_slot_that_keeps_most_sessions(
@@ -78,7 +78,7 @@ def test_shares_of_the_servers_are_rounded_to_the_safe_side():
 
 
 def test_sessions_in_redis_are_counted_if_their_last_slot_leaves_the_inventory():
-    site = site_after("clustered", "sticky")
+    site = site_after("clustered", "sticky", lingers=True)
     site.add_server()
     site.deploy("sticky")
     site.inventory.remove("app1")
@@ -94,7 +94,7 @@ def test_slot_that_has_left_redis_gets_no_sessions_from_there_after_a_kill(steps
     site.deploy("sticky")
     site.wait()
     site.check()
-    assert site.in_redis == sessions
+    assert site.in_redis | site.in_memory().keys() == sessions
 
 
 def test_previous_release_runs_until_the_end_of_the_watch():

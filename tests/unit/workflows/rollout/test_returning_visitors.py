@@ -308,4 +308,4 @@ def test_one_session_must_work_on_all_servers_before_the_cutover(rollout, old, p
 def test_swap_is_watched_again_when_sessions_have_moved(rollout):
     rollout.plan("sticky", "clustered").runner.progress.record.moved_sessions["app1"] = 3
     rollout.checks.watch.side_effect = [[], [Problem("app1", "watch: errors")]]
-    assert "moved into Redis" in rollout.failure().stays and rollout.done[-1] == "stop"
+    assert rollout.failure().stays is None and rollout.done[-1] == "stop"
