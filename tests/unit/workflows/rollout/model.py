@@ -90,6 +90,7 @@ class Model(RunningSite):
         if action == "accept":
             self.passed.add((slot.server, slot.revision))
         is_kept = any(each.name == slot.revision for each in facts.revisions)
+        earlier_jvm = unit.jvm
         has_succeeded = host.act(
             action,
             slot,
@@ -99,7 +100,8 @@ class Model(RunningSite):
             can_drain=can_drain,
             id_lines=id_lines(SessionList({each.id for each in self.in_redis}), slot, owners),
         )
-        if action == "start":
+        # A start that the host declines leaves the checked JVM running.
+        if action == "start" and unit.jvm is not earlier_jvm:
             self.unchecked.add(unit.jvm)
             has_obstacle = "obstacle" in self.objections.get(slot.server, {})
             assert not (has_obstacle and len(host.systemd.jvms()) > 1), "the app runs twice"
