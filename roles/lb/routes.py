@@ -30,6 +30,7 @@ def routes_to_slots(
         for slot in in_redis:
             if slot.families:
                 yield Route(IN_REDIS, rf"\.{_id_in_families(slot)}")
+            # If the slot has prefixes, some of its former visitors may be in memory by now.
             if slot.state == "active" and not slot.prefixes:
                 yield Route(IN_REDIS, f"{affinity}{slot.id}(;|$)")
         yield from _routes_by_prefix(owners, cookies)

@@ -233,7 +233,7 @@ class Planner:
         )
 
     def _others_own_prefixes(self, slot: Slot) -> bool:
-        return any(each.prefixes and each.server != slot.server for each in self._in_memory())
+        return any(each.prefixes and each.key != slot.key for each in self._in_memory())
 
     def _families_in_redis(self, slot: Slot, other: Slot) -> tuple[str, ...]:
         """Return the families of a server's earlier slots, whose sessions are in Redis now.
@@ -523,6 +523,7 @@ class Planner:
         importers = list(map(self._other, exporters))
         if not exporters or not self._assign(importers):
             return
+        exporters = list(map(self._other, importers))
         moving = [
             slot
             for slot in exporters
@@ -550,6 +551,9 @@ class Planner:
         if keys_of(changed) & self.goal.unassigned:
             return False
         self._add("assign", changed)
+        for slot in changed:
+            if (other := self._other(slot)).profile.in_redis:
+                self._note(replace(other, prefixes=slot.prefixes))
         # A server without prefixes has made IDs of all kinds, but only these slots can take any.
         servers = {slot.server for slot in slots}
         has_other_owner = any(s.prefixes and s.server not in servers for s in self._in_memory())

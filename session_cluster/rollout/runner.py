@@ -34,7 +34,12 @@ from session_cluster.rollout.model import (
 from session_cluster.rollout.observing import Observer
 from session_cluster.rollout.out_of_redis import OutOfRedis
 from session_cluster.rollout.parallel import problems_of
-from session_cluster.rollout.planner import plan_rollout, unfit_for_memory, unfit_for_redis
+from session_cluster.rollout.planner import (
+    RELEASE_FIX_FIRST,
+    plan_rollout,
+    unfit_for_memory,
+    unfit_for_redis,
+)
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.slots import SlotAction, Slots
 from session_cluster.rollout.start_page_check import StartPageCheck
@@ -499,11 +504,17 @@ def _as_unfit(step: Step, problems: list[Problem]) -> list[Problem]:
     """Add the way through to the refusals of sessions that can't move into Redis."""
     slots = {slot.server: slot for slot in step.slots}
     return [
-        Problem(each.host, unfit_for_redis(slots[each.host], each.reason))
+        Problem(each.host, unfit_for_redis(slots[each.host], _with_order_of_fix(each.reason)))
         if each.is_refusal
         else each
         for each in problems
     ]
+
+
+def _with_order_of_fix(reason: str) -> str:
+    """The old JVM writes the sessions, so a fix of how a class is written must run there first."""
+    is_about_writing = any(word in reason for word in ("Serializable", "transient", "writeObject"))
+    return f"{reason}. {RELEASE_FIX_FIRST}" if is_about_writing else reason
 
 
 def _would_end_sessions(step: Step, problem: Problem, site: Site) -> StepError:

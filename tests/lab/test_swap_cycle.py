@@ -112,6 +112,7 @@ def test_visitors_cannot_tell_swaps_and_their_rollback_from_an_untouched_site(va
             with shopping(busy):
                 output = site.run(*data, script=script)
             assert ", 0 ended." in output and ", 0 failed" in output
+            assert f" {len(idle + returning + busy)} moved, 0 still on the old release" in output
             assert "returning visitor" in output and "Sessions were not" not in output
             site.assert_one_jvm_per_server(profile)
             for visitor in returning:
@@ -119,8 +120,7 @@ def test_visitors_cannot_tell_swaps_and_their_rollback_from_an_untouched_site(va
             logged_out.append(returning.pop().log_out_and_keep_cookies())
             assert all(visitor.is_logged_out() for visitor in logged_out)
 
-        counts = site.sessions_in_memory()
-        assert min(counts) > 0 and f"Sessions: {len(idle + returning + busy)} moved" in output
+        assert min(site.sessions_in_memory()) > 0
         site.rig.verify_well(*site.settings)
         assert site.rig.deploy_well(*site.settings).changed == {}
         site.rig.run(site.rig.topology.hosts[-1].name, "systemctl stop redis-server")

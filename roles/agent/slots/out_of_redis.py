@@ -32,6 +32,7 @@ def assign(machine: Machine, slot: Slot, prefixes: str, families: str) -> str:
         order = move_order.give(machine, "follow", slot, other)
         if reason := move_order.await_answer(machine, slot, order, HANDOVER_SECONDS).reason:
             return reason
+        with_record(files, other, other.record._replace(prefixes=prefixes))
     # The record comes last, because a later run takes it for proof that this step is complete.
     _write_prefixes(files, slot.layout, prefixes)
     with_record(files, slot, slot.record._replace(prefixes=prefixes, families=families))

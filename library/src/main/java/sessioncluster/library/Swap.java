@@ -44,7 +44,10 @@ final class Swap {
                 importer.stop();
             }
         });
-        slot.description.addFlag("imports");
+        // An app that keeps its sessions outside Tomcat would never see the imported ones.
+        if (slot.report.hidden().isEmpty()) {
+            slot.description.addFlag("imports");
+        }
     }
 
     /** An app that never swaps gets no thread for it. */
