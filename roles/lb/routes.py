@@ -29,11 +29,11 @@ def routes_to_slots(
         # In a later swap to `clustered`, the IDs of sessions in Redis match the prefixes too.
         for slot in in_redis:
             if slot.families:
-                yield Route(IN_REDIS, rf"\.{_id_in_families(slot)}")
+                yield Route(slot.id, rf"\.{_id_in_families(slot)}")
             # If the slot has prefixes, some of its former visitors may be in memory by now.
             if slot.state == "active" and not slot.prefixes:
                 yield Route(IN_REDIS, f"{affinity}{slot.id}(;|$)")
-        yield from _routes_by_prefix(owners, cookies)
+        yield from _routes_by_prefix(owners + [s for s in in_redis if s.prefixes], cookies)
     yield from _routes_by_slot_id(in_memory, affinity)
 
 

@@ -8,10 +8,12 @@ from roles.agent.steps.slot import Actions
 from session_cluster.rollout.id_prefixes import owner_of
 from session_cluster.rollout.model import Problem, SessionList, Slot, Step
 from session_cluster.rollout.parallel import problems_of
+from session_cluster.rollout.planner import unfit_for_memory
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.slots import Slots
 
 MOST_ROUNDS = 10
+NO_WAY_BACK = "any server that has swapped already could lose its sessions in a Redis that fails"
 KEEP_APPEARING = "new sessions keep appearing in Redis"
 
 
@@ -32,10 +34,17 @@ class OutOfRedis:
         """Restart a slot in place, with its share of the sessions."""
         listed = self.list_sessions()
         if listed.failure and may_decline:
-            return Problem(slot.server, listed.failure, is_refusal=True)
+            return _declined_restart(slot, listed.failure)
         if listed.failure:
             self.progress.record.has_left_redis = True
-        return self.slots.act(Actions.start, slot, may_decline, id_lines(listed, slot, step.owners))
+        ids = id_lines(listed, slot, step.owners)
+        problem = self.slots.act(Actions.start, slot, may_decline, ids)
+        if problem and problem.retry_with == "blue-green":
+            # A second JVM is no way out here: the plan would have used one if it could.
+            return _declined_restart(slot, "the release can't load them")
+        return (
+            _declined_restart(slot, problem.reason) if problem and problem.is_refusal else problem
+        )
 
     def _move_in_rounds(self, step: Step) -> list[Problem]:
         """List Redis again after each round, because a login gives a session a new ID."""
@@ -61,6 +70,12 @@ def id_lines(listed: SessionList, slot: Slot, owners: Sequence[Slot]) -> str:
     """Return a server's share of the sessions, in the library's format."""
     own = (each for each in sorted(listed.ids) if owner_of(each, owners) == slot.server)
     return "".join(f"{each} test\n" if each in listed.test_ids else f"{each}\n" for each in own)
+
+
+def _declined_restart(slot: Slot, reason: str) -> Problem:
+    # Both the library and the listing begin with this word if Redis itself has failed.
+    stays = NO_WAY_BACK if reason.startswith("Redis ") else None
+    return Problem(slot.server, unfit_for_memory(slot, reason), stays=stays)
 
 
 def _refusals(slots: Sequence[Slot], reason: str) -> list[Problem]:

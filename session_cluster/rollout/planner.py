@@ -573,17 +573,13 @@ class Planner:
         ):
             return targets
         self._assign(slots)
-        return [
-            replace(
-                slot,
-                loads_exported=True,
-                prefixes=self.slots[slot.key].prefixes,
-                families=self.slots[slot.key].families,
-            )
-            if slot.key in keys_of(slots)
-            else slot
-            for slot in targets
-        ]
+        return [self._as_successor(s) if s.key in keys_of(slots) else s for s in targets]
+
+    def _as_successor(self, new: Slot) -> Slot:
+        old = self.slots[new.key]
+        # Until nginx has reloaded, its workers ask the hold service for the slot by its old ID.
+        families = families_of([old.id, *old.families])
+        return replace(new, loads_exported=True, prefixes=old.prefixes, families=families)
 
     def _announce_exports(self, slots: Sequence[Slot]) -> None:
         """Route to slots as if they had restarted out of Redis already.
@@ -725,7 +721,7 @@ class Planner:
                 "out" if is_out else slot.state,
                 slot.until,
                 self.goal.lock_id if is_held else "",
-                slot.families,
+                routed.families,
                 slot.prefixes,
             )
             if slot.is_shared:

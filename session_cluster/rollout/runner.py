@@ -37,7 +37,6 @@ from session_cluster.rollout.parallel import problems_of
 from session_cluster.rollout.planner import (
     RELEASE_FIX_FIRST,
     plan_rollout,
-    unfit_for_memory,
     unfit_for_redis,
 )
 from session_cluster.rollout.progress import Progress
@@ -212,12 +211,7 @@ class Runner:
             can_drain = slot.key in declining
             if not slot.loads_exported:
                 return self.slots.act(Actions.start, self.router.timed(slot), can_drain=can_drain)
-            problem = self._out_of_redis.restart(step, slot, can_drain)
-            # A second JVM is no way out here: the plan would have used one if it could.
-            if problem and (problem.is_refusal or problem.retry_with == "blue-green"):
-                reason = problem.reason if problem.is_refusal else "the release can't load them"
-                return Problem(slot.server, unfit_for_memory(slot, reason))
-            return problem
+            return self._out_of_redis.restart(step, slot, can_drain)
 
         return problems_of(start, step.slots)
 

@@ -56,6 +56,9 @@ class Balancer:
         )
         if owners and not is_moved and not (affinity in in_redis and affinity in without_share):
             return owners[:1]
+        pinned = [s.id for s in self.backends if s.id in in_redis and prefix in s.prefixes]
+        if pinned and slot_id is not None and any(each.prefixes for each in in_memory):
+            return pinned[:1]
         # Both the new cookie and that of a slot that is gone lead to Redis.
         if (
             slot_id is not None

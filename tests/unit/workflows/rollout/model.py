@@ -228,6 +228,9 @@ class Model(RunningSite):
         assert is_disturbed or self.has_refused, "the run does not complete"
         active = self._active()
         back = {name: old for name, old in before.items() if old != active.get(name)}
+        if self.redis.is_lost:
+            # As in a real run, no server returns to a Redis that has failed.
+            back = {name: old for name, old in back.items() if not old[1].in_redis}
         self._carry_out(
             recovery_goal(replace(goal, suspends="", resumes=""), back), is_recovery=True
         )

@@ -17,7 +17,6 @@ import java.util.stream.Stream;
 import org.apache.catalina.Manager;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardSession;
-import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.core.NestedExceptionUtils;
 
@@ -52,7 +51,7 @@ final class MoveReceiver {
     /** Returns null unless Spring Session's filter keeps the sessions in Redis. */
     static MoveReceiver behind(Object filter, Slot slot) {
         Object bean = new DirectFieldAccessor(filter).getPropertyValue("sessionRepository");
-        Object repository = Optional.ofNullable(AopProxyUtils.getSingletonTarget(bean)).orElse(bean);
+        Object repository = StoredSessions.targetOf(bean);
         return RedisSessions.supports(repository) ? new MoveReceiver(slot, filter, repository) : null;
     }
 

@@ -25,10 +25,8 @@ final class RedisSessions {
     RedisSessions(Object repository, AppCode code) {
         this.repository = repository;
         Object serializer = Types.call(Types.call(repository, "getSessionRedisOperations"), "getHashValueSerializer");
-        Method write = Types.method(SERIALIZER + "RedisSerializer", "serialize");
-        Method read = Types.method(SERIALIZER + "RedisSerializer", "deserialize");
         boolean isJavas = Types.isA(SERIALIZER + "JdkSerializationRedisSerializer").test(serializer);
-        roundTrip = new RoundTrip(code, value -> invoke(read, serializer, invoke(write, serializer, value)),
+        roundTrip = new RoundTrip(code, new AttributeSerializer(repository)::copyOf,
                 isJavas ? Obstacle.FOR_JAVA : "Set the app's " + serializer.getClass().getSimpleName() + " up for it");
     }
 
