@@ -330,7 +330,9 @@ class Planner:
                 stopping.append(slot)
             elif moves and (is_forced or self._survives_restart(slot)):
                 # The new JVM has today's library, also if an earlier kit has started the old one.
-                restarted = replace(slot, revision=revision, until=0, can_export=slot.can_take)
+                # A JVM that has just crashed reports nothing, so the other servers' count too.
+                exports = slot.profile.in_redis and any(s.can_take for s in self.slots.values())
+                restarted = replace(slot, revision=revision, until=0, can_export=exports)
                 restarting.append(_running(restarted))
             elif moves:
                 self.plan.unmoved.append(slot)

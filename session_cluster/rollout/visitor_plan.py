@@ -115,8 +115,8 @@ def _moves_out_of_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str
         when = " after the watch" if plan.slots("watch") else ""
         others = "" if is_forced else " Any that can't will stay with the old JVM."
     yield (
-        f"{_counted(site.sessions_in_redis)} will move from Redis into memory{when}, where a crash "
-        f"of their JVM would end them.{others}"
+        f"{_counted(site.sessions_in_redis)} will move from Redis into memory{when}. From then on, "
+        f"a crash of their JVM ends them.{others}"
     )
 
 

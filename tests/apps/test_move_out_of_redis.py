@@ -56,6 +56,8 @@ def test_session_keeps_its_id_its_cookie_and_its_lack_of_a_timeout_there_and_bac
             response = visitor.ask(swap.sticky, "/cart/timeout")
             assert response.text == "-1" and "Set-Cookie" not in response.headers
             assert visitor.is_logged_in(swap.sticky)
+    log = (swap.folder / NEW_ID / "app.log").read_text()
+    assert not any(each in log for each in ids)
 
 
 def test_session_that_version_0_4_has_moved_is_found_in_redis_and_in_memory(swap):

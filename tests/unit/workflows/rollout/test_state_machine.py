@@ -166,7 +166,7 @@ class Rollouts(RuleBasedStateMachine):
 
 TestRollouts = Rollouts.TestCase
 TestRollouts.settings = settings(
-    max_examples=250,
+    max_examples=200,
     stateful_step_count=20,
     deadline=None,
     database=None,

@@ -18,6 +18,7 @@ final class Obstacle extends IOException {
     }
 
     static final String FOR_JAVA = "Make it Serializable, or keep it out of the session";
+    private static final String FOR_PROXY = "Move the methods with @Transactional, @Cacheable or a similar annotation to a singleton bean";
     private static final long serialVersionUID = 1;
 
     final Kind kind;
@@ -43,6 +44,11 @@ final class Obstacle extends IOException {
         // What Java has copied is Serializable already.
         return new Obstacle(Kind.INCOMPLETE, "the " + type + " in " + place + " would not come back whole from Redis",
                 remedy.equals(FOR_JAVA) ? "Save it in writeObject and restore it in readObject, or keep it out of the session" : remedy);
+    }
+
+    static Obstacle proxyWithoutAdvice(String type, String place) {
+        return new Obstacle(Kind.INCOMPLETE, "Spring's proxy for " + type + " in " + place + " would not work after it is read from Redis",
+                FOR_PROXY);
     }
 
     static Obstacle transientValue(Field field) {
@@ -82,7 +88,7 @@ final class Obstacle extends IOException {
 
     static Obstacle unreadable(String type) {
         return new Obstacle(Kind.INCOMPLETE, "the release cannot load the class " + type,
-                "Keep the name and the fields' types of a class that is in sessions");
+                type.contains("CGLIB$$") ? "Spring has generated it as a proxy. " + FOR_PROXY : "Keep the name and the fields' types of a class that is in sessions");
     }
 
     static Obstacle otherVersion(String type, long stored) {

@@ -57,14 +57,14 @@ final class RedisSessions {
 
     /**
      * Deletes a session that goes on in memory; returns whether Redis had it. With deleteById, the indexed repository would
-     * tell the app that the session has ended. It announces nothing if the session's hash is deleted first.
+     * tell the app that the session has ended.
      */
     boolean remove(String id) {
         boolean isIndexed = Types.isA(INDEXED).test(repository);
         Object indexed = isIndexed ? findReadable(id) : null;
         boolean hasExisted = deleteKey(Types.call(repository, "getSessionKey", id));
         if (isIndexed) {
-            deleteKey(Types.call(repository, "getExpiredKey", id));
+            deleteExpiresKey(id);
         }
         if (indexed != null) {
             Types.call(repository, "cleanupPrincipalIndex", indexed);
@@ -95,6 +95,17 @@ final class RedisSessions {
                 return null;
             }
             throw failure;
+        }
+    }
+
+    /** Under its own name, the key's deletion would make each server log the ID of this live session. */
+    private void deleteExpiresKey(String id) {
+        Object redis = Types.call(repository, "getSessionRedisOperations");
+        Object key = Types.call(repository, "getExpiredKey", id);
+        if (Boolean.TRUE.equals(Types.call(redis, "hasKey", key))) {
+            Object unwatchedKey = Types.call(repository, "getSessionKey", "moved:" + id);
+            Types.call(redis, "rename", key, unwatchedKey);
+            deleteKey(unwatchedKey);
         }
     }
 

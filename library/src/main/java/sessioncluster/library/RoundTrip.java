@@ -15,6 +15,9 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.core.ConfigurableObjectInputStream;
 import org.springframework.core.NestedExceptionUtils;
 
@@ -75,7 +78,9 @@ final class RoundTrip {
         if (!hasSameType(original, copy) || sizeOf(original) != sizeOf(copy) || (isPlain && isOther(original, copy))) {
             throw Obstacle.changedByRedis(original.getClass().getName(), place, remedy);
         }
-        if (original instanceof Map) {
+        if (copy instanceof Advised) {
+            requireAdvice((Advised) copy, place);
+        } else if (original instanceof Map) {
             for (Map.Entry<?, ?> entry : ((Map<?, ?>) original).entrySet()) {
                 // JSON turns each key into text. Other keys may lack `equals`.
                 Object key = entry.getKey();
@@ -94,6 +99,15 @@ final class RoundTrip {
             }
         } else if (code.shapeOf(original.getClass()).isOwn && original.getClass() == copy.getClass() && !(original instanceof Enum)) {
             compareFields(original, copy, seen);
+        }
+    }
+
+    /** A proxy for an annotation such as @Transactional can be serialized, but each call of its copy fails. */
+    private static void requireAdvice(Advised copy, String place) throws Obstacle {
+        try {
+            Arrays.stream(copy.getAdvisors()).forEach(Advisor::getAdvice);
+        } catch (IllegalStateException lost) {
+            throw Obstacle.proxyWithoutAdvice(AopUtils.getTargetClass(copy).getName(), place);
         }
     }
 

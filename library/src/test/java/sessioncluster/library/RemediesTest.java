@@ -21,6 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.interceptor.DebugInterceptor;
+import org.springframework.aop.support.DefaultBeanFactoryPointcutAdvisor;
 
 /** A session that must stay in its JVM can move once the app follows the obstacle's remedy. */
 @SuppressWarnings("serial")
@@ -46,6 +49,18 @@ class RemediesTest {
             assertEquals("", slots.share());
             assertEquals("tea", slots.next.session(id).getAttribute("value").toString());
         });
+    }
+
+    @Test
+    void beanFitsRedisOnlyWithoutTheProxyOfAnAnnotation() throws Exception {
+        DefaultBeanFactoryPointcutAdvisor advisor = new DefaultBeanFactoryPointcutAdvisor();
+        advisor.setAdvice(new DebugInterceptor());
+        ProxyFactory proxies = new ProxyFactory(new StringBuilder("cart"));
+        proxies.addAdvisor(advisor);
+        RoundTrip redis = RoundTrip.byJava(new AppCode(), getClass().getClassLoader());
+        String reason = assertThrows(Obstacle.class, () -> redis.require(Map.of("cart", proxies.getProxy()))).getMessage();
+        assertTrue(reason.contains("proxy for java.lang.StringBuilder in the attribute cart") && reason.contains("@Transactional"), reason);
+        redis.require(Map.of("cart", new StringBuilder("cart")));
     }
 
     @Test
