@@ -95,8 +95,7 @@ def test_second_watch_finds_a_page_that_fails_with_moved_sessions():
                 visitors.enter_context(polling(f"http://{address}/ticket", headers=headers))
             output = failed_output(rig, *app, CLUSTERED, "watch_seconds=15")
         assert "/ticket" in output.partition("Watch the moved sessions")[2], output
-        assert "The release stays" in output
-        rig.deploy_well(*app, CLUSTERED, advised_setting(output))
+        assert "Rolled back: app1." in output and "sessions moved out of Redis: 3" in output
         user = User(address)
         assert {user.ask("GET", "/ticket") for _ in "12"} == {"valid"}
         assert user.cookie.startswith("JSESSIONID=")

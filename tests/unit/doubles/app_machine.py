@@ -192,7 +192,11 @@ class AppMachine:
             f'SERVER_PORT="8080"\n{no_redis}{environment}',
             "unit_text": f"[Service]\nExecStart=java -jar {folder}/app.jar\n",
         }
-        order = {**vars(slot), "action": action, "families": ",".join(slot.families)}
+        order = {
+            **vars(slot),
+            "action": action,
+            "families": ",".join(getattr(slot, "families", ())),
+        }
         order["desired_state"] = order.pop("state")
         with between_steps(self.machine, self.layout.state) as is_free:
             assert is_free

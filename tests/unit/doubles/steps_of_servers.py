@@ -1,6 +1,7 @@
 """Run steps of load balancers and app servers on fake hosts."""
 
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 from pyinfra.api.state import StateStage
@@ -24,6 +25,7 @@ from roles.virtual_ip.moving import move_address
 from session_cluster.adoption import actions as adoption
 from session_cluster.commands.deploy import front
 from session_cluster.commands.deploy.hosts import metrics_script
+from session_cluster.commands.deploy.redis_listing import list_sessions
 from session_cluster.commands.deploy.wiring import slots_of
 from session_cluster.commands.patch import host_patch
 from session_cluster.commands.patch.facts import Updates
@@ -95,7 +97,7 @@ def rehearse(hosts: AnsweringHosts) -> None:
 
 
 def forget_on_a_draining_slot(hosts: AnsweringHosts) -> None:
-    """Delete a session in the kit's Redis and in an external one, after a swap to `sticky`."""
+    """Delete and list sessions in the kit's Redis and in an external one, in a swap."""
     run = hosts.run(session_profile="sticky")
     redis = run.cluster.redis[0]
     run.first_facts[redis] = parse_facts(["redis_listens 6379"])
@@ -103,6 +105,9 @@ def forget_on_a_draining_slot(hosts: AnsweringHosts) -> None:
         slot = ["blue_state draining", f"blue_session_store shop plain {address}:6379"]
         run.first_facts[run.cluster.app[0]] = parse_facts(slot)
         forget(run, ["shop:sessions:1"])
+        with patch.object(run, "facts", run.first_facts.get):
+            run.first_facts |= {m: parse_facts([]) for m in run.members if m not in run.first_facts}
+            list_sessions(run)
 
 
 def patch_and_monitor(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -5,6 +5,7 @@ import os
 import shutil
 from pathlib import Path
 from subprocess import PIPE, CompletedProcess, Popen
+from uuid import uuid4
 
 import pytest
 
@@ -34,6 +35,8 @@ READ_ONLY = {
     "lock_holder",
     "packet_filter",
     "redis_ca",
+    "redis_list_external",
+    "redis_list_here",
     "redis_password",
     "redis_refusals",
     "redis_secrets",
@@ -74,7 +77,10 @@ class Sandbox:
         paths = {name: str(self.folder / name) for name in used(script)}
         text = script_text(script, {**paths, **self.step, "action": "apply", **given})
         environment = {"PATH": str(self.folder / "bin"), "TMPDIR": str(self.folder)}
-        command = ["/bin/sh", "-c", text]
+        # With the agent's program, a script can be too long for an argument.
+        file = self.folder / "bin" / f"{uuid4()}.sh"
+        file.write_text(text)
+        command = ["/bin/sh", file]
         return Popen(command, env=environment, stdout=PIPE, stderr=PIPE, text=True)
 
     def run(self, script: str, **given: str) -> CompletedProcess[str]:

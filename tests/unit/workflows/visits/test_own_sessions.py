@@ -6,6 +6,7 @@ import pytest
 
 from roles.engine.scripts import script_part, script_text
 from session_cluster.commands.check.redis import local_redis
+from session_cluster.commands.deploy.redis_listing import list_sessions
 from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.sessions import session_keys
 from tests.unit.doubles.examples import cluster
@@ -82,6 +83,25 @@ def test_session_of_a_draining_slot_is_deleted_where_that_slot_keeps_it(
     text = text.replace(f"{run.paths.configuration}/blue", f"{tmp_path}/blue")
     subprocess.run(["sh"], input=text, text=True, check=True)
     assert redis.ask("keys", "*") == f"{SESSIONS}real"
+
+
+@pytest.mark.parametrize("may_scan", [True, False])
+def test_external_redis_lists_its_sessions_or_the_listing_fails(hosts, redis, tmp_path, may_scan):
+    run = hosts.run(session_profile="sticky")
+    store = f"blue_session_store spring:session plain 127.0.0.1:{redis.port}"
+    hosts.all_facts["app2"] = ["blue_state draining", "blue_profile clustered", store]
+    redis.ask("acl", "setuser", "lister", "on", ">secret", "~*", "+ping", *["+scan"] * may_scan)
+    (tmp_path / "blue.env").write_text(
+        'SPRING_DATA_REDIS_USERNAME="lister"\nSPRING_DATA_REDIS_PASSWORD="secret"\n'
+    )
+    redis.ask("mset", f"{SESSIONS}real", "", f"{SESSIONS}expires:real", "", "cache:1", "")
+    list_sessions(run)
+    text = script_text("redis_list_external", hosts.given["redis_list_external"])
+    text = text.replace(f"{run.paths.configuration}/blue", f"{tmp_path}/blue")
+    output = subprocess.run(["sh"], input=text, text=True, capture_output=True, check=False).stdout
+    hosts.answers["redis_list_external"] = output.splitlines()
+    listed = list_sessions(run)
+    assert (listed.ids, bool(listed.failure)) == (({"real"}, False) if may_scan else (set(), True))
 
 
 def test_sticky_site_is_not_contacted(hosts):
