@@ -37,6 +37,10 @@ def sessions(
         risks.append("Those that don't move will end, because of allow_session_loss.")
     if command.goes_back and any(slot.loads_exported for slot in plan.slots("start")):
         risks.append("Any that can't leave Redis, or that the release can't load, will end.")
+    if command.installs_jar and (slots := _leaving_redis_in_place(site, plan)):
+        risks.append(
+            f"If the run has to go back, those on {listed(slots)} end unless all fit into Redis."
+        )
     lines = [
         *_in_redis(settings, command, site, plan),
         *_handovers(command, site, plan),
@@ -105,6 +109,12 @@ def _moves_into_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str]:
         yield f"{_of_slots(site, moving)} will move into Redis{when}.{others}"
     if restarting := [slot for slot in plan.slots("accept") if slot.takes_saved]:
         yield f"{_of_slots(site, restarting)} will move into Redis during the restart."
+
+
+def _leaving_redis_in_place(site: Site, plan: Plan) -> list[Slot]:
+    in_redis = keys_of(slot for slot in site.slots if slot.profile.in_redis)
+    restarting = plan.methods.get("in place", [])
+    return [slot for slot in restarting if slot.key in in_redis and slot.profile.saves_sessions]
 
 
 def _moves_out_of_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str]:

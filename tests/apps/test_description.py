@@ -21,14 +21,20 @@ def assert_described(folder, jar, lines, **properties):
 
 
 def test_other_web_server_and_store(tmp_path):
-    lines = ["server Undertow", "sessions JdbcIndexedSessionRepository", "cookie SESSION", ACTUATOR]
+    lines = [
+        "server Undertow",
+        "sessions JdbcIndexedSessionRepository",
+        "cookie SESSION",
+        "memoryonly 1",
+        ACTUATOR,
+    ]
     assert_described(tmp_path, notes(tmp_path, "2.7", "undertow", "jdbc"), lines)
 
 
 @pytest.mark.parametrize("server", ["Tomcat", "Jetty", "Undertow"])
 def test_cookie_that_the_app_has_named(tmp_path, server):
     jar = notes(tmp_path, "2.7", server.lower())
-    lines = [f"server {server}", "sessions memory", "cookie NOTES", ACTUATOR]
+    lines = [f"server {server}", "sessions memory", "cookie NOTES", "memoryonly 1", ACTUATOR]
     assert_described(tmp_path, jar, lines, **{"server.servlet.session.cookie.name": "NOTES"})
 
 

@@ -115,6 +115,12 @@ class Model(RunningSite):
         self.spare += lost
         self.doomed |= losses.keys()
 
+    def _give_up_unless_redis_suits(self, slot):
+        """The plan warns that going back in place ends sessions if they don't fit into Redis."""
+        jvm = self.hosts[slot.server].systemd.slots[slot.name].jvm
+        if jvm and not (jvm.app.suits_redis and jvm.app.takes_sessions):
+            self.given_up.add(f"on {slot}")
+
     def _give_away(self, step):
         """Return the slots that keep their sessions."""
         staying = set()
@@ -173,6 +179,8 @@ class Model(RunningSite):
                 can_drain = may_decline(step, slot, site, plan, goal)
                 if step.action == "accept":
                     can_drain = not is_recovery
+                    if is_recovery and slot.takes_saved:
+                        self._give_up_unless_redis_suits(slot)
                 if slot.loads_exported and step.action == "start" and not can_drain:
                     # The plan of a rollback says that sessions which can't move will end.
                     self.in_redis.difference_update([s for s in self.in_redis if not s.is_saveable])
