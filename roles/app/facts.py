@@ -49,7 +49,7 @@ class SlotFacts:
     profile: Profile = fact(_profile)
     id: str = text("")
     families: str = text("")
-    # The first characters of the IDs of its share of the sessions from Redis.
+    # The first characters of the IDs of the slot's share of the sessions from Redis.
     prefixes: str = text("")
     port: int = number(0)
     # The name of its session cookie, if its JVM has reported one.
@@ -83,7 +83,7 @@ class SlotFacts:
     # Its JVM can give sessions to one that saves them in Redis, or take them.
     can_give: bool = flag()
     can_take: bool = flag()
-    # Its JVM can read sessions from Redis for one that keeps them in memory, or be that one.
+    # In a swap to `sticky`, the old JVM exports sessions from Redis, and the new JVM imports them.
     can_export: bool = flag()
     can_import: bool = flag()
     # Known after an inspection for Redis: see RedisFit.

@@ -33,7 +33,7 @@ class Backend:
     held_by: str = ""
     # It also has the sessions of earlier slots, whose IDs begin like this.
     families: tuple[str, ...] = ()
-    # Sessions from Redis belong to it if their own IDs begin with one of these characters.
+    # nginx sends this slot the sessions from Redis whose IDs begin with one of these characters.
     prefixes: str = ""
 
     @classmethod

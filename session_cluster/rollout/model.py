@@ -55,7 +55,7 @@ class Slot:
     kilobytes: int = 0
     # It restarts in place for a swap, and its saved sessions move into Redis.
     takes_saved: bool = False
-    # It restarts in place for a swap, and loads its share of the sessions in Redis.
+    # The slot restarts in place for a swap, and loads its share of the sessions in Redis.
     loads_exported: bool = False
     is_shared: bool = False
     staying: int = 0
@@ -252,7 +252,7 @@ class Plan:
 
 @dataclass(frozen=True, repr=False)
 class SessionList:
-    """The IDs of the sessions in Redis and those of the run's test visitors, or why it has none."""
+    """The session IDs in Redis, and the test visitors' IDs. `failure` says why a listing failed."""
 
     ids: frozenset[str] = frozenset()
     test_ids: frozenset[str] = frozenset()

@@ -19,7 +19,7 @@ KEEP_APPEARING = "new sessions keep appearing in Redis"
 
 @dataclass(frozen=True)
 class OutOfRedis:
-    """The move of one rollout."""
+    """Runs a rollout's steps that take sessions out of Redis."""
 
     slots: Slots
     list_sessions: Callable[[], SessionList]

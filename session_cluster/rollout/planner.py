@@ -500,7 +500,7 @@ class Planner:
         return [slot for slot in in_use if slot.profile.in_redis and slot.answers]
 
     def _exporters(self) -> list[Slot]:
-        """Return those slots, if each of them drains beside a JVM that can take its sessions."""
+        """Return the slots that use Redis, if each drains beside a JVM that can import sessions."""
 
         def is_ready(slot: Slot) -> bool:
             other = self._other(slot)
@@ -556,7 +556,8 @@ class Planner:
         for slot in changed:
             if (other := self._other(slot)).profile.in_redis:
                 self._note(replace(other, prefixes=slot.prefixes))
-        # A server without prefixes has made IDs of all kinds, but only these slots can take any.
+        # A server without prefixes has created IDs with any first character. Some may belong to a
+        # server that has left Redis already, and can't import them.
         servers = {slot.server for slot in slots}
         has_other_owner = any(s.prefixes and s.server not in servers for s in self._in_memory())
         if has_other_owner and not all(slot.prefixes for slot in slots):
@@ -745,7 +746,7 @@ class Planner:
                 self._count_loss(f"on {each.host} when linger ends", None)
                 each = replace(each, state="removed", until=AFTER_LINGER)
             if each.prefixes and any(slot.profile.in_redis for slot in self._having("active")):
-                # Its prefixes would also match sessions that have moved into Redis.
+                # The removed server's prefixes would also match sessions that are in Redis now.
                 self._count_loss(f"on {each.host}", None)
                 each = replace(each, prefixes="")
             if is_final and self.goal.draining == "stop":

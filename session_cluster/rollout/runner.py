@@ -528,7 +528,7 @@ def may_decline(step: Step, slot: Slot, site: Site, plan: Plan, goal: Goal) -> b
     if step.action == "stop":
         return f"on {slot}" not in plan.losses and goal.draining != "stop"
     if slot.loads_exported:
-        # A rollback is too urgent to be stopped.
+        # A deploy fails if sessions can't leave Redis. A rollback goes on, and counts them as lost.
         return goal.draining == "keep"
     # It restarts in place, although a second JVM is possible.
     server = next(each for each in site.servers if each.name == slot.server)

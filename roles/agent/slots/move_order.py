@@ -103,7 +103,7 @@ def await_answer(
 
 
 def await_all_moved(machine: Machine, slot: Slot, order: MoveOrder) -> Moved:
-    """Wait for the answer, and a little longer for sessions that have open requests."""
+    """Wait for the JVM to report its move. Sessions with open requests get LET_GO_SECONDS more."""
     moved = await_answer(machine, slot, order)
     if moved.reason or not moved.staying:
         return moved

@@ -64,9 +64,9 @@ class SlotOrder(NamedTuple):
     can_drain: bool
     # It restarts in place, and the sessions that it has saved move into Redis.
     takes_saved: bool
-    # It restarts in place, and loads the sessions that its previous JVM exports from Redis.
+    # The slot restarts in place, and loads the sessions that its previous JVM exports from Redis.
     loads_exported: bool
-    # Its share of the sessions in Redis: the first characters of their IDs, and the IDs themselves.
+    # The slot's share of the sessions in Redis: the first characters of their IDs, and the IDs.
     prefixes: str
     id_lines: str
     keep_releases: int

@@ -86,7 +86,8 @@ final class AttributeChanges {
                 return stored;
             }
             if (current.equals(stored)) {
-                // Spring sets each session-scoped bean again that a request has read, which would undo another request's change.
+                // Spring calls setAttribute for every session-scoped bean that a request has read. Writing this unchanged
+                // value would overwrite a change that a concurrent request has saved.
                 delta().remove(field);
                 return stored;
             }

@@ -58,7 +58,7 @@ final class MoveGiver {
         }
     }
 
-    /** Returns null unless Redis may have a copy of a session in memory. */
+    /** Returns the session whose save Redis has not confirmed, and which may therefore exist twice; null if there is none. */
     Session sessionInDoubt() {
         return inDoubt;
     }
@@ -68,7 +68,7 @@ final class MoveGiver {
         inDoubt = null;
     }
 
-    /** Call this repeatedly in every phase, because a doubt can outlast the phase `move`. */
+    /** Call this repeatedly in every phase, because an unconfirmed save must be undone even after the phase `move`. */
     void follow(MoveOrder current, boolean isNew) throws IOException {
         if (isNew) {
             moved = 0;

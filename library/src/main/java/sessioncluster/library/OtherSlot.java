@@ -49,7 +49,7 @@ final class OtherSlot {
         this.context = context;
     }
 
-    /** Returns whether an answer leaves it open what Redis has. */
+    /** Returns whether Redis or the other slot has failed, so that a requested change may or may not have happened. */
     static boolean isFailure(String answer) {
         return answer.startsWith(MoveReceiver.REDIS_FAILS) || answer.equals(NO_ANSWER);
     }

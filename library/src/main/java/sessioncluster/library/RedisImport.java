@@ -65,7 +65,7 @@ final class RedisImport {
     /** Waits while the request's session is moving, and keeps it from moving until the visit ends. */
     Visit begin(Request request) {
         Visit visit = new Visit(request);
-        // Each side announces itself before it looks for the other, so at least one of them gives way.
+        // A request joins `visits` before it reads `reserved`, and takeIfIdle does the reverse, so one of the two always waits.
         visits.add(visit);
         while (visit.ids.contains(reserved)) {
             visits.remove(visit);
@@ -84,7 +84,7 @@ final class RedisImport {
         return SessionIds.all(request).stream().anyMatch(taken::contains);
     }
 
-    /** Notes that a session has moved back into Redis. */
+    /** Call this when an imported session moves back into Redis, so that its key there no longer counts as a stale copy. */
     void forget(String id) {
         taken.remove(id);
     }
@@ -95,7 +95,7 @@ final class RedisImport {
         taken.clear();
     }
 
-    /** Call this repeatedly in every phase, because a doubt can outlast the phase `take`. */
+    /** Call this repeatedly in every phase, because an unconfirmed deletion must be repeated even after the phase `take`. */
     void follow(MoveOrder order, boolean isNewAttempt) throws IOException {
         settleDoubt(order);
         if (!order.phase.equals("take")) {
@@ -220,7 +220,7 @@ final class RedisImport {
             visits.remove(this);
         }
 
-        /** Such a response never ends, so the move doesn't wait for it. */
+        /** A stream of server-sent events never ends, so the move doesn't wait for it. */
         private boolean isEventStream() {
             return request.getNote(Forwarding.EVENT_STREAM_NOTE) != null;
         }

@@ -39,7 +39,7 @@ final class RedisSessions {
         return StoredSessions.find(repository, id) != null;
     }
 
-    /** Returns null if the session has ended, or if the app can't read it, so that no visitor can use it either. */
+    /** Reads a session from Redis. Returns null if the session has ended, or if the app's serializer fails on it. */
     MovingSession find(String id) {
         Object stored = findReadable(id);
         if (stored == null) {
@@ -98,7 +98,7 @@ final class RedisSessions {
         }
     }
 
-    /** Under its own name, the key's deletion would make each server log the ID of this live session. */
+    /** Renames the `expires` key first. Every server's repository hears the deletion of such a key, and would log the live session's ID. */
     private void deleteExpiresKey(String id) {
         Object redis = Types.call(repository, "getSessionRedisOperations");
         Object key = Types.call(repository, "getExpiredKey", id);

@@ -22,7 +22,7 @@ final class RepositoryProxy implements InvocationHandler {
     private static final String SPRING = "org.springframework.session.";
     private static final String FIELD = "sessionRepository";
     private static final String FILTERS_REQUEST = SPRING + "web.http.SessionRepositoryFilter$SessionRepositoryRequestWrapper";
-    // The filter's request is among this many stack frames if it is the caller.
+    // How many stack frames are searched to tell whether Spring Session's filter, and not the app, has called this proxy.
     private static final int NEAREST_FRAMES = 12;
     // The message with which the default repository refuses to save a session whose key is gone.
     private static final String HAS_ENDED = "Session was invalidated";

@@ -50,7 +50,7 @@ final class Swap {
         }
     }
 
-    /** An app that never swaps gets no thread for it. */
+    /** Starts the thread that follows the kit's orders when the first order appears, so an app that never swaps has no such thread. */
     void wakeIfOrdered() {
         if (!hasThread.get() && slot.moveOrderFile().orElseThrow().toFile().exists() && !hasThread.getAndSet(true)) {
             Tasks.every(Duration.ofMillis(100), "move the sessions in a swap", this::followOrder);
@@ -92,7 +92,7 @@ final class Swap {
     }
 
     private Place placeOfSession(OpenRequests.Open open, MoveOrder current) throws IOException {
-        // Read first, because a session that has moved leaves the manager before the doubt ends.
+        // Read this before findSession, because MoveGiver removes a moved session from Tomcat before it clears sessionInDoubt.
         Session doubtful = giver.sessionInDoubt();
         Session own = manager.findSession(open.requestedId);
         if (own != null) {
