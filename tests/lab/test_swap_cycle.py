@@ -2,6 +2,7 @@
 
 import json
 import re
+import shlex
 import signal
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -12,6 +13,7 @@ import pytest
 from lab.counting import JOURNEY, counter_data, counter_jar
 from lab.story import ask_redis
 from lab.topology import Topology
+from session_cluster.shared.cluster.paths import Paths
 from tests.apps.local_app import local_app
 from tests.lab.interrupting import started_deploy
 from tests.lab.releases import with_properties
@@ -20,6 +22,7 @@ from tests.lab.twins import Twin, shopping
 
 CLUSTERED = "session_profile=clustered"
 TWO_SERVERS = Topology(f"session-cycle{WORKER}", "bookworm", {"lb": 1, "app": 2, "redis": 1})
+ONE_VM = Topology(f"session-cycle{WORKER}", "bookworm", {"app": 1})
 ONE_SMALL_VM = Topology(f"session-cycle{WORKER}", "bookworm", {"app": 1}, memory_gb=1)
 SWEEP = pytest.mark.sweep
 # Spring Boot 2.7 always uses the indexed repository.
@@ -160,6 +163,46 @@ def test_run_that_is_killed_during_either_move_loses_no_session_and_revives_no_l
         for visitor in idle:
             visitor.shop()
         assert all(visitor.is_logged_out() for visitor in logged_out)
+
+
+def crash_when_sessions_have_moved(rig, profile):
+    """Kill the JVM with this profile as soon as Redis has gained or lost twenty keys."""
+    (slot,) = (each for each in rig.slots().values() if each["store"] == profile)
+    keys = f"$(REDISCLI_AUTH=$(cat {Paths.redis_admin_password_file}) redis-cli dbsize)"
+    script = f"""
+        before={keys}
+        until moved=$(({keys} - before)); [ ${{moved#-}} -ge 20 ]; do sleep 0.01; done
+        kill -9 {slot["process"]}
+    """
+    rig.run("app1", shlex.join(["timeout", "120", "sh", "-c", script]))
+
+
+@SWEEP
+@pytest.mark.parametrize("crashing", ["clustered", "sticky"])
+def test_jvm_that_crashes_during_either_move_ends_only_sessions_in_its_memory(crashing, tmp_path):
+    with two_sites(tmp_path, "4", ONE_VM) as site:
+        site.run()
+        idle, logged_out = [], []
+        for profile in ("clustered", "sticky"):
+            idle += site.visitors(150 - len(idle))
+            logged_out += [idle.pop().log_out_and_keep_cookies() for _ in range(4)]
+            data = (*site.settings, f"session_profile={profile}", "watch_seconds=5")
+            with started_deploy(site.rig, *data, until="Watch") as deploy:
+                crash_when_sessions_have_moved(site.rig, crashing)
+                in_redis = ask_redis(site.rig, "KEYS spring:session:sessions:*")
+                output = "".join(deploy.printed) + "".join(deploy.lines())
+            print(output)
+            stored = [visitor for visitor in idle if visitor.session_id in in_redis]
+            assert 0 < len(stored) < len(idle), "the crash has missed the move"
+            if crashing == "sticky":
+                idle = stored
+                assert ", 0 ended." not in output
+            logged_out += [idle.pop().log_out_and_keep_cookies() for _ in range(4)]
+            site.run(f"session_profile={profile}")
+            site.assert_one_jvm_per_server(profile)
+            for visitor in idle:
+                visitor.shop()
+            assert all(visitor.is_logged_out() for visitor in logged_out)
 
 
 @SWEEP

@@ -138,6 +138,10 @@ def test_swap_to_sticky_keeps_the_sessions_of_a_jvm_that_reports_no_cookie_name(
         site.run(PROJECT, "deploy.py", named, CLUSTERED)
         assert site.rig.started() == started
         output = site.run(PROJECT, "deploy.py", named, STICKY, NO_WATCH)
+        # That JVM can't move its sessions. `drain` restarts it with this version's library.
+        assert site.rig.slots()["draining"]["process"] == started["app1"]
+        site.run(PROJECT, "drain.py", named, STICKY)
+        assert [slot["store"] for slot in site.rig.slots().values()] == ["sticky"]
     assert "The name of the session cookie on app1 (blue) is unknown" in output
 
 

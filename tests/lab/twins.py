@@ -16,7 +16,7 @@ class Browser:
         # With a new connection for each request, nginx's reloads can't close one that is in use.
         no_keepalive = httpx.Limits(max_keepalive_connections=0)
         self.client = httpx.Client(base_url=url, timeout=300, limits=no_keepalive, verify=False)
-        self._random_values = {}
+        self.session_id, self._numbers_of_ids = None, {}
 
     def ask(self, method, path, **content):
         response = self.client.request(method, path, **content)
@@ -25,7 +25,8 @@ class Browser:
 
     def session_number(self):
         """Return how many other session IDs the app has seen from this browser before."""
-        return self._random_values.setdefault(self.ask("GET", "/cart/id"), len(self._random_values))
+        self.session_id = self.ask("GET", "/cart/id")[2]
+        return self._numbers_of_ids.setdefault(self.session_id, len(self._numbers_of_ids))
 
 
 class Twin:
@@ -35,6 +36,11 @@ class Twin:
         self.name, self._browsers = f"twin{next(_numbers)}", [Browser(url) for url in urls]
         self.log_in()
         self.shop()
+
+    @property
+    def session_id(self):
+        """Return the ID that the lab's app has last shown to this visitor."""
+        return self._browsers[0].session_id
 
     def _on_both(self, action):
         found, expected = map(action, self._browsers)
