@@ -3,6 +3,7 @@
 import re
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 
 from roles.agent.hold.backends import STANDBY
 from roles.agent.hold.routes import BALANCED, IN_REDIS, Route
@@ -14,6 +15,14 @@ from roles.lb.inherited import map_sizes
 from roles.lb.routes import route_by_address, routes_to_redis, routes_to_slots
 from roles.lb.settings import LbSettings
 
+# They make up one file on the host, so that nginx and the hold service never read half a change.
+TEMPLATES = (
+    "nginx/conf.d/upstream/header.conf.j2",
+    "nginx/conf.d/upstream.conf.j2",
+    "nginx/conf.d/upstream/slots.conf.j2",
+    "nginx/conf.d/upstream/failover.conf.j2",
+    "nginx/conf.d/upstream/cookies.conf.j2",
+)
 # The suffix of upstreams without keepalive connections.
 ONCE = "-once"
 # With nginx_site, the upstream that leads to the kit's server block.
@@ -70,12 +79,13 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         routes += routes_to_redis(cookies) if in_memory else [Route(IN_REDIS, ".")]
     if in_memory and (adopted or not first.held_by):
         routes.append(route_by_address(cookies))
-    return render(
-        "nginx/conf.d/upstream.conf.j2",
+    render_part = partial(
+        render,
         app_name=settings.app_name,
         # In nginx_site, the app's name must not lead past the kit's server block.
         pool=f"{settings.app_name}-servers" if settings.nginx_site else settings.app_name,
         variable=variable_name(settings),
+        v=f"${variable_name(settings)}",
         once=ONCE,
         map_sizes=map_sizes(settings.own_site),
         escape=re.escape,
@@ -96,3 +106,4 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
         has_two_cookies=app.has_swapped and cookies.may_delete_other_cookie,
         cookie_path=app.path,
     )
+    return "\n".join(map(render_part, TEMPLATES))

@@ -1,4 +1,4 @@
-"""A load balancer: nginx routes as upstream.conf.j2 says, and asks the real hold service's code."""
+"""A load balancer: nginx routes as slots.conf.j2 says, and asks the real hold service's code."""
 
 from roles.agent.hold.backends import STANDBY, backends_in
 from roles.agent.hold.choosing import Question, address_for
