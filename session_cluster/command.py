@@ -28,6 +28,9 @@ OPTIONS = """
 
 `session-cluster pyinfra --help` lists pyinfra's other options, which work too."""
 CHECK = "\n--check            one line, and an exit code for monitoring"
+# Warnings are for those who work on the kit. Without -c, a folder with the user's own checks could
+# make pytest read another project's configuration.
+PYTEST_OPTIONS = ("-q", "-W", "ignore", "-c", str(KIT / "pyproject.toml"))
 Run = Callable[[Sequence[str]], None]
 
 
@@ -165,7 +168,7 @@ def logs(
 def verify(arguments: Sequence[str], data: Sequence[str]) -> None:
     """Check a deployed site from outside and on its hosts.
 
-    OPTIONS are pytest's, such as --junitxml=report.xml.
+    OPTIONS are pytest's, such as --junitxml=report.xml, or a folder with your own checks.
     """
     import pytest
 
@@ -177,8 +180,7 @@ def verify(arguments: Sequence[str], data: Sequence[str]) -> None:
     options = [each for each in arguments if each != inventory]
     chosen = [f"--inventory={inventory}", *(f"--data={item}" for item in data)]
     with showing_refusals():
-        # Warnings are for those who work on the kit.
-        sys.exit(pytest.main(["-q", "-W", "ignore", str(KIT / "tests/verify"), *chosen, *options]))
+        sys.exit(pytest.main([*PYTEST_OPTIONS, str(KIT / "tests/verify"), *chosen, *options]))
 
 
 cli.add_command(settings)

@@ -18,7 +18,8 @@ class SshWithPassword(SshBackend):  # type: ignore[misc]
         self._password = password
 
     def get_sudo_command(self, command: str, sudo_user: str | None) -> str:
-        return f"{ASKING} /bin/sh -c {shlex.quote(command)}"
+        user = f" -u {shlex.quote(sudo_user)}" if sudo_user else ""
+        return f"{ASKING}{user} /bin/sh -c {shlex.quote(command)}"
 
     def run_local(self, command: str, *args: str) -> CommandResult:
         encoded = self.encode(self.quote(command, *args))

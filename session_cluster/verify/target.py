@@ -41,7 +41,7 @@ class Target:
         return self.cluster.settings.paths
 
     @cached_property
-    def _connections(self) -> dict[str, Host]:
+    def connections(self) -> dict[str, Host]:
         return {name: self._connection(name, login) for name, login in self.logins.items()}
 
     def _connection(self, name: str, login: SshLogin) -> Host:
@@ -53,7 +53,7 @@ class Target:
 
     def host(self, member: Member) -> Host:
         """Return testinfra's connection to a member; its commands run as root."""
-        return self._connections[member.name]
+        return self.connections[member.name]
 
     def ask(self, member: Member, script: str, variables: Mapping[str, str]) -> list[str]:
         """Run one of the kit's scripts as root; return its lines, or none if the host is gone."""

@@ -1,7 +1,7 @@
 """The verification's options, connections and report."""
 
 import shlex
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
 
 import pytest
@@ -16,9 +16,10 @@ from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.visits.site import connection_error
 from session_cluster.verify.report import SAW
 from session_cluster.verify.target import Target, read_target
+from tests.verify import inventory_hosts
 from tests.verify.evidence import Evidence
+from tests.verify.inventory_hosts import TARGET
 
-TARGET = pytest.StashKey[Target]()
 FOLDER = pytest.StashKey["TemporaryDirectory[str]"]()
 EVIDENCE = pytest.StashKey[Evidence]()
 # With nginx_site, the operator decides what these would check.
@@ -53,6 +54,7 @@ def pytest_configure(config: pytest.Config) -> None:
     except RefusedError as error:
         folder.cleanup()
         raise pytest.UsageError(str(error)) from None
+    config.pluginmanager.register(inventory_hosts)
 
 
 def pytest_unconfigure(config: pytest.Config) -> None:
@@ -97,14 +99,13 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
             metafunc.parametrize(name, by_name.values(), ids=by_name.keys(), scope="session")
 
 
-@pytest.fixture(scope="session")
-def target(pytestconfig: pytest.Config) -> Target:
-    """Return the cluster, with connections to all hosts."""
-    target = pytestconfig.stash[TARGET]
-    unreachable = target.connect()
-    if unreachable:
-        pytest.exit("\n".join(unreachable), returncode=1)
-    return target
+@pytest.hookimpl(wrapper=True)
+def pytest_pyfunc_call() -> Generator[None, object, object]:
+    """Show a failed assertion's message without a traceback: the fault is the site's."""
+    try:
+        return (yield)
+    except AssertionError as error:
+        raise pytest.fail.Exception(str(error), pytrace=not error.args) from None
 
 
 @pytest.fixture(scope="session")

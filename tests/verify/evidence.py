@@ -14,15 +14,18 @@ class Evidence:
         self.lines.append(f"{host}: {what}")
 
 
+def mismatch(host: str, what: str, *, expected: object, found: object, command: str) -> str:
+    """Return the message of a failed check; `command` reproduces the result."""
+    return f"{host}: {what}\n  expected: {expected}\n  found:    {found}\n  command:  {command}"
+
+
 def check(host: str, what: str, *, expected: object, found: object, command: str) -> None:
-    """Check a result; `command` reproduces it."""
+    """Fail unless the result is the expected one."""
     if found != expected:
         fail_check(host, what, expected=expected, found=found, command=command)
 
 
 def fail_check(host: str, what: str, *, expected: object, found: object, command: str) -> None:
-    """Fail a check, with the host and a `command` that reproduces the result."""
     pytest.fail(
-        f"{host}: {what}\n  expected: {expected}\n  found:    {found}\n  command:  {command}",
-        pytrace=False,
+        mismatch(host, what, expected=expected, found=found, command=command), pytrace=False
     )

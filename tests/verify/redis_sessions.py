@@ -12,7 +12,10 @@ from roles.engine.member import Member
 from roles.redis.access import redis_access, redis_listing
 from session_cluster.shared.visits.sessions import INDEX_SECONDS
 from session_cluster.verify.target import Target
-from tests.verify.evidence import fail_check
+from tests.verify.evidence import fail_check, mismatch
+
+# Spring's indexed repository keeps a session's hash longer, for listeners to its expiry.
+INDEXED_EXTRA_SECONDS = 300
 
 
 def expiry_key(key: str) -> str:
@@ -28,6 +31,23 @@ class RedisSessions:
     target: Target
     member: Member
 
+    @property
+    def namespace(self) -> str:
+        return self.target.cluster.settings.session_namespace
+
+    def check_login(self) -> None:
+        """Fail the check if Redis is down, or refuses the app's login."""
+        self.ask("EXISTS", f"{self.namespace}:sessions:any")
+
+    def longest_ttl(self, key: str) -> int:
+        extra = INDEXED_EXTRA_SECONDS if self.present([expiry_key(key)]) else 0
+        return self.target.cluster.settings.session_timeout_seconds + extra
+
+    def mismatch(self, *arguments: str, expected: str, found: str) -> str:
+        """Return the message for a wrong response to this Redis command."""
+        what, command = f"Redis's response to {' '.join(arguments)}", self.shown(*arguments)
+        return mismatch(self.member.name, what, expected=expected, found=found, command=command)
+
     def present(self, keys: Iterable[str]) -> list[str]:
         """Return those of the keys that exist."""
         return [key for key in keys if self.ask("EXISTS", key) == "1"]
@@ -36,17 +56,17 @@ class RedisSessions:
         """Return the names of a session's fields."""
         return sorted(self.ask("HKEYS", key).split())
 
-    def command(self, *arguments: str) -> str:
-        """Return a call of Redis's client for root on the host."""
+    def cli(self, *arguments: str) -> str:
+        """Return the redis-cli command with the app's login, for root on the host."""
         return redis_access(self.target.cluster.redis_group).command(*arguments)
 
     def shown(self, *arguments: str) -> str:
         """Return the same call for an operator with sudo."""
-        return f"sudo sh -c {shlex.quote(self.command(*arguments))}"
+        return f"sudo sh -c {shlex.quote(self.cli(*arguments))}"
 
     def ask(self, *arguments: str) -> str:
         """Return Redis's response as text."""
-        return str(self._run(self.command(*arguments)).stdout).strip()
+        return str(self._run(self.cli(*arguments)).stdout).strip()
 
     def sessions(self) -> int:
         """Return the number of keys in the app's namespace."""
@@ -57,7 +77,7 @@ class RedisSessions:
         return f"sudo sh -c {shlex.quote(self._scan())}"
 
     def _scan(self) -> str:
-        pattern = f"{self.target.cluster.settings.session_namespace}:*"
+        pattern = f"{self.namespace}:*"
         return redis_listing(self.target.cluster.redis_group).command(
             "--scan", "--pattern", pattern
         )
@@ -70,7 +90,7 @@ class RedisSessions:
 
     def holds(self, key: str, field: str, proof: bytes) -> str | None:
         """Return how a field stores these bytes: unencoded or as base64; None if neither."""
-        result = self._run(f"{self.command('HGET', key, field)} | base64 -w0")
+        result = self._run(f"{self.cli('HGET', key, field)} | base64 -w0")
         stored = b64decode(result.stdout)
         encodings = {"stored as is": proof, "stored as base64": b64encode(proof)}
         return next((name for name, encoded in encodings.items() if encoded in stored), None)

@@ -10,7 +10,7 @@ from roles.engine.member import Member
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.visits.clients import AS_TEST, lb_client
 from session_cluster.shared.visits.orders import log_out
-from session_cluster.shared.visits.sessions import session_keys
+from session_cluster.shared.visits.sessions import expects_session, session_ids
 from session_cluster.shared.visits.site import site_url
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
@@ -60,9 +60,14 @@ class SmokeVisitor:
         """Return the bytes that the visitor has stored in the session."""
         return self.visitor.walk.proof
 
-    def session_keys(self) -> dict[str, str]:
-        """Return the possible Redis keys for the visitor's cookies, each with the cookie's name."""
-        return session_keys(self.target.cluster.settings, self.visitor.cookies)
+    @property
+    def expects_session(self) -> bool:
+        """Return whether the journey must have created a session."""
+        return expects_session(self.target.cluster.settings, self.visitor.cookies)
+
+    def session_ids(self) -> dict[str, str]:
+        """Return the session IDs that the cookies may hold, each with its cookie's name."""
+        return session_ids(self.target.cluster.settings, self.visitor.cookies)
 
     def check(self, what: str, *, expected: object, found: object) -> None:
         """Check a result of the visitor's requests."""

@@ -1,19 +1,23 @@
-"""Clustered: every app server serves every session, because Redis stores them."""
+"""The main check of `clustered`: an upload through the load balancer ends up in Redis.
+
+The assertions have complete messages, so pytest need not add to them: PYTEST_DONT_REWRITE
+"""
+
+from collections.abc import Iterator
+
+import pytest
+from testinfra.host import Host
 
 from roles.engine.member import Member
 from roles.redis.access import redis_access
-from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.journey import StartPage
-from session_cluster.shared.visits.sessions import expects_session
 from session_cluster.verify.target import Target
 from tests.verify.cookies import check_session_cookie
-from tests.verify.evidence import Evidence, check
+from tests.verify.evidence import Evidence, check, mismatch
 from tests.verify.looking import check_served, servers_seen
-from tests.verify.redis_sessions import RedisSessions, expiry_key
+from tests.verify.redis_sessions import RedisSessions
 from tests.verify.smoke import SmokeVisitor, smoke_visitor
 
-# Spring's indexed repository keeps a session's hash longer, for listeners to its expiry.
-INDEXED_EXTRA_SECONDS = 300
 NO_CONTENT = "only routing was checked: the journey's last step expects no content"
 NO_SESSION = (
     "no session was checked, because the start page creates none: a `journey` can log in "
@@ -22,64 +26,88 @@ NO_SESSION = (
 
 
 def test_every_server_serves_the_session_that_redis_holds(
-    target: Target, cluster: Cluster, lb: Member, evidence: Evidence
+    visitor: SmokeVisitor, redis_host: Host, redis: RedisSessions, evidence: Evidence
 ) -> None:
-    with smoke_visitor(target, lb) as visitor:
-        visitor.arrive()
-        check_session_cookie(visitor, evidence)
-        if expects_session(cluster.settings, visitor.visitor.cookies):
-            _check_session(
-                RedisSessions(target, redis_access(cluster.redis_group).member),
-                visitor,
-                evidence,
-            )
-        else:
-            _check_servers(visitor, evidence)
-            is_start_page = isinstance(cluster.settings.journey[-1], StartPage)
-            evidence.saw(lb.name, NO_SESSION if is_start_page else NO_CONTENT)
+    # Upload a picture through the load balancer. For another app, `journey` sets the steps.
+    visitor.arrive()
+    check_session_cookie(visitor, evidence)
+    if not visitor.expects_session:
+        _check_routing_only(visitor, evidence)
+        return
 
+    # Ask the Redis host for spring:session:sessions:<id>. Any of the cookies may hold the ID.
+    keys = [f"{redis.namespace}:sessions:{session_id}" for session_id in visitor.session_ids()]
+    stored = [key for key in keys if redis_host.run(redis.cli("EXISTS", key)).stdout == "1\n"]
+    assert len(stored) == 1, _missing_session(redis, visitor, stored)
+    key = stored[0]
 
-def _check_session(redis: RedisSessions, visitor: SmokeVisitor, evidence: Evidence) -> None:
-    key, cookie = _find_session(redis, visitor)
     try:
-        _check_servers(visitor, evidence)
-        visitor.check(
-            "the visitor keeps the same session",
-            expected=True,
-            found=visitor.session_keys().get(key) == cookie or "another session",
-        )
-        _check_key(redis, key, evidence)
-        _check_fields(redis, key, visitor, evidence)
+        _check_servers_keep_session(visitor, key, evidence)
+
+        key_type = redis_host.check_output(redis.cli("TYPE", key))
+        assert key_type == "hash", redis.mismatch("TYPE", key, expected="hash", found=key_type)
+
+        ttl, longest = int(redis_host.check_output(redis.cli("TTL", key))), redis.longest_ttl(key)
+        expected = f"1 to {longest} s, because of session_timeout"
+        assert 0 < ttl <= longest, redis.mismatch("TTL", key, expected=expected, found=f"{ttl} s")
+        evidence.saw(redis.member.name, f"{key} exists, TTL {ttl} s")
+
+        _check_uploaded_bytes(redis, key, visitor, evidence)
     finally:
-        # First, because the app's own logout needs the session.
+        # The logout comes first, because the app's own logout needs the session.
         visitor.log_out()
         redis.delete(key)
-    check(
-        redis.member.name,
-        f"the test session {key} is deleted",
-        expected="0 left",
-        found=f"{redis.ask('EXISTS', key)} left",
-        command=redis.shown("EXISTS", key),
-    )
+
+    left = redis_host.check_output(redis.cli("EXISTS", key))
+    assert left == "0", redis.mismatch("EXISTS", key, expected="0 after its deletion", found=left)
     evidence.saw(redis.member.name, f"deleted the test session {key}")
 
 
-def _find_session(redis: RedisSessions, visitor: SmokeVisitor) -> tuple[str, str]:
-    """Return the key of the visitor's session, and the name of its cookie."""
-    keys = visitor.session_keys()
-    present = redis.present(keys)
+@pytest.fixture
+def visitor(target: Target, lb: Member) -> Iterator[SmokeVisitor]:
+    """Provide an HTTP client with cookies; the test runs once for each load balancer."""
+    with smoke_visitor(target, lb) as visitor:
+        yield visitor
+
+
+@pytest.fixture
+def redis(target: Target) -> RedisSessions:
+    return RedisSessions(target, redis_access(target.cluster.redis_group).member)
+
+
+@pytest.fixture
+def redis_host(target: Target, redis: RedisSessions) -> Host:
+    """Return testinfra's connection to the Redis host; for an external Redis, to an app server."""
+    return target.host(redis.member)
+
+
+def _missing_session(redis: RedisSessions, visitor: SmokeVisitor, stored: list[str]) -> str:
+    redis.check_login()
     cookies = ", ".join(sorted(visitor.visitor.cookies)) or "none"
-    namespace = redis.target.cluster.settings.session_namespace
-    check(
+    return mismatch(
         redis.member.name,
         "Redis contains the visitor's session, and one cookie has its ID",
-        expected=f"one key {namespace}:sessions:… for the visitor's cookies ({cookies})",
-        found=f"one key {namespace}:sessions:… for the visitor's cookies ({cookies})"
-        if len(present) == 1
-        else " and ".join(present) or "none: the app stores its sessions elsewhere",
+        expected=f"one key {redis.namespace}:sessions:… for the visitor's cookies ({cookies})",
+        found=" and ".join(stored) or "none: the app stores its sessions elsewhere",
         command=redis.shown_sessions(),
     )
-    return present[0], keys[present[0]]
+
+
+def _check_routing_only(visitor: SmokeVisitor, evidence: Evidence) -> None:
+    _check_servers(visitor, evidence)
+    is_start_page = isinstance(visitor.target.cluster.settings.journey[-1], StartPage)
+    evidence.saw(visitor.lb.name, NO_SESSION if is_start_page else NO_CONTENT)
+
+
+def _check_servers_keep_session(visitor: SmokeVisitor, key: str, evidence: Evidence) -> None:
+    session_id = key.rpartition(":")[2]
+    cookie = visitor.session_ids()[session_id]
+    _check_servers(visitor, evidence)
+    visitor.check(
+        "the visitor keeps the same session",
+        expected=True,
+        found=visitor.session_ids().get(session_id) == cookie or "another session",
+    )
 
 
 def _check_servers(visitor: SmokeVisitor, evidence: Evidence) -> None:
@@ -99,29 +127,7 @@ def _check_servers(visitor: SmokeVisitor, evidence: Evidence) -> None:
     )
 
 
-def _check_key(redis: RedisSessions, key: str, evidence: Evidence) -> None:
-    name = redis.member.name
-    check(
-        name,
-        f"{key} is a hash, like Spring's sessions",
-        expected="hash",
-        found=redis.ask("TYPE", key),
-        command=redis.shown("TYPE", key),
-    )
-    longest = redis.target.cluster.settings.session_timeout_seconds
-    longest += INDEXED_EXTRA_SECONDS if redis.present([expiry_key(key)]) else 0
-    seconds = int(redis.ask("TTL", key))
-    check(
-        name,
-        "the session expires after session_timeout at the latest",
-        expected=f"a TTL from 1 to {longest} s",
-        found=f"a TTL from 1 to {longest} s" if 0 < seconds <= longest else f"{seconds} s",
-        command=redis.shown("TTL", key),
-    )
-    evidence.saw(name, f"{key} exists, TTL {seconds} s")
-
-
-def _check_fields(
+def _check_uploaded_bytes(
     redis: RedisSessions, key: str, visitor: SmokeVisitor, evidence: Evidence
 ) -> None:
     journey, name = redis.target.cluster.settings.journey, redis.member.name

@@ -43,19 +43,25 @@ def expects_session(settings: Settings, cookies: Mapping[str, str]) -> bool:
 
 
 def session_keys(settings: Settings, cookies: Mapping[str, str]) -> dict[str, str]:
-    """Return the Redis keys that cookies may refer to, each with its cookie's name.
+    """Return the Redis keys that cookies may refer to, each with its cookie's name."""
+    found = session_ids(settings, cookies).items()
+    return {f"{settings.session_namespace}:sessions:{session}": name for session, name in found}
+
+
+def session_ids(settings: Settings, cookies: Mapping[str, str]) -> dict[str, str]:
+    """Return the session IDs that cookies may hold, each with its cookie's name.
 
     Spring Session encodes the session ID in base64, unless the app disables that.
     """
     return {
-        f"{settings.session_namespace}:sessions:{session}": name
+        session: name
         for name, value in cookies.items()
-        for session in _session_ids(value)
+        for session in _decodings(value)
         if settings.session_cookie in ("", name)
     }
 
 
-def _session_ids(cookie: str) -> Iterator[str]:
+def _decodings(cookie: str) -> Iterator[str]:
     found = [cookie]
     with suppress(ValueError):
         found.append(b64decode(cookie, validate=True).decode("ascii"))

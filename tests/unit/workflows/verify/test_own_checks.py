@@ -1,0 +1,45 @@
+"""A user's own testinfra checks get the inventory's hosts; no test connects to a host."""
+
+import re
+
+import pytest
+
+from lab.commands import BIN
+from tests.lab.installed import InstalledKit
+from tests.unit.doubles.examples import INVENTORY
+
+pytestmark = pytest.mark.thorough
+
+
+def collect(tmp_path, files, argument, exit_code=0):
+    kit = InstalledKit(BIN / "session-cluster", tmp_path / "site")
+    for name, text in {"production.py": INVENTORY.read_text(), **files}.items():
+        (kit.folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (kit.folder / name).write_text(text)
+    return kit.run("verify", "production.py", argument, "--collect-only", exit_code=exit_code)
+
+
+def own_check(name, hosts=None):
+    chosen = f"testinfra_hosts = {hosts!r}" if hosts else ""
+    return f"{chosen}\ndef test_own_{name}(host): pass\n"
+
+
+@pytest.mark.parametrize("folder", ["checks", "tests", "tests/verify"])
+def test_each_module_gets_the_hosts_that_it_names(tmp_path, folder):
+    files = {
+        # The kit has files with these names too, and skips some of them.
+        f"{folder}/test_hosts.py": own_check("all"),
+        f"{folder}/test_tls.py": own_check("some", ["lb", "app2"]),
+        f"{folder}/conftest.py": "",
+        "pytest.ini": "[pytest]\naddopts = --unknown-option",
+    }
+    output = collect(tmp_path, files, folder)
+    assert set(re.findall(r"own_all\[(.+)]", output)) == {"www1", "app1", "app2", "sessions1"}
+    assert set(re.findall(r"own_some\[(.+)]", output)) == {"www1", "app2"}
+    assert "test_clock_is_right[app1]" in output
+
+
+def test_unknown_group_is_named(tmp_path):
+    files = {"test_mine.py": own_check("typo", ["apps"])}
+    output = collect(tmp_path, files, "test_mine.py", exit_code=2)
+    assert "has apps: expected groups or hosts of the inventory (all, app, app1" in output
