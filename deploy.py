@@ -15,13 +15,15 @@ from roles.redis.sentinel_steps import follow_redis
 from roles.system import needrestart
 from roles.virtual_ip import steps as virtual_ip
 from session_cluster.adoption import steps as adoption
-from session_cluster.commands.deploy import firewall, front, hosts, network, rollout, session_check
+from session_cluster.commands.deploy import firewall, hosts, network, nginx, rollout, session_check
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import DEPLOY
 from session_cluster.shared.cluster.peers import unit_patterns
 from session_cluster.shared.comparison.steps import record_site
 from session_cluster.shared.hooks import steps as hooks
 
+# pyinfra runs this file once for each host, the `member`. The settings are in group_data/, and
+# roles/profile.py explains what session_profile means for nginx, Redis and the app.
 run, member = begin(DEPLOY)
 cluster, artifact = run.cluster, run.decision.new_artifact
 roles = cluster.roles(member)
@@ -29,24 +31,34 @@ roles = cluster.roles(member)
 locking.take(run, member)
 rollout.print_new_plan(run, member)
 
-# Prepare the hosts. Visitors stay on the running release.
+# Every host gets the packages of its roles: nginx, Redis or Java (roles/system/).
 hosts.check(run, member)
 needrestart.exclude_services(run, member, unit_patterns(cluster, member))
 hosts.install_packages(run, member)
 firewall.let_in(run, member)
 network.check_connections(run, member)
+
+# nginx gets its certificate and the static files (roles/lb/). Its configuration names the app's
+# JVMs, so the rollout below installs it.
 if "lb" in roles:
     acme.forget(run, member)
     self_signed.make_certificate(run, member)
-    front.prepare(run, member)
+    nginx.prepare(run, member)
+
+# Redis gets its configuration, and a user for the app (roles/redis/, templates/redis/).
 session_check.begin_before_redis(run, member)
 if "redis" in roles:
     redis.apply(run.redis, member)
+
+# The app gets its user, its folders and the JAR (roles/app/). Visitors stay on the running release.
 if "app" in roles:
     app.apply(run, member, artifact)
     follow_redis(run.redis, member)
 
-# Start the release in a slot of each server, check it, and have nginx send the visitors there.
+# The rollout applies the release and the session profile (session_cluster/rollout/planner.py):
+# 1. It starts the app with templates/app/sticky.env.j2 or clustered.env.j2, and checks its health.
+# 2. It reloads nginx with ip_hash or round robin (templates/nginx/conf.d/upstream.conf.j2).
+# 3. It moves the remaining sessions, and stops the old JVM.
 hooks.run_command_before_roll(run, member)
 rollout.apply(run, member)
 
@@ -67,6 +79,7 @@ firewall.shut_out(run, member)
 baseline.apply(run, member)
 monitoring.apply(run, member, hosts.metrics_script(run, member))
 
+# A test visitor confirms that its session has survived. tests/verify/ checks the rest afterwards.
 session_check.finish(run, member)
 locking.release(run, member)
 network.show_site_at_end(run)

@@ -6,7 +6,7 @@ pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # stop these slot
 
 from roles.engine.steps import locking
 from session_cluster.adoption import steps as adoption
-from session_cluster.commands.deploy import front, hosts, rollout, session_check
+from session_cluster.commands.deploy import hosts, nginx, rollout, session_check
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import DRAIN
 
@@ -17,7 +17,7 @@ rollout.print_new_plan(run, member)
 hosts.check_host(run, member)
 hosts.install_python(run, member)
 if member in run.cluster.lb:
-    front.prepare(run, member)
+    nginx.prepare(run, member)
 rollout.apply(run, member)
 adoption.end_old_app(run, member)
 session_check.finish(run, member)

@@ -9,7 +9,7 @@ from roles.app import steps as app
 from roles.app.revisions import ORIGINAL
 from roles.engine.steps import locking
 from session_cluster.adoption import way_back
-from session_cluster.commands.deploy import firewall, front, hosts, rollout, session_check
+from session_cluster.commands.deploy import firewall, hosts, nginx, rollout, session_check
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import ROLLBACK
 from session_cluster.shared.hooks import steps as hooks
@@ -26,7 +26,7 @@ else:
     firewall.let_in(run, member)
 
     if member in run.cluster.lb:
-        front.prepare(run, member)
+        nginx.prepare(run, member)
     if member in run.cluster.app:
         app.prepare(run, member)
         copying.apply(run, member, run.cluster.app, lambda: run.decision.kept_revision)

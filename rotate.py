@@ -5,7 +5,7 @@ pyinfra -y INVENTORY rotate.py
 
 from roles.engine.steps import locking
 from roles.redis import password_rotation
-from session_cluster.commands.deploy import front, hosts, rollout, session_check
+from session_cluster.commands.deploy import hosts, nginx, rollout, session_check
 from session_cluster.runs import begin
 from session_cluster.shared.catalog import ROTATE
 from session_cluster.shared.hooks import steps as hooks
@@ -18,7 +18,7 @@ hosts.check(run, member)
 hosts.install_python(run, member)
 
 if member in run.cluster.lb:
-    front.prepare(run, member)
+    nginx.prepare(run, member)
 session_check.begin_before_redis(run, member)
 if member in run.cluster.redis:
     password_rotation.renew_passwords(run.redis, member)

@@ -11,12 +11,12 @@ must find that JVM again, or the session must leave it:
 `local` does neither, and loses sessions. It exists for comparison.
 
 The swap. The JAR is the same in each profile; only its environment differs
-(roles/app/environment.py). So a change of `session_profile` is an ordinary rollout
+(templates/app/PROFILE.env.j2). So a change of `session_profile` is an ordinary rollout
 (session_cluster/rollout/planner.py):
 
 1. Each app server starts the new profile in its second slot, and checks it with a test visitor.
 2. nginx sends new visitors there. It tells the others by their cookie, and keeps them on the old
-   slot (roles/lb/upstream.py).
+   slot (templates/nginx/conf.d/upstream/slots.conf.j2).
 3. Towards `clustered`, the old JVM gives its sessions to the new one, which saves them in Redis
    (roles/agent/slots/into_redis.py). Every server then finds them by their old cookies.
    Towards `sticky`, each new JVM takes a share of them out of Redis, through the old one

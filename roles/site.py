@@ -1,5 +1,6 @@
 """The settings, limits and paths on which the load balancers, the app and Redis must agree."""
 
+from dataclasses import dataclass, field
 from typing import Annotated, Literal
 
 from pydantic import Field, StringConstraints
@@ -40,6 +41,23 @@ class SiteSettings(RoleSettings):
     @property
     def session_timeout_seconds(self) -> int:
         return int(seconds_of(self.session_timeout))
+
+
+@dataclass(frozen=True)
+class RedisConnection:
+    """How the app reaches its Redis, for templates/app/clustered.env.j2."""
+
+    host: str
+    port: int
+    # None if an external Redis has no users, or requires no password.
+    username: str | None = None
+    password: str | None = field(default=None, repr=False)
+    # Each Sentinel as ADDRESS:PORT. If there are any, they replace `host` and `port`.
+    sentinels: tuple[str, ...] = ()
+    sentinel_master: str = ""
+    uses_tls: bool = False
+    # The CA of the kit's own Redis. Without one, the app trusts the same CAs as its Java.
+    ca: str = ""
 
 
 class SitePaths(EnginePaths):

@@ -1,5 +1,6 @@
-"""The app's environment variables, which include Spring's properties for the session profile."""
+"""The app's environment variables. templates/app/PROFILE.env.j2 has those of each profile."""
 
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
@@ -22,8 +23,8 @@ from roles.app.spring import (
     variable_name,
 )
 from roles.engine.member import Member
-from roles.engine.templates import environment_value
-from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, MOST_REQUEST_HEADERS_KB
+from roles.engine.templates import environment_value, render
+from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, MOST_REQUEST_HEADERS_KB, RedisConnection
 
 COOKIE = "server.servlet.session.cookie"
 INTERNAL_PROXIES = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES"
@@ -33,18 +34,26 @@ EXCLUDE = "SPRING_AUTOCONFIGURE_EXCLUDE"
 SECRET = {"spring.data.redis.password", "spring.data.redis.url", "java.opts"}
 # Set for several Redis hosts. Operators can't set any property with this prefix.
 SENTINEL = {f"spring.data.redis.sentinel.{name}" for name in ("master", "nodes", "username")}
+# Set for the kit's own Redis with TLS.
+SSL_BUNDLE = {
+    "spring.data.redis.ssl.bundle",
+    "spring.ssl.bundle.pem.sessioncluster.truststore.certificate",
+    "spring.ssl.bundle.pem.sessioncluster.options.ciphers",
+}
+# A line that was added by hand may have no quotes.
+ASSIGNMENT = re.compile(r'^(\w+)=(?:"((?:[^"\\]|\\[\s\S])*)"|(.*))$', re.MULTILINE)
 
 
 @dataclass(frozen=True)
 class Peers:
-    """The load balancers' addresses and protocol, and the variables for Redis if the app uses it.
+    """The load balancers' addresses and protocol, and the connection to Redis if the app uses it.
 
     The operator may override `redis_defaults`.
     """
 
     load_balancers: Sequence[str]
     uses_tls: bool = False
-    redis: Mapping[str, str] = field(default_factory=dict)
+    redis: RedisConnection | None = None
     redis_defaults: Mapping[str, str] = field(default_factory=dict)
 
 
@@ -82,7 +91,10 @@ def app_environment(
     Names follow Spring's rule for environment variables: upper case, _ for dots, no dashes.
     """
     secrets = secrets or {}
-    defaults, excluded = _defaults(settings, peers.uses_tls), dict[str, str]()
+    defaults = _defaults(settings, peers.uses_tls)
+    of_profile = parse_lines(_render_profile(settings, peers.redis, artifact, secrets))
+    # This variable already includes the operator's value, so it is merged after the operator's.
+    excluded = {EXCLUDE: of_profile.pop(EXCLUDE)} if EXCLUDE in of_profile else {}
     # The health checks connect from the server itself, with a load balancer's headers.
     if proxies := internal_proxies([*peers.load_balancers, member.address]):
         defaults[INTERNAL_PROXIES] = proxies
@@ -98,7 +110,7 @@ def app_environment(
         "SERVER_SSL_ENABLED": "false",
         "SPRING_SESSION_TIMEOUT": settings.session_timeout,
         "SERVER_SERVLET_SESSION_TIMEOUT": settings.session_timeout,
-        **peers.redis,
+        **of_profile,
     }
     defaults |= peers.redis_defaults
     if (
@@ -107,15 +119,6 @@ def app_environment(
         and not has_library(artifact, "spring-webmvc")
     ):
         defaults["SERVER_REACTIVE_SESSION_TIMEOUT"] = settings.session_timeout
-    if not settings.session_profile.in_redis:
-        # An app that uses Redis for caches and locks only loses Spring Session.
-        own = SESSION_AUTO_CONFIGURATIONS if peers.redis else REDIS_AUTO_CONFIGURATIONS
-        needed = SESSION_AUTO_CONFIGURATIONS if artifact and keeps_own_sessions(artifact) else ()
-        others = _exclusions(settings, secrets) or (
-            packaged_exclusions(artifact, settings) if artifact else []
-        )
-        classes = [name for name in own if name not in needed] + others
-        excluded[EXCLUDE] = ",".join(dict.fromkeys(classes))
     names = configured_names(settings.given_properties)
     # It is a default too. Among the others it would be another line, which restarts every app.
     if canonical(FORWARDING) in names:
@@ -128,6 +131,38 @@ def app_environment(
     defaults = {name: value for name, value in defaults.items() if canonical(name) not in names}
     unmerged = {name: value for name, value in secrets.items() if name not in excluded}
     return environment | defaults | settings.app_environment | excluded | unmerged
+
+
+def render_redis_lines(settings: AppSettings, redis: RedisConnection) -> str:
+    """Return the lines of the environment with which the app reaches this Redis."""
+    return render("app/clustered.env.j2", session_namespace=settings.session_namespace, redis=redis)
+
+
+def _render_profile(
+    settings: AppSettings,
+    redis: RedisConnection | None,
+    artifact: Artifact | None,
+    secrets: Mapping[str, str],
+) -> str:
+    if settings.session_profile.in_redis:
+        return render_redis_lines(settings, redis) if redis else ""
+    # An app that keeps its sessions in a database needs Spring Session in `sticky` too.
+    needed = SESSION_AUTO_CONFIGURATIONS if artifact and keeps_own_sessions(artifact) else ()
+    own_exclusions = _exclusions(settings, secrets)
+    if artifact and not own_exclusions:
+        own_exclusions = packaged_exclusions(artifact, settings)
+    return render(
+        f"app/{settings.session_profile}.env.j2",
+        session_namespace=settings.session_namespace,
+        redis=redis,
+        session_auto_configurations=[
+            name for name in SESSION_AUTO_CONFIGURATIONS if name not in needed
+        ],
+        session_and_redis_auto_configurations=[
+            name for name in REDIS_AUTO_CONFIGURATIONS if name not in needed
+        ],
+        own_exclusions=own_exclusions,
+    )
 
 
 def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
@@ -165,6 +200,7 @@ def plain_names(settings: AppSettings, uses_tls: bool, of_redis: Iterable[str]) 
     own = {
         *OWNED,
         *SENTINEL,
+        *SSL_BUNDLE,
         *_defaults(settings, uses_tls),
         *of_redis,
         EXCLUDE,
@@ -192,3 +228,11 @@ def _exclusions(settings: AppSettings, secrets: Mapping[str, str]) -> list[str]:
 def render_lines(environment: Mapping[str, str]) -> str:
     """Return a line for each variable, as in app.env.j2."""
     return "\n".join(f"{name}={environment_value(value)}" for name, value in environment.items())
+
+
+def parse_lines(text: str) -> dict[str, str]:
+    """Return the variables of an environment file."""
+    return {
+        name: re.sub(r'\\([\\"`$])', r"\1", quoted) or plain
+        for name, quoted, plain in ASSIGNMENT.findall(text)
+    }

@@ -7,9 +7,10 @@ from typing import Literal
 
 from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS, MOVE_SECONDS
 from roles.agent.slots.candidate import NewRevision, RedisToday, file_lines
+from roles.agent.slots.environment import redis_place_in
 from roles.agent.steps import slot as agent
 from roles.agent.steps.slot import Actions, SlotOrder
-from roles.app.environment import render_lines
+from roles.app.environment import render_redis_lines
 from roles.app.facts import SlotFacts
 from roles.app.files import readiness_checks
 from roles.app.log import log_summary, masked
@@ -21,7 +22,7 @@ from roles.engine.facts import Found, facts_in, lines_after
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
 from roles.profile import Profile
-from roles.redis.app_environment import redis_place, redis_tls_variables
+from roles.redis.app_environment import redis_connection
 from session_cluster.rollout.migrations.locations import DesiredMigrations
 from session_cluster.rollout.migrations.log import LINES
 from session_cluster.rollout.migrations.wording import names
@@ -192,8 +193,8 @@ class Slots:
         """Return today's password and address of Redis, for a revision that a server has kept."""
         cluster, password, place = self.cluster, self.decision.redis_password(), ""
         if cluster.redis and password is not None and not cluster.settings.redis_address:
-            tls = redis_tls_variables(cluster.settings.redis_tls, self.decision.redis_ca())
-            place = render_lines({**redis_place(cluster.redis_group, password), **tls})
+            redis = redis_connection(cluster.redis_group, password, self.decision.redis_ca())
+            place = redis_place_in(render_redis_lines(cluster.settings, redis))
         return RedisToday(password or "", place)
 
     # What it answers.

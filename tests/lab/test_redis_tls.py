@@ -2,7 +2,6 @@
 
 import pytest
 
-from roles.redis.app_environment import QUICK_CIPHER
 from session_cluster.shared.cluster.paths import Paths
 from tests.lab.redis_hosts import ASK
 from tests.lab.rig import Rig, Seen
@@ -37,7 +36,7 @@ def test_redis_tls_is_enabled_renewed_and_disabled_unnoticed(cluster: Rig, seen:
         cluster.run("redis1", f"systemctl start {Paths.redis_renewal}")
         assert cluster.run("redis1", CERTIFICATE_END) != old_end
     # The apps must reconnect, and support the cipher that is fast in a JVM that has just started.
-    cluster.run("redis1", f"{ASK} config set tls-ciphersuites {QUICK_CIPHER}")
+    cluster.run("redis1", f"{ASK} config set tls-ciphersuites TLS_CHACHA20_POLY1305_SHA256")
     cluster.run("redis1", f"{ASK} client kill type normal")
     cluster.verify_well(TLS, only="sessions")
     with unnoticed_at("TLS to Redis", cluster, seen, "disabled"):

@@ -62,6 +62,11 @@ def uses_own_redis(text: str, app_name: str) -> bool:
     return value_in(text, "SPRING_DATA_REDIS_USERNAME") == app_name
 
 
+def redis_place_in(text: str) -> str:
+    """Return the lines with Redis's addresses and its TLS settings."""
+    return "".join(_with(REDIS_PLACE, text))
+
+
 def with_redis_place(text: str, user: str, place: str) -> str:
     """Set today's Redis hosts in an older environment: there may be more or fewer of them since."""
     today = sorted(_lines(place))

@@ -4,7 +4,7 @@ from roles.app.environment import Peers
 from roles.engine.member import Member
 from roles.firewall.plan import Service
 from roles.firewall.settings import PROTOCOLS
-from roles.redis.app_environment import redis_defaults, redis_environment
+from roles.redis.app_environment import redis_connection, redis_defaults
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.old_apps import old_ports
 
@@ -15,8 +15,8 @@ def app_peers(cluster: Cluster, redis_password: str | None = None, redis_ca: str
     lbs = [lb.address for lb in cluster.every_lb]
     if not settings.uses_redis:
         return Peers(lbs, settings.uses_tls)
-    variables = redis_environment(redis, redis_password or "", redis_ca)
-    return Peers(lbs, settings.uses_tls, variables, redis_defaults(redis))
+    connection = redis_connection(redis, redis_password or "", redis_ca)
+    return Peers(lbs, settings.uses_tls, connection, redis_defaults(redis))
 
 
 def services(cluster: Cluster, member: Member) -> list[Service]:

@@ -8,13 +8,12 @@ from dataclasses import dataclass
 import yaml
 
 from roles.agent.slots.environment import comment_in, profile_in
+from roles.app.environment import parse_lines
 from roles.app.jar_properties import active_properties
 from roles.app.own_files import configuration_in
 from roles.app.spring import flattened
 from roles.profile import Profile
 
-# A line that was added by hand may have no quotes.
-ASSIGNMENT = re.compile(r'^(\w+)=(?:"((?:[^"\\]|\\[\s\S])*)"|(.*))$', re.MULTILINE)
 # What the settings put into a slot's unit.
 IN_UNIT = {
     "Java": r"^ExecStart=(\S+)",
@@ -41,10 +40,7 @@ class AppSetup:
 def read_setup(
     environment: str, properties: str, unit: str, files: Mapping[str, bytes]
 ) -> AppSetup:
-    variables = {
-        name: re.sub(r'\\([\\"`$])', r"\1", quoted) or plain
-        for name, quoted, plain in ASSIGNMENT.findall(environment)
-    }
+    variables = parse_lines(environment)
     profiles = variables.get("SPRING_PROFILES_ACTIVE", "")
     documents = configuration_in(files)
     # To Spring, a name without a value is empty.

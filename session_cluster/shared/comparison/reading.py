@@ -10,7 +10,7 @@ from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
-from roles.redis.app_environment import redis_defaults, redis_tls_variables
+from roles.redis.app_environment import redis_defaults
 from session_cluster.shared.comparison.app_changes import AppChange
 from session_cluster.shared.comparison.app_setup import AppSetup, read_setup
 from session_cluster.shared.run.run import Run
@@ -20,7 +20,7 @@ READING_TIMEOUT = 60
 
 def plain_variables(run: Run) -> frozenset[str]:
     """Return the canonical names of the variables whose values may be shown."""
-    of_redis = [*redis_defaults(run.redis.group), *redis_tls_variables(True, "any")]
+    of_redis = redis_defaults(run.redis.group)
     return plain_names(run.settings, run.settings.uses_tls, of_redis)
 
 

@@ -5,7 +5,7 @@ from functools import partial
 from roles.app.environment import Peers
 from roles.app.settings import AppSettings
 from roles.engine.member import Member
-from roles.redis.app_environment import redis_defaults, redis_environment
+from roles.redis.app_environment import redis_connection, redis_defaults
 from roles.redis.facts import RedisFacts
 from roles.redis.group import RedisGroup
 from roles.redis.preflight import redis_errors
@@ -34,7 +34,7 @@ def redis_run(group: RedisGroup, *found: RedisFacts, work: str = "deploy") -> Re
 
 def app_of(group: RedisGroup, password: str) -> tuple[AppSettings, Member, Peers]:
     """Return the arguments for the environment of an app server that uses this Redis."""
-    peers = Peers(["192.0.2.1"], False, redis_environment(group, password), redis_defaults(group))
+    peers = Peers(["192.0.2.1"], False, redis_connection(group, password), redis_defaults(group))
     return role_settings(AppSettings), APP1, peers
 
 

@@ -23,7 +23,7 @@ from roles.system.steps import mark_format
 from roles.virtual_ip import steps as virtual_ip
 from roles.virtual_ip.moving import move_address
 from session_cluster.adoption import actions as adoption
-from session_cluster.commands.deploy import front
+from session_cluster.commands.deploy import nginx
 from session_cluster.commands.deploy.hosts import metrics_script
 from session_cluster.commands.deploy.redis_listing import list_sessions
 from session_cluster.commands.deploy.wiring import slots_of
@@ -158,7 +158,7 @@ def move_in(hosts: AnsweringHosts, folder: Path) -> None:
     hosts.failing = {"share_folders"}
     for step in (
         install,
-        *front.try_own_site._inner(run, lb),
+        *nginx.try_own_site._inner(run, lb),
         *share_old_folders._inner(run, server),
     ):
         step.function(run.inventory.state, run.host(lb), *step.args)

@@ -6,13 +6,14 @@ import pytest
 
 from roles.app.dependencies import session_starters
 from roles.app.environment import app_environment
+from roles.site import RedisConnection
 from tests.unit.doubles.environments import APP1, PEERS, app_settings
 from tests.unit.doubles.role import ARTIFACT
 
 
 @pytest.mark.parametrize("own", [{}, {"spring.redis.host": "cache"}])
 def test_boot_2_gets_the_kits_login_only_for_the_kits_address(own):
-    redis = {"SPRING_DATA_REDIS_HOST": "192.0.2.21", "SPRING_DATA_REDIS_PASSWORD": "sesame"}
+    redis = RedisConnection("192.0.2.21", 6379, password="sesame")
     settings, peers = app_settings(spring_properties=own), replace(PEERS, redis=redis)
     jar = replace(ARTIFACT, libraries={"spring-boot-2.7.jar"})
     password = app_environment(settings, APP1, peers, jar).get("SPRING_REDIS_PASSWORD")

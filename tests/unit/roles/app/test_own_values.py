@@ -5,10 +5,11 @@ import pytest
 from roles.app.artifact import read_artifact
 from roles.app.environment import Peers, app_environment
 from roles.app.own_values import overrides, settings_for
+from roles.site import RedisConnection
 from tests.unit.doubles.environments import APP1, app_settings
 from tests.unit.doubles.jars import write_app
 
-REDIS = {"SPRING_DATA_REDIS_HOST": "192.0.2.21", "SPRING_DATA_REDIS_PASSWORD": "kits-secret"}
+REDIS = RedisConnection("192.0.2.21", 6379, password="kits-secret")
 FORWARDING, SIZE = "server.forward-headers-strategy", "spring.servlet.multipart.maxFileSize"
 
 

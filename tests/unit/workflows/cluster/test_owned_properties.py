@@ -7,7 +7,7 @@ import pytest
 from roles.app.environment import SECRET, app_environment, plain_names
 from roles.app.spring import OWNED, canonical
 from roles.engine.errors import RefusedError
-from roles.redis.app_environment import redis_defaults, redis_tls_variables
+from roles.redis.app_environment import redis_defaults
 from session_cluster.shared.cluster.peers import app_peers
 from session_cluster.shared.cluster.secrets import app_secrets
 from session_cluster.shared.cluster.validation import build_settings
@@ -67,9 +67,9 @@ def test_property_that_only_the_kit_may_set_is_refused_by_name(
 @pytest.mark.parametrize("profile", ["clustered", "sticky"])
 def test_each_variable_of_the_kit_is_either_plain_or_secret(profile: str) -> None:
     configured = cluster(session_profile=profile)
-    settings, peers = configured.settings, app_peers(configured, "5e55ion")
+    settings, peers = configured.settings, app_peers(configured, "5e55ion", "a CA")
     names = {canonical(name) for name in app_environment(settings, configured.app[0], peers)}
-    of_redis = [*redis_defaults(configured.redis_group), *redis_tls_variables(True, "any")]
+    of_redis = redis_defaults(configured.redis_group)
     plain = plain_names(settings, settings.uses_tls, of_redis)
     secret = {canonical(name) for name in SECRET}
     assert names <= plain | secret
