@@ -1,11 +1,12 @@
 """Start a lab, swap a site to clustered, and verify it: python -m lab.demo [SET_UP_SECONDS]."""
 
 import sys
+from time import monotonic
 
 from rich.console import Console
 from rich.panel import Panel
 
-from lab.commands import BIN, LAB_INVENTORY, lab_environment
+from lab.commands import BIN, LAB_INVENTORY, lab_environment, run_process
 from lab.errors import LabError
 from lab.lab import Lab
 from lab.lifecycle import bring_up
@@ -15,6 +16,7 @@ from lab.topology import Topology, read_topology
 
 # The demo uses the kit's default settings.
 NAMESPACE = "spring:session"
+RESTART_SECONDS = 180
 
 
 def main() -> None:
@@ -49,11 +51,22 @@ def _demo(topology: Topology, phases: Phases) -> None:
         # A request that reaches the JVM while it dies would fail.
         lab.run(server, "jvm=$(pgrep -o java); kill -9 $jvm; tail --pid=$jvm -s 0.1 -f /dev/null")
         _require_picture(visitor, f"the kill of the JVM on {server}")
+    with phases.phase("Wait until systemd has restarted it"):
+        _wait_until_healthy(topology)
     story.append(f"The JVM on {server} was killed, and the visitor still has the same picture.")
     console.print(Panel(evidence[evidence.index("===") :].strip(), title="Verification"))
     console.print(Panel("\n".join(story), title="A session moves into Redis"))
     console.print(phases.table())
     console.print(f"The site: [bold]{lab.url}/image[/]    To remove the lab: make lab-down")
+
+
+def _wait_until_healthy(topology: Topology) -> None:
+    """The README's next commands expect a site with both servers."""
+    check = [str(BIN / "session-cluster"), "status", "--check", str(LAB_INVENTORY)]
+    deadline = monotonic() + RESTART_SECONDS
+    while (ended := run_process(check, lab_environment(topology))).returncode:
+        if monotonic() > deadline:
+            raise LabError(f"The site has not recovered in {RESTART_SECONDS} s: {ended.stdout}")
 
 
 def _after_the_swap(lab: Lab, visitor: Visitor, server: str) -> list[str]:

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from roles.engine.version import VERSION
+from tests.lab.guides import Reader
 from tests.lab.installed import install, write_site
 from tests.lab.polling import polling
 from tests.lab.rig import ACTIVE_UNIT, APP, CLOUD, Rig
@@ -24,6 +25,10 @@ for family in -4 -6; do
     ip $family rule add pref 102 unreachable
 done
 ! ip route get 192.0.2.1 2>/dev/null
+"""
+FAILING_CHECK = """
+def test_hostname(host):
+    assert host.check_output("hostname") == "app1"
 """
 UNBLOCK = """
 for rule in 99 99 100 101 102; do
@@ -61,14 +66,17 @@ def test_installed_kit_deploys_to_bare_hosts_and_second_deploy_changes_nothing(
         write_site(kit, cloud)
         with polling(cloud.url) as pages, only_apt_downloads(cloud):
             output = kit.run("deploy", "-y", "production.py")
-        report = kit.run("verify", "production.py", "--junitxml=report.xml")
+        reader = Reader(kit, {"shop": APP})
+        reader.follow("verification#")
+        assert "4 passed" in reader.follow("verification#Your own checks")
+        reader.add("checks/test_my_site.py", FAILING_CHECK)
+        failed = kit.run("verify", "production.py", "checks", "-k", "hostname", exit_code=1)
+    assert "1 failed, 1 passed" in failed and "test_hostname[app2]" in failed
     assert " starts on app1, app2" in output
     assert output.endswith(f"--> The site answers with status 302: {cloud.url}/\n")
     # Its package would have started nginx with a welcome page.
     assert pages and not any("Welcome to nginx" in page for page in pages), pages
     assert 'failures="0"' in (kit.folder / "report.xml").read_text()
-    assert "served by app1 and app2; the journey's last step always correct" in report
-    assert "sessionAttr:uploadedImage contains exactly what the visitor sent" in report
     # Its package would have started Redis before it was configured, open to all users of the host.
     log = bookworm.run("redis1", "cat /var/log/redis/redis-server.log")
     assert log.count("Redis is starting") == 1

@@ -61,7 +61,7 @@ def owner(vm, tmp_path_factory):
     build(reader.kit, "1.1")
     with visitors(vm, reader):
         output = reader.follow("release-and-undo#")
-    ((_, headline),) = session(blocks("../README")[0][1])
+    ((_, headline),) = session(blocks("../README#Your own app")[1][1])
     assert missing_lines(headline, output) == []
     return reader
 

@@ -36,7 +36,9 @@ def test_command_is_accepted(line):
             adapter_of(value.partition("=")[0])
 
 
-@pytest.mark.parametrize("block", found_in_pages(r"(?s)```python\n(?!# everything)(.+?)```"))
+@pytest.mark.parametrize(
+    "block", found_in_pages(r"(?s)```python\n(?!# everything|# checks/)(.+?)```")
+)
 def test_settings_are_valid(block):
     for statement in ast.parse(block).body:
         (target,) = getattr(statement, "targets", None) or [statement.target]
