@@ -26,7 +26,7 @@ NO_SESSION = (
 
 
 def test_every_server_serves_the_session_that_redis_holds(
-    visitor: SmokeVisitor, redis_host: Host, redis: RedisSessions, evidence: Evidence
+    visitor: SmokeVisitor, redis_host: Host, store: RedisSessions, evidence: Evidence
 ) -> None:
     # Upload a picture through the load balancer. For another app, `journey` sets the steps.
     visitor.arrive()
@@ -36,31 +36,31 @@ def test_every_server_serves_the_session_that_redis_holds(
         return
 
     # Ask the Redis host for spring:session:sessions:<id>. Any of the cookies may hold the ID.
-    keys = [f"{redis.namespace}:sessions:{session_id}" for session_id in visitor.session_ids()]
-    stored = [key for key in keys if redis_host.run(redis.cli("EXISTS", key)).stdout == "1\n"]
-    assert len(stored) == 1, _missing_session(redis, visitor, stored)
+    keys = [f"{store.namespace}:sessions:{session_id}" for session_id in visitor.session_ids()]
+    stored = [key for key in keys if redis_host.run(store.cli("EXISTS", key)).stdout == "1\n"]
+    assert len(stored) == 1, _missing_session(store, visitor, stored)
     key = stored[0]
 
     try:
         _check_servers_keep_session(visitor, key, evidence)
 
-        key_type = redis_host.check_output(redis.cli("TYPE", key))
-        assert key_type == "hash", redis.mismatch("TYPE", key, expected="hash", found=key_type)
+        key_type = redis_host.check_output(store.cli("TYPE", key))
+        assert key_type == "hash", store.mismatch("TYPE", key, expected="hash", found=key_type)
 
-        ttl, longest = int(redis_host.check_output(redis.cli("TTL", key))), redis.longest_ttl(key)
+        ttl, longest = int(redis_host.check_output(store.cli("TTL", key))), store.longest_ttl(key)
         expected = f"1 to {longest} s, because of session_timeout"
-        assert 0 < ttl <= longest, redis.mismatch("TTL", key, expected=expected, found=f"{ttl} s")
-        evidence.saw(redis.member.name, f"{key} exists, TTL {ttl} s")
+        assert 0 < ttl <= longest, store.mismatch("TTL", key, expected=expected, found=f"{ttl} s")
+        evidence.saw(store.member.name, f"{key} exists, TTL {ttl} s")
 
-        _check_uploaded_bytes(redis, key, visitor, evidence)
+        _check_uploaded_bytes(store, key, visitor, evidence)
     finally:
         # The logout comes first, because the app's own logout needs the session.
         visitor.log_out()
-        redis.delete(key)
+        store.delete(key)
 
-    left = redis_host.check_output(redis.cli("EXISTS", key))
-    assert left == "0", redis.mismatch("EXISTS", key, expected="0 after its deletion", found=left)
-    evidence.saw(redis.member.name, f"deleted the test session {key}")
+    left = redis_host.check_output(store.cli("EXISTS", key))
+    assert left == "0", store.mismatch("EXISTS", key, expected="0 after its deletion", found=left)
+    evidence.saw(store.member.name, f"deleted the test session {key}")
 
 
 @pytest.fixture
@@ -71,25 +71,25 @@ def visitor(target: Target, lb: Member) -> Iterator[SmokeVisitor]:
 
 
 @pytest.fixture
-def redis(target: Target) -> RedisSessions:
+def store(target: Target) -> RedisSessions:
     return RedisSessions(target, redis_access(target.cluster.redis_group).member)
 
 
 @pytest.fixture
-def redis_host(target: Target, redis: RedisSessions) -> Host:
+def redis_host(target: Target, store: RedisSessions) -> Host:
     """Return testinfra's connection to the Redis host; for an external Redis, to an app server."""
-    return target.host(redis.member)
+    return target.host(store.member)
 
 
-def _missing_session(redis: RedisSessions, visitor: SmokeVisitor, stored: list[str]) -> str:
-    redis.check_login()
+def _missing_session(store: RedisSessions, visitor: SmokeVisitor, stored: list[str]) -> str:
+    store.check_login()
     cookies = ", ".join(sorted(visitor.visitor.cookies)) or "none"
     return mismatch(
-        redis.member.name,
+        store.member.name,
         "Redis contains the visitor's session, and one cookie has its ID",
-        expected=f"one key {redis.namespace}:sessions:… for the visitor's cookies ({cookies})",
+        expected=f"one key {store.namespace}:sessions:… for the visitor's cookies ({cookies})",
         found=" and ".join(stored) or "none: the app stores its sessions elsewhere",
-        command=redis.shown_sessions(),
+        command=store.shown_sessions(),
     )
 
 
@@ -128,23 +128,23 @@ def _check_servers(visitor: SmokeVisitor, evidence: Evidence) -> None:
 
 
 def _check_uploaded_bytes(
-    redis: RedisSessions, key: str, visitor: SmokeVisitor, evidence: Evidence
+    store: RedisSessions, key: str, visitor: SmokeVisitor, evidence: Evidence
 ) -> None:
-    journey, name = redis.target.cluster.settings.journey, redis.member.name
+    journey, name = store.target.cluster.settings.journey, store.member.name
     attributes = [step.attribute for step in journey if step.attribute]
     if not attributes:
-        evidence.saw(name, f"the session has the fields {', '.join(redis.fields(key))}")
+        evidence.saw(name, f"the session has the fields {', '.join(store.fields(key))}")
     for attribute in attributes:
         field, size = f"sessionAttr:{attribute}", len(visitor.proof)
-        encoding = redis.holds(key, field, visitor.proof)
+        encoding = store.holds(key, field, visitor.proof)
         check(
             name,
             f"{field} of {key} contains what the visitor sent",
             expected=f"the same {size} bytes",
             found=f"the same {size} bytes"
             if encoding
-            else f"different bytes; the session has the fields {redis.fields(key)}",
-            command=redis.shown("HGET", key, field),
+            else f"different bytes; the session has the fields {store.fields(key)}",
+            command=store.shown("HGET", key, field),
         )
         evidence.saw(
             name, f"{field} contains exactly what the visitor sent ({size} bytes, {encoding})"

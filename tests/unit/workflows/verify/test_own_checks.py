@@ -34,12 +34,12 @@ def test_each_module_gets_the_hosts_that_it_names(tmp_path, folder):
         "pytest.ini": "[pytest]\naddopts = --unknown-option",
     }
     output = collect(tmp_path, files, folder)
-    assert set(re.findall(r"own_all\[(.+)]", output)) == {"www1", "app1", "app2", "sessions1"}
-    assert set(re.findall(r"own_some\[(.+)]", output)) == {"www1", "app2"}
+    assert set(re.findall(r"own_all\[(.+)]", output)) == {"192.0.2.1", "app1", "app2", "redis1"}
+    assert set(re.findall(r"own_some\[(.+)]", output)) == {"192.0.2.1", "app2"}
     assert "test_clock_is_right[app1]" in output
 
 
 def test_unknown_group_is_named(tmp_path):
     files = {"test_mine.py": own_check("typo", ["apps"])}
     output = collect(tmp_path, files, "test_mine.py", exit_code=2)
-    assert "has apps: expected groups or hosts of the inventory (all, app, app1" in output
+    assert "has apps: expected groups or hosts of the inventory (192.0.2.1, all, app," in output
