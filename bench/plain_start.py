@@ -43,7 +43,7 @@ def plain_start(site: Site, server: Member) -> Iterator[Callable[[], float]]:
         finally:
             run(f"rm {options}")
 
-    name = login.route.end.name
+    name = login.route.name
     measure_together([["scp", "-q", "-F", str(login.config), built, f"{name}:{UPLOADED}"]])
     run(f"install -m 0644 {UPLOADED} {jar}; rm {UPLOADED}")
     try:

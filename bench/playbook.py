@@ -109,7 +109,7 @@ class Playbook:
             file.parent.mkdir(parents=True, exist_ok=True)
             file.write_bytes(text)
         return {
-            "ansible_host": login.route.end.name,
+            "ansible_host": login.route.name,
             "ansible_ssh_common_args": f"-F {login.config}",
             "readiness": readiness_url(self.site, member),
             **host_variables(cluster, member, model.states[name], profile, sources),

@@ -7,6 +7,7 @@ from pyinfra.api import Inventory
 
 from roles.engine.command import Command
 from roles.engine.member import Member
+from roles.engine.ssh.connecting import refuse_other_connectors
 from roles.engine.steps.failures import stop_at_failures
 from session_cluster.shared.hooks.steps import after_deploy
 from session_cluster.shared.reports.steps import write_report
@@ -27,5 +28,6 @@ def begin(command: Command) -> tuple[Run, Member]:
     """Return the run, and the host for which pyinfra is reading the script."""
     # A user's own file may have included the script.
     refuse_unsafe_inclusion()
+    refuse_other_connectors(host.inventory)
     run = run_of(host.inventory, command)
     return run, run.cluster.member(host.name)

@@ -22,6 +22,8 @@ class Command:
     # have kept, the one that each already runs, or none.
     revision: Literal["new", "earlier", "same", ""] = ""
     renews_passwords: bool = False
+    # The command forwards ports or streams files, which pyinfra's other connectors can't.
+    needs_ssh: bool = True
     # Its name in the lock, the audit log, reports and hooks, if that differs.
     noun: str = ""
 

@@ -5,15 +5,18 @@ module patches one of the two.
 """
 
 import importlib
+import socket
 import sys
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from functools import cache, partial
 from inspect import Traceback
 from pathlib import Path
 from types import FrameType
 from typing import Any, NoReturn
 
-from paramiko import PKey, Transport
+from paramiko import AgentKey, HostKeys, PKey, SSHClient, SSHException, Transport
+from paramiko.agent import AgentSSH
 from pyinfra.api import Host, Inventory
 from pyinfra.api.command import PyinfraCommand
 from pyinfra.api.state import BaseStateCallback, State, StateStage
@@ -141,9 +144,56 @@ def send_files_by_scp(host: Host) -> None:
     host.connector.data["ssh_file_transfer_protocol"] = "scp"
 
 
-def supply_private_key(state: State, file: str, key: PKey) -> None:
-    """Fill pyinfra's cache of keys, for a file that it can't read itself."""
-    state.private_keys[file] = key
+def replace_ssh(
+    connect: Callable[[Host, Mapping[str, Any]], SSHClient], alias: Callable[[str], str | None]
+) -> None:
+    """Replace how pyinfra connects, and resolves an alias; it reads ssh's configuration itself."""
+
+    def connect_once(connector: Any) -> None:
+        connector.client = connect(connector.host, connector.data)
+
+    _module("pyinfra.connectors.ssh").SSHConnector._connect = connect_once
+    _module("pyinfra_cli.inventory")._get_ssh_alias = alias
+
+
+def client_with_host_keys(keys: HostKeys, file_for_new_keys: str) -> SSHClient:
+    """paramiko only takes host keys from files, and fails on valid lines in them."""
+    client = SSHClient()
+    vars(client).update(_host_keys=keys, _host_keys_filename=file_for_new_keys)
+    return client
+
+
+class _KeyInAgent(PKey):
+    """Offers and signs with exactly what the agent has listed.
+
+    paramiko's AgentKey fails for a security key, and for a certificate without its plain key.
+    """
+
+    def __init__(self, listed: AgentKey) -> None:
+        self.agent, self.public_blob, self._listed = listed.agent, None, listed
+
+    @property
+    def fingerprint(self) -> str:
+        return self._listed.fingerprint
+
+    def asbytes(self) -> bytes:
+        return self._listed.blob
+
+    def get_name(self) -> str:
+        return self._listed.name
+
+    sign_ssh_data = AgentKey.sign_ssh_data
+
+
+@contextmanager
+def keys_of_agent(path: str) -> Iterator[list[PKey]]:
+    """Yield the keys of the agent at a socket, if any; paramiko only knows SSH_AUTH_SOCK."""
+    agent: Any = AgentSSH()
+    with socket.socket(socket.AF_UNIX) as connection:
+        with suppress(OSError, SSHException):
+            connection.connect(path)
+            agent._connect(connection)
+        yield list(map(_KeyInAgent, agent.get_keys()))
 
 
 def replace_execution(execute: Callable[[Callable[[], Any], Host], Any]) -> None:
@@ -173,14 +223,6 @@ def accept_any_text() -> None:
     prints.json_encode = encode_any
 
 
-def set_default_ssh_configuration() -> None:
-    """Set an empty configuration in pyinfra's SSH client.
-
-    If a jump host's key has changed, the client reads this attribute before it sets it.
-    """
-    _module("pyinfra.connectors.sshuserclient.client").SSHClient._ssh_config = {}
-
-
 def replace_password_prompt(refuse: Callable[[str], NoReturn]) -> None:
     """Replace the question for sudo's password, which pyinfra asks even if nobody can answer."""
     _module("pyinfra.connectors.util").getpass = refuse
@@ -190,22 +232,17 @@ def replace_readers(
     groups: Callable[[str], Any],
     group_data: Callable[[str], Any],
     override_data: Callable[[Sequence[str], Mapping[str, Any]], Any],
-    ssh_configuration: Callable[..., Any],
-    host_keys: Callable[..., Any],
 ) -> None:
-    """Replace how pyinfra reads inventories, group_data, --data and SSH's files.
+    """Replace how pyinfra reads inventories, group_data and --data.
 
-    Its own readers ignore unknown files, turn texts into numbers, and fail on valid lines of SSH's
-    files. `override_data` gets the items of --data as typed, and the options for the SSH login.
+    Its own readers ignore unknown files, and turn texts into numbers. `override_data` gets the
+    items of --data as typed, and the options for the SSH login.
     """
     command_line, inventory = _module("pyinfra_cli.cli"), _module("pyinfra_cli.inventory")
-    client = _module("pyinfra.connectors.sshuserclient.client")
     inventory._get_groups_from_filename, inventory._get_group_data = groups, group_data
     parse = command_line._set_override_data
     command_line._set_override_data = lambda data, *login: override_data(data, parse((), *login))
-    client.get_ssh_config = inventory.get_ssh_config = ssh_configuration
-    client.get_host_keys = host_keys
-    _replaced.extend((command_line, inventory, client))
+    _replaced.extend((command_line, inventory))
 
 
 def after_reading_inventory(complete: Callable[[Inventory], None]) -> None:

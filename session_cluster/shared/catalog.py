@@ -10,7 +10,11 @@ from roles.engine.command import Command
 COMMANDS = (
     DEPLOY := Command("deploy", "Deploy the app and everything it needs.", revision="new"),
     STATUS := Command(
-        "status", "Show what every host runs, and its health.", changes_hosts=False, hosts="all"
+        "status",
+        "Show what every host runs, and its health.",
+        changes_hosts=False,
+        hosts="all",
+        needs_ssh=False,
     ),
     ROLLBACK := Command(
         "rollback", "Return to the previous release and settings.", revision="earlier"
@@ -27,8 +31,10 @@ COMMANDS = (
         renews_passwords=True,
         noun="rotation",
     ),
-    Command("retire", "Clean up a host that has left the inventory.", hosts="retired"),
-    Command("unlock", "Release the deploy lock by hand.", hosts="any"),
+    Command(
+        "retire", "Clean up a host that has left the inventory.", hosts="retired", needs_ssh=False
+    ),
+    Command("unlock", "Release the deploy lock by hand.", hosts="any", needs_ssh=False),
 )
 
 

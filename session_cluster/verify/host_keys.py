@@ -14,8 +14,8 @@ from rich.table import Table
 
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
-from roles.engine.ssh.advice import CHANGED_KEY, connection_advice
-from roles.engine.ssh.login import ssh_folder
+from roles.engine.ssh.connecting import changed_key_advice
+from roles.engine.ssh.prompts import ssh_folder
 from session_cluster.verify.shown_key import HostKey, KeyStatus, read_host_key
 
 # Wide enough for a fingerprint in one line, which is easier to compare.
@@ -55,7 +55,7 @@ def compare(inventory: str, adds_keys: bool, is_quiet_if_known: bool = False) ->
     Console(width=TABLE_WIDTH).print(_table(found))
     for host in found:
         if host.status is KeyStatus.CHANGED:
-            click.echo(connection_advice(host.name, host.route, CHANGED_KEY, way_is_open=True))
+            click.echo(changed_key_advice(host.name, host.route))
     new = [host for host in found if host.status is KeyStatus.NEW]
     if new:
         click.echo(COMPARE)

@@ -1,18 +1,18 @@
 """Reads a host's SSH host key and compares it with known_hosts."""
 
-from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
-from os import fsencode
 from pathlib import Path
+from urllib.parse import quote
 
 from paramiko import PKey
 from paramiko.hostkeys import HostKeys
 
 from roles.engine.folders import BASE
 from roles.engine.member import InventoryHost
-from roles.engine.ssh.login import SshLogin, render_ssh_config
-from roles.engine.ssh.route import Route, read_route
+from roles.engine.ssh.known_hosts import KeysOfHost, known_hosts
+from roles.engine.ssh.login import write_login
+from roles.engine.ssh.route import Route
 
 # A host presents its key before authentication, so no login is needed.
 KEY_ONLY_OPTIONS = {
@@ -45,13 +45,14 @@ class HostKey:
     @property
     def files(self) -> list[Path]:
         """Return the known_hosts files; new keys are added to the first."""
-        return [BASE / Path(file).expanduser() for file in self.route.end.known_hosts]
+        return [BASE / Path(file).expanduser() for file in self.route.known_hosts]
 
     @property
     def status(self) -> KeyStatus:
         if self.key is None:
             return KeyStatus.UNREACHABLE
-        known = _keys(self.files, self.route).get(self.key.get_name())
+        keys = known_hosts(list(map(str, self.files))).lookup(self.route.known_name) or KeysOfHost()
+        known = keys.get(self.key.get_name())
         if known is None:
             return KeyStatus.NEW
         return KeyStatus.KNOWN if known == self.key else KeyStatus.CHANGED
@@ -59,24 +60,16 @@ class HostKey:
     @property
     def line(self) -> str:
         assert self.key is not None
-        return f"{self.route.end.known_name} {self.key.get_name()} {self.key.get_base64()}\n"
-
-
-def _keys(files: Sequence[Path], route: Route) -> Mapping[str, PKey]:
-    """Return the keys in the files for the host at the end of the route, by type."""
-    keys = HostKeys()
-    for file in filter(Path.is_file, files):
-        keys.load(str(file))
-    return keys.lookup(route.end.known_name) or {}
+        return f"{self.route.known_name} {self.key.get_name()} {self.key.get_base64()}\n"
 
 
 def read_host_key(host: InventoryHost, folder: Path) -> HostKey:
     """Connect to a host with OpenSSH as configured, and return the key that it presents."""
-    route = read_route(host.name, host.data)
-    config, presented = folder / f"{host.name}.config", folder / f"{host.name}.shown"
-    config.write_bytes(fsencode(render_ssh_config(host, route, folder)))
+    files = folder / quote(host.name, safe="").replace("%", "_")
+    login, presented = write_login(host, Path(f"{files}.config")), Path(f"{files}.shown")
+    route = login.route
     settings = {**KEY_ONLY_OPTIONS, "UserKnownHostsFile": str(presented)}
     options = [word for name, value in settings.items() for word in ("-o", f"{name}={value}")]
-    error = SshLogin(route, None, config).run(*options) or ""
-    keys = _keys([presented], route)
-    return HostKey(host.name, route, next(iter(keys.values()), None), error)
+    error = login.run(*options) or ""
+    keys = HostKeys(str(presented) if presented.exists() else None).lookup(route.known_name)
+    return HostKey(host.name, route, next(iter(keys.values())) if keys else None, error)

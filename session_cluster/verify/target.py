@@ -18,9 +18,9 @@ from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from roles.engine.member import InventoryHost, Member, url_address
 from roles.engine.scripts import script_text
-from roles.engine.ssh.login import SshLogin, render_ssh_config, ssh_folder
-from roles.engine.ssh.route import read_route
-from roles.engine.ssh.sudo import sudo_password
+from roles.engine.ssh.login import SshLogin, write_login
+from roles.engine.ssh.prompts import ssh_folder
+from roles.engine.ssh.sudo import SUDO_ADVICE, sudo_password
 from roles.engine.without_python import answered
 from session_cluster.shared.cluster.cluster import Cluster, build_cluster
 from session_cluster.shared.cluster.paths import Paths
@@ -45,7 +45,7 @@ class Target:
         return {name: self._connection(name, login) for name, login in self.logins.items()}
 
     def _connection(self, name: str, login: SshLogin) -> Host:
-        name_in_url, options = url_address(login.route.end.name), {"ssh_config": str(login.config)}
+        name_in_url, options = url_address(login.route.name), {"ssh_config": str(login.config)}
         sudo = bool(self.hosts[name].data.get("_sudo"))
         if sudo and login.sudo_password:
             return Host(SshWithPassword(name_in_url, login.sudo_password, timeout=5, **options))
@@ -66,7 +66,7 @@ class Target:
 
     def visible_address(self, member: Member) -> str:
         """Return a member's address for URLs, as this machine's SSH configuration resolves it."""
-        return url_address(self.logins[member.name].route.end.address)
+        return url_address(self.logins[member.name].route.address)
 
     def visitors_address(self, lb: Member) -> str:
         """Return the address for visitors: the virtual one, or else the load balancer's."""
@@ -126,6 +126,17 @@ class Target:
         """Connect to all hosts in parallel; return an error message for each unreachable one."""
         return connect_all(self.logins)
 
+    def root_errors(self) -> list[str]:
+        """Return an error message for each host on which commands don't run as root."""
+        with ThreadPoolExecutor(len(self.connections)) as pool:
+            results = pool.map(lambda host: host.run("id -un"), self.connections.values())
+        return [
+            f"Commands on {name} don't run as root ({(result.stderr or result.stdout).strip()}). "
+            f"{SUDO_ADVICE}"
+            for name, result in zip(self.connections, results, strict=True)
+            if result.stdout.split()[-1:] != ["root"]
+        ]
+
     def hang_up(self) -> None:
         for login in self.logins.values():
             login.hang_up()
@@ -156,12 +167,9 @@ def write_logins(
 ) -> dict[str, SshLogin]:
     logins = {}
     for number, host in enumerate(hosts):
-        route = read_route(host.name, host.data)
         # One file per host: two may have the same ssh_hostname, with different ports.
-        config = folder / f"ssh_config_{number}"
-        config.write_bytes(os.fsencode(render_ssh_config(host, route, folder)))
         password = sudo_password(host.name, host.data, environment)
-        logins[host.name] = SshLogin(route, host.data.get("ssh_user"), config, password)
+        logins[host.name] = write_login(host, folder / f"ssh_config_{number}", password)
     return logins
 
 

@@ -92,12 +92,6 @@ def test_deploy_refuses_sshd_with_too_few_sessions(cluster: Rig) -> None:
     assert "its sshd allows 2 sessions per connection" in refused.output, refused.output
 
 
-def test_status_works_through_proxy_command(behind_bastion: Rig, tmp_path: Path) -> None:
-    option = "ProxyCommand ssh -F {config} -W %h:%p {bastion}"
-    inventory = inventory_with(behind_bastion, tmp_path, option)
-    assert behind_bastion.releases()["app1"] in behind_bastion.status(inventory=inventory).output
-
-
 def test_deploy_and_verification_name_bastion_that_refuses_login(
     behind_bastion: Rig, tmp_path: Path
 ) -> None:
@@ -105,11 +99,8 @@ def test_deploy_and_verification_name_bastion_that_refuses_login(
     with accepting_only(behind_bastion, "lb1", "nobody"):
         deploy = behind_bastion.deploy(inventory=inventory)
         verification = commands.verify(behind_bastion.topology, inventory=inventory)
-    message = (
-        f"The jump host {behind_bastion.address('lb1')} refuses the login: "
-        "check User and IdentityFile"
-    )
-    assert deploy.exit_code == 1 and deploy.output.count(message) == 1
+    assert deploy.exit_code == 1 and "app1 can't be reached through the jump host" in deploy.output
+    assert f"admin@{behind_bastion.address('lb1')}: Permission denied" in deploy.output
     assert verification.exit_code == 1
     assert "app1 can't be reached over SSH: admin@" in verification.output
     assert "Traceback" not in deploy.output + verification.output

@@ -8,7 +8,7 @@ import pytest
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from roles.engine.ssh.login import ssh_folder
+from roles.engine.ssh.prompts import ssh_folder
 from roles.lb.own_routes import visitors_path
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.journey import StartPage
@@ -117,7 +117,7 @@ def cluster(target: Target) -> Cluster:
 @pytest.fixture(scope="session")
 def port_error(target: Target, lb: Member) -> OSError | None:
     """Return why this machine can't connect to a load balancer; None if it can."""
-    address = target.logins[lb.name].route.end.address
+    address = target.logins[lb.name].route.address
     return connection_error(address, target.cluster.settings.visitor_port)
 
 

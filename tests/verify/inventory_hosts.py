@@ -35,9 +35,8 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 def target(pytestconfig: pytest.Config) -> Target:
     """Return the cluster, with connections to all hosts."""
     target = pytestconfig.stash[TARGET]
-    unreachable = target.connect()
-    if unreachable:
-        pytest.exit("\n".join(unreachable), returncode=1)
+    if errors := target.connect() or target.root_errors():
+        pytest.exit("\n".join(errors), returncode=1)
     return target
 
 

@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterator, Sequence
-from functools import cache
 from os.path import expanduser, isfile
 from pathlib import Path
 
@@ -51,7 +50,6 @@ def _matches(hostname: str, pattern: str) -> bool:
     return re.fullmatch(wanted, hostname.lower()) is not None
 
 
-@cache
 def known_hosts(files: Sequence[str]) -> KnownHosts:
     """Read the given files and the system's."""
     lines = [line.split() for file in (*files, *SYSTEMS) for line in _lines(file)]

@@ -10,13 +10,20 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from os.path import expanduser
 from pathlib import Path
-from tempfile import TemporaryDirectory, TemporaryFile
+from tempfile import TemporaryFile
 from typing import Any
 
-from roles.engine.errors import RefusedError
 from roles.engine.folders import BASE
 from roles.engine.member import InventoryHost
-from roles.engine.ssh.route import Route
+from roles.engine.ssh.authentication import inventory_key
+from roles.engine.ssh.prompts import (
+    PROMPTS,
+    can_prompt,
+    passphrase_prompt,
+    password_prompts,
+    ssh_environment,
+)
+from roles.engine.ssh.route import Route, read_route, unsupported_connector
 from roles.engine.ssh.sudo import ASKING
 
 # pyinfra's settings, and OpenSSH's options for them.
@@ -27,43 +34,46 @@ SSH_OPTIONS = {
     "ssh_known_hosts_file": "UserKnownHostsFile",
     "ssh_strict_host_key_checking": "StrictHostKeyChecking",
 }
-PASSWORDS = ("ssh_password", "ssh_key_password")
 # More than the time-outs of the connections to the host and to a jump host.
 LIMIT_SECONDS = 30
 # What ssh reads as a quote, an escape, a token, a variable or a pattern in a path.
 SPECIAL = re.compile(r'["\\%$*?\[\n]')
 
 
-def ssh_folder() -> "TemporaryDirectory[str]":
-    """Return a private folder for ssh's files.
+def write_login(host: InventoryHost, config: Path, sudo_password: str | None = None) -> "SshLogin":
+    """Write OpenSSH's configuration for a host into a private folder; raises RefusedError."""
+    route, data, folder = read_route(host.name, host.data), host.data, config.parent
+    if route.name.startswith("@"):
+        raise unsupported_connector(host.name)
+    if password := data.get("ssh_password"):
+        PROMPTS.answers.update(dict.fromkeys(password_prompts(route), password))
+    if passphrase := data.get("ssh_key_password"):
+        key = inventory_key(data)
+        files = [_in_plain_folder(Path(key), folder)] if key else route.paths("identityfile")
+        PROMPTS.answers.update(dict.fromkeys(map(passphrase_prompt, files), passphrase))
+    config.write_bytes(os.fsencode(_render_config(host, route, folder)))
+    return SshLogin(route, data.get("ssh_user"), config, sudo_password)
 
-    The path of a socket may have about 100 characters, and macOS's TMPDIR takes half of them.
-    """
-    return TemporaryDirectory(prefix="ssh-", dir="/tmp" if os.access("/tmp", os.W_OK) else None)
 
-
-def render_ssh_config(host: InventoryHost, route: Route, folder: Path) -> str:
-    """Return OpenSSH's configuration for a host, with a shared connection and links in `folder`.
-
-    Raises RefusedError for a host that needs a password: there is no one to type it.
-    """
-    for key in PASSWORDS:
-        if host.data.get(key):
-            raise RefusedError(
-                f"{host.name} has {key}, but the verification only supports keys and SSH agents."
-            )
+def _render_config(host: InventoryHost, route: Route, folder: Path) -> str:
+    """Return a configuration with a shared connection, whose socket is in `folder`."""
     lines = [
         # The name that pyinfra looks up, so that the same blocks of the configuration apply.
-        f'Host "{route.end.name}"',
+        f'Host "{route.name}"',
         *_options(host.data, folder),
         # Not for jump hosts: one host would be reached over the connection of another, which may
         # end first.
         "    ControlMaster auto",
         f"    ControlPath {folder}/%C",
+        # These options are meant for the user's interactive logins.
+        "    RemoteCommand none",
+        "    RequestTTY no",
+        "    ClearAllForwardings yes",
         "Host *",
-        "    BatchMode yes",
+        *([] if can_prompt() or PROMPTS.answers else ["    BatchMode yes"]),
         "    LogLevel ERROR",
-        "    ConnectTimeout 5",
+        # Behind a jump host, this limit would include the time for that host's login and prompts.
+        *([] if route.proxy_command else ["    ConnectTimeout 5"]),
         f'    Include "{_in_plain_folder(route.configuration, folder)}"',
         *([] if host.data.get("ssh_config_file") else ["    Include /etc/ssh/ssh_config"]),
     ]
@@ -107,11 +117,11 @@ class SshLogin:
 
     def command(self, *options: str) -> list[str]:
         """Return the ssh command, to which a command for the host can be added."""
-        return ["ssh", "-F", str(self.config), *options, self.route.end.name]
+        return ["ssh", "-F", str(self.config), *options, self.route.name]
 
     def connect(self) -> str | None:
         """Open the shared connection; return the error if that fails."""
-        name = self.route.end.name
+        name = self.route.name
         destination = shlex.quote(f"{self.user}@{name}" if self.user else name)
         error = self.run("-fN")
         return error and f"{error.rstrip('.')}. Debug it with: ssh -v {destination}"
@@ -133,19 +143,30 @@ class SshLogin:
         # Not a pipe, which the ssh process for a jump host would keep open.
         with TemporaryFile("w+", encoding="utf-8", errors="replace") as output:
             try:
-                ended = subprocess.run(
+                process = subprocess.Popen(
                     self.command(*options),
                     stdin=subprocess.DEVNULL,
                     stdout=output,
                     stderr=output,
-                    check=False,
-                    timeout=LIMIT_SECONDS,
+                    env=ssh_environment(),
                 )
             except FileNotFoundError:
                 return "ssh is not installed on this machine"
-            except subprocess.TimeoutExpired:
+            if not _ends_in_time(process):
                 return f"ssh did not finish within {LIMIT_SECONDS} s"
             output.seek(0)
             # It says nothing if a ProxyCommand has closed the pipe before ssh writes to it.
-            said = " ".join(output.read().split()) or f"ssh ended with status {ended.returncode}"
-            return said if ended.returncode else None
+            said = " ".join(output.read().split()) or f"ssh ended with status {process.returncode}"
+            return said if process.returncode else None
+
+
+def _ends_in_time(process: "subprocess.Popen[bytes]") -> bool:
+    """Wait for ssh, or kill it. The time in which the user answers a prompt doesn't count."""
+    for _ in range(LIMIT_SECONDS):
+        with suppress(subprocess.TimeoutExpired):
+            process.wait(1)
+            return True
+        PROMPTS.wait_for_user()
+    process.kill()
+    process.wait()
+    return False

@@ -1,169 +1,170 @@
-"""The SSH route to a host, from the host's data and ssh's configuration, as pyinfra uses them."""
+"""Asks OpenSSH (`ssh -G`) how it would reach a host. The host's inventory data take precedence."""
 
 import re
+import shlex
 import subprocess
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cache
-from os.path import isfile
+from getpass import getuser
+from os.path import expanduser, expandvars, isfile
 from pathlib import Path
-from shutil import which
 from typing import Any
 
-from paramiko import SSHConfig
-from paramiko.config import SSHConfigDict
-from pyinfra.connectors.sshuserclient.client import SSHClient
-
 from roles.engine.errors import RefusedError
+from roles.engine.facts import Found, facts_in
 from roles.engine.folders import BASE
-from roles.engine.ssh.known_hosts import known_hosts
 
-NO_FILE = "none"
-# ssh -G prints true and false where pyinfra expects yes and no.
-YES_OR_NO = {"stricthostkeychecking true": "yes", "stricthostkeychecking false": "no"}
-BRACKETS = re.compile(r"\[([^\]]+)\]")
 SSH_PORT = 22
-CONFIGURATION = "~/.ssh/config"
+USER_CONFIGURATION = "~/.ssh/config"
 KNOWN_HOSTS = "~/.ssh/known_hosts"
-
-
-class UnreadableError(Exception):
-    """ssh can't read its configuration; the message is ssh's."""
-
-
-@dataclass(frozen=True)
-class SshSays:
-    """ssh's configuration: from a file, or the user's and the system's."""
-
-    file: str | None
-
-    def lookup(self, name: str) -> SSHConfigDict:
-        """Return the options for a host that differ from ssh's defaults."""
-        if name.startswith("@"):
-            # A host that pyinfra reaches without ssh, such as @local.
-            return SSHConfig().lookup(name)
-        # Only the name differs by host, so one call of ssh has the defaults of all hosts.
-        defaults = {*_options("any", NO_FILE), f"hostname {name.lower()}"}
-        lines = (line for line in _options(name, self.file) if not line.startswith("host "))
-        text = "\n".join(
-            ["Host *", *(_for_pyinfra(each) for each in lines if each not in defaults)]
-        )
-        return SSHConfig.from_text(text).lookup(name)
-
-
-@cache
-def _options(name: str, file: str | None) -> tuple[str, ...]:
-    command = ["ssh", "-G", *(["-F", file] if file else []), "--", name]
-    # No time limit, as in ssh itself: a `Match exec` may wait for the user to sign in.
-    ended = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, check=False)
-    if ended.returncode:
-        raise UnreadableError(" ".join(ended.stderr.decode(errors="replace").split()))
-    return tuple(ended.stdout.decode(errors="replace").splitlines())
-
-
-def _for_pyinfra(line: str) -> str:
-    key, _, value = line.partition(" ")
-    # ssh writes some names of jump hosts in brackets.
-    value = BRACKETS.sub(r"\1", value) if key == "proxyjump" else value
-    return f"{key} {YES_OR_NO.get(line, value)}"
-
-
-def read_configuration(file: str | None = None) -> SshSays | None:
-    """Return ssh's configuration for pyinfra; None if ssh isn't installed."""
-    return SshSays(file) if which("ssh") else None
-
-
-@dataclass(frozen=True)
-class Stop:
-    """An SSH server on the route; `name` is its name in ssh's configuration.
-
-    `checking` is its StrictHostKeyChecking; None means pyinfra's default.
-    """
-
-    name: str
-    address: str
-    port: int
-    known_hosts: tuple[str, ...]
-    checking: str | None = None
-
-    @property
-    def known_name(self) -> str:
-        return self.address if self.port == SSH_PORT else f"[{self.address}]:{self.port}"
-
-    @property
-    def is_unknown(self) -> bool:
-        """Return whether the host key is unknown, so that pyinfra would stop."""
-        if self.checking not in (None, "ask", "yes"):
-            return False
-        return known_hosts(self.known_hosts).lookup(self.known_name) is None
+# One host in ProxyJump: [user@]host[:port]. ssh puts a numeric address into brackets.
+JUMP_HOST = re.compile(r"(?:ssh://)?(?:(?P<user>.+)@)?\[?(?P<name>.+?)]?(?::(?P<port>\d+))?")
 
 
 @dataclass(frozen=True)
 class Route:
-    """The host itself, its jump hosts or ProxyCommand, and the file that configures them."""
+    """A host's name in ssh's configuration, and the options that ssh would use for it."""
 
-    end: Stop
-    jumps: tuple[Stop, ...]
-    proxy_command: str | None
-    configuration: Path
+    name: str
+    options: Found
+    # The inventory's ssh_config_file and ssh_known_hosts_file; "" if they are not set.
+    config_file: str = ""
+    known_hosts_file: str = ""
+
+    def option(self, name: str, default: str = "") -> str:
+        return next(iter(self.options.get(name, ())), default)
+
+    def paths(self, name: str) -> list[str]:
+        """Return the files of an option such as "identityfile"."""
+        return [expanduser(expandvars(self._expand(path))) for path in self.options.get(name, ())]
+
+    @property
+    def address(self) -> str:
+        return self.option("hostname", self.name)
+
+    @property
+    def port(self) -> int:
+        return int(self.option("port") or SSH_PORT)
+
+    @property
+    def user(self) -> str:
+        return self.option("user") or getuser()
+
+    @property
+    def configuration(self) -> Path:
+        return Path(self.config_file or expanduser(USER_CONFIGURATION))
+
+    @property
+    def known_hosts(self) -> tuple[str, ...]:
+        if self.known_hosts_file:
+            return (self.known_hosts_file,)
+        return tuple(self.option("userknownhostsfile", KNOWN_HOSTS).split())
+
+    @property
+    def known_name(self) -> str:
+        """Return the name under which known_hosts has the host's key."""
+        plain = self.address if self.port == SSH_PORT else f"[{self.address}]:{self.port}"
+        return self.option("hostkeyalias", plain)
+
+    @property
+    def ssh(self) -> list[str]:
+        return ["ssh", "-F", self.config_file] if self.config_file else ["ssh"]
+
+    @property
+    def proxy_command(self) -> str:
+        """Return the shell command that connects to the host's sshd; "" for a direct connection.
+
+        For ProxyJump, this is the `ssh -W` that OpenSSH itself runs.
+        """
+        *earlier, last = self._expand(self.option("proxyjump")).split(",")
+        jump = JUMP_HOST.fullmatch(last)
+        if not jump:
+            return self._expand(self.option("proxycommand"))
+        flags = {"-l": jump["user"], "-p": jump["port"], "-J": ",".join(earlier)}
+        given = [word for flag, value in flags.items() if value for word in (flag, value)]
+        return shlex.join([*self.ssh, *given, "-W", f"[{self.address}]:{self.port}", jump["name"]])
+
+    def _expand(self, text: str) -> str:
+        """Replace the tokens that `ssh -G` leaves in commands and paths (ssh_config(5))."""
+        tokens = {
+            "%%": "%",
+            "%d": expanduser("~"),
+            "%h": self.address,
+            "%k": self.option("hostkeyalias", self.name),
+            "%n": self.name,
+            "%p": str(self.port),
+            "%r": self.user,
+        }
+        return re.sub("%.", lambda token: tokens.get(token[0], token[0]), text)
 
 
 def read_route(name: str, data: Mapping[str, Any]) -> Route:
-    """Return the route to the host with that name and data.
-
-    Raises RefusedError for a configuration that pyinfra can't use.
-    """
+    """Return the route to an inventory's host; raises RefusedError for a broken configuration."""
     own = data.get("ssh_config_file")
-    path = BASE / own if own else Path(CONFIGURATION).expanduser()
-    if own and not isfile(path):
+    file = str(BASE / own) if own else ""
+    if own and not isfile(file):
         raise RefusedError(
             f"The ssh_config_file of {name}, {own}, is not a file on this machine: correct its "
             "path."
         )
     hostname = str(data.get("ssh_hostname") or name)
+    user, port = str(data.get("ssh_user") or ""), str(data.get("ssh_port") or "")
+    # A name such as @local stands for another of pyinfra's connectors.
+    options = {} if hostname.startswith("@") else _options(hostname, file, user, port)
+    route = Route(hostname, options, file, str(data.get("ssh_known_hosts_file") or ""))
+    _refuse_jump_cycle(route)
+    return route
+
+
+@cache
+def _options(name: str, file: str, user: str, port: str) -> Found:
+    flags = {"-F": file, "-l": user, "-p": port}
+    given = [word for flag, value in flags.items() if value for word in (flag, value)]
     try:
-        configuration = read_configuration(str(path) if own else None) or SSHConfig()
-        options = configuration.lookup(hostname)
-        end = Stop(
-            hostname,
-            options["hostname"],
-            int(data.get("ssh_port") or options.get("port") or SSH_PORT),
-            (str(file),) if (file := data.get("ssh_known_hosts_file")) else _known_hosts(options),
+        # No time limit, as in ssh itself: a `Match exec` may wait for the user to sign in.
+        ended = subprocess.run(
+            ["ssh", "-G", *given, "--", name],
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            check=False,
         )
-        jumps = tuple(_jumps(configuration, hostname, (hostname,), path))
-        return Route(end, jumps, options.get("proxycommand"), path)
-    except RefusedError:
-        raise
-    except Exception as error:
+    except FileNotFoundError:
+        # A deploy to directly reachable hosts also works without ssh.
+        return {"user": [user], "port": [port]}
+    if ended.returncode:
+        error = " ".join(ended.stderr.decode(errors="replace").split())
         raise RefusedError(
-            f"ssh's configuration {path} can't be read for {name} ({error}): fix it, then test it "
-            f"with ssh -G {hostname}."
-        ) from None
-
-
-def _jumps(
-    configuration: SshSays | SSHConfig, name: str, before: tuple[str, ...], path: Path
-) -> Iterator[Stop]:
-    options = configuration.lookup(name)
-    jumps = options.get("proxyjump", "").split(",") if "proxycommand" not in options else []
-    for jump in filter(None, jumps):
-        host, login = SSHClient.derive_shorthand(configuration, jump)
-        # pyinfra would follow a cycle forever.
-        if host in before:
-            raise RefusedError(
-                f"ssh's configuration {path} makes {host} its own jump host: exclude it from the "
-                f"pattern that sets the jump host, as in `Host 10.0.0.* !{host}`."
-            )
-        yield from _jumps(configuration, host, (*before, host), path)
-        options = configuration.lookup(host)
-        yield Stop(
-            host,
-            options["hostname"],
-            int(login["port"]),
-            _known_hosts(options),
-            options.get("stricthostkeychecking"),
+            f"ssh's configuration {file or USER_CONFIGURATION} can't be read for {name} ({error}): "
+            f"fix it, then test it with ssh -G {name}."
         )
+    return facts_in(ended.stdout.decode(errors="replace").splitlines())
 
 
-def _known_hosts(options: Mapping[str, str]) -> tuple[str, ...]:
-    return tuple(options.get("userknownhostsfile", KNOWN_HOSTS).split())
+def _refuse_jump_cycle(route: Route) -> None:
+    """If two hosts are each other's jump host, ssh starts further ssh processes without end."""
+    file, seen = route.config_file, {(route.name, "", "")}
+    while jump := JUMP_HOST.fullmatch(route.option("proxyjump").partition(",")[0]):
+        name, user, port = jump["name"], jump["user"] or "", jump["port"] or ""
+        if (name, user, port) in seen:
+            raise RefusedError(
+                f"ssh's configuration {route.configuration} makes {name} its own jump host: "
+                f"exclude it from the pattern that sets the jump host, as in "
+                f"`Host 10.0.0.* !{name}`."
+            )
+        seen.add((name, user, port))
+        route = Route(name, _options(name, file, user, port), file)
+
+
+def ssh_alias(name: str) -> str | None:
+    """Return the address of a name that is an alias in ssh's configuration."""
+    address = read_route(name, {}).address
+    return None if address.lower() == name.lower() else address
+
+
+def unsupported_connector(name: str) -> RefusedError:
+    return RefusedError(
+        f"{name} uses a pyinfra connector other than SSH, which the kit needs to forward ports and "
+        "to stream files. Run sshd on that host, and write its address into the inventory instead. "
+        "That also works for this machine itself."
+    )

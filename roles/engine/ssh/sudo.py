@@ -26,6 +26,10 @@ from roles.engine.text_files import is_one_line
 # The setting that names this machine's variable with the password, and the variable on the host.
 SETTING = "sudo_password_from"
 VARIABLE = "SESSION_CLUSTER_SUDO"
+SUDO_ADVICE = (
+    "Check that its SSH user may use sudo, that `_sudo` is True in the inventory, and that "
+    f"{SETTING} is set if sudo needs a password."
+)
 # sudo gets the password from the program in SUDO_ASKPASS, which it calls with its prompt. printenv
 # is on every host and prints the variable of that name: no file is needed, and /tmp may be noexec.
 # The rest of standard input is the command's, whether or not sudo has asked.

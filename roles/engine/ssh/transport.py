@@ -1,46 +1,65 @@
-"""The SSH transport of the kit."""
+"""Opens the byte stream to a host's sshd: a TCP connection, or the route's proxy command."""
 
+import atexit
 import os
 import select
 import socket
+import subprocess
+from tempfile import TemporaryFile
 from typing import Any
 
-from paramiko import Channel, ProxyCommand, Transport
+from paramiko import Transport
 
-Connection = socket.socket | Channel | ProxyCommand
+from roles.engine.ssh.prompts import ssh_environment
+from roles.engine.ssh.route import Route
 
-
-class EndingCommand(ProxyCommand):
-    """A ProxyCommand that may end by itself.
-
-    paramiko's own class keeps waiting for the output of an ended command, and fails to close it.
-    """
-
-    def __init__(self, started: ProxyCommand) -> None:
-        self.cmd, self.process, self.timeout = started.cmd, started.process, started.timeout
-
-    def recv(self, size: int) -> bytes:
-        """Return up to `size` bytes; nothing if the command has ended."""
-        output: Any = self.process.stdout
-        if not select.select([output], [], [], self.timeout)[0]:
-            raise TimeoutError
-        return os.read(output.fileno(), size)
-
-    def close(self) -> None:
-        self.process.terminate()
+# Ctrl-C reaches the whole process group, but the run needs its connections to release the lock.
+IGNORING_SIGNALS = ("sh", "-c", 'trap "" INT TERM HUP; exec "$@"', "sh")
 
 
-def prompt_transport(connection: Connection, **options: Any) -> Transport:
+class ProxyError(OSError):
+    """The proxy command has not reached the host; the message is the command's own."""
+
+
+def open_socket(route: Route, seconds: float) -> socket.socket:
+    if not route.proxy_command:
+        return socket.create_connection((route.address, route.port), seconds)
+    # paramiko's own ProxyCommand class ignores short writes to its pipe, which corrupts uploads.
+    connection, other_end = socket.socketpair()
+    with other_end, TemporaryFile("a+", errors="replace") as errors:
+        # gevent's sockets are non-blocking, which the command doesn't expect.
+        os.set_blocking(other_end.fileno(), True)
+        shell = os.environ.get("SHELL") or "sh"
+        process = subprocess.Popen(
+            [*IGNORING_SIGNALS, shell, "-c", f"exec {route.proxy_command}"],
+            stdin=other_end.fileno(),
+            stdout=other_end.fileno(),
+            stderr=errors,
+            env=ssh_environment(),
+        )
+        atexit.register(process.kill)
+        other_end.close()
+        # Each jump host gets the time too. A prompt blocks this process, and counts as one second.
+        hosts = 2 + route.option("proxyjump").count(",")
+        is_ready = any(
+            select.select([connection], [], [], 1)[0] for _ in range(int(hosts * seconds))
+        )
+        if is_ready and connection.recv(1, socket.MSG_PEEK):
+            return connection
+        connection.close()
+        process.kill()
+        process.wait()
+        errors.seek(0)
+        # ssh frames some warnings with @ signs.
+        message = " ".join(word for word in errors.read().split() if word.strip("@"))
+        raise ProxyError(message or ("it has ended" if is_ready else "no answer in time"))
+
+
+def prompt_transport(connection: socket.socket, **options: Any) -> Transport:
     """Return a paramiko transport that sends small packets at once (TCP_NODELAY).
 
     With Nagle's algorithm, paramiko's default, a small command takes 54 ms instead of 4.5 ms.
     """
-    wire = connection
-    # Behind a jump host, this is a channel of another transport, which paramiko has made.
-    while isinstance(wire, Channel):
-        wire = wire.get_transport().sock
-    if isinstance(wire, socket.socket):
-        wire.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    if isinstance(connection, ProxyCommand):
-        connection = EndingCommand(connection)
+    if getattr(connection, "family", None) in (socket.AF_INET, socket.AF_INET6):
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     return Transport(connection, **options)

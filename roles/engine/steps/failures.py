@@ -16,13 +16,11 @@ from roles.engine.pyinfra_internals import (
     keep_failed_hosts,
     on_failed_hosts,
     replace_failing,
-    set_default_ssh_configuration,
 )
-from roles.engine.ssh.advice import (
+from roles.engine.ssh.connecting import (
     ADVICE,
     ConnectionErrors,
-    refuse_unusable_keys,
-    refuse_unusable_routes,
+    refuse_unusable_logins,
 )
 from roles.engine.ssh.sudo import SudoPasswords, refuse_password_prompts, sudo_password
 
@@ -50,8 +48,7 @@ def _unreached(hosts: Iterable[Host]) -> list[Host]:
 
 
 def _advice(hosts: Iterable[Host]) -> str:
-    # Hosts behind the same jump host share their advice.
-    advice = dict.fromkeys(host.connector_data[ADVICE] for host in hosts)
+    advice = (host.connector_data[ADVICE] for host in hosts)
     return " ".join(["Nothing was changed.", *advice])
 
 
@@ -84,10 +81,7 @@ def _watch_connections(
         passwords = SudoPasswords(_sudo_passwords(state))
         for watcher in (ConnectionErrors(), passwords, *watchers):
             state.add_callback_handler(watcher)
-        set_default_ssh_configuration()
-        # pyinfra would print a traceback for each host whose key can't be read.
-        refuse_unusable_keys(state)
-        refuse_unusable_routes(state)
+        refuse_unusable_logins(state)
         if validate:
             disable_retries(state)
             validate(state.inventory)

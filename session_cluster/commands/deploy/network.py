@@ -53,9 +53,9 @@ def check_connections(run: Run, member: Member) -> Commands:
 def closed_to_this_machine(run: Run, lb: Member) -> str | None:
     """Report that this machine can't connect to a load balancer, unless that is to be expected."""
     settings, route = run.settings, _route(run, lb)
-    if route.jumps or route.proxy_command or settings.trusted_proxies:
+    if route.proxy_command or settings.trusted_proxies:
         return None
-    error = connection_error(route.end.address, settings.visitor_port)
+    error = connection_error(route.address, settings.visitor_port)
     if error is None:
         return None
     return f"this machine can't connect to port {settings.visitor_port} ({reason(error)})"
@@ -85,7 +85,7 @@ def site_report(run: Run, lb: Member, address: str) -> tuple[bool, str]:
 
 def _show_site(run: Run) -> None:
     virtual_ip = run.settings.virtual_ip
-    lbs = {virtual_ip or _route(run, lb).end.address: lb for lb in run.cluster.lb}
+    lbs = {virtual_ip or _route(run, lb).address: lb for lb in run.cluster.lb}
     for works, line in Group().map(lambda address: site_report(run, lbs[address], address), lbs):
         (logger.info if works else logger.warning)(f"--> {line}")
 

@@ -44,7 +44,7 @@ class Noticed:
 def _new_visitors(run: Run) -> list[Visitor]:
     settings, lbs = run.settings, run.cluster.lb
     trusted = b"".join(run.facts(lb).certificate or b"" for lb in lbs) or None
-    names = (read_route(lb.name, run.host(lb).data.dict()).end.address for lb in lbs)
+    names = (read_route(lb.name, run.host(lb).data.dict()).address for lb in lbs)
     addresses = [settings.virtual_ip] if settings.virtual_ip else list(names)
     secrets = journey_secrets(settings.journey)
     clients = (

@@ -11,7 +11,8 @@ from roles.engine.errors import RefusedError
 from roles.engine.facts import facts_in, number, read_facts
 from roles.engine.inventory_file import read_inventory
 from roles.engine.scripts import script_text
-from roles.engine.ssh.login import SshLogin, ssh_folder
+from roles.engine.ssh.login import SshLogin
+from roles.engine.ssh.prompts import ssh_folder
 from roles.system.addresses import candidates
 from roles.system.facts import SystemFacts
 from session_cluster.verify.target import connect_all, write_logins

@@ -5,10 +5,12 @@ import socket
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from ipaddress import ip_address
+from os import getuid
+from pwd import getpwuid
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import address_of
-from roles.engine.ssh.route import SSH_PORT, read_configuration, read_route
+from roles.engine.ssh.route import SSH_PORT, read_route
 from session_cluster.commands.init.answers import Answers
 
 DESTINATION = re.compile(
@@ -37,15 +39,14 @@ class Host:
     @property
     def has_user(self) -> bool:
         """Return whether the answer or ssh's configuration names its user."""
-        configuration = read_configuration()
-        return bool(
-            self.user or (configuration and "user" in configuration.lookup(self.destination))
+        return (
+            bool(self.user) or read_route(self.destination, {}).user != getpwuid(getuid()).pw_name
         )
 
     @property
     def endpoint(self) -> tuple[str, int]:
-        end = read_route(self.destination, {"ssh_port": self.port}).end
-        return self.address or end.address, end.port
+        route = read_route(self.destination, {"ssh_port": self.port})
+        return self.address or route.address, route.port
 
 
 class NamedHosts:
@@ -121,9 +122,9 @@ def _read_host(text: str, known: Iterable[Host]) -> Host:
 def _address(destination: str, port: int | None) -> str:
     """Return the address that ssh connects to; "" if only the host itself can tell its own."""
     route = read_route(destination, {"ssh_port": port})
-    is_direct = not (route.jumps or route.proxy_command)
+    is_direct = not route.proxy_command
     try:
-        found = socket.getaddrinfo(route.end.address, None, type=socket.SOCK_STREAM)
+        found = socket.getaddrinfo(route.address, None, type=socket.SOCK_STREAM)
         return address_of(min((str(entry[4][0]) for entry in found), key=_version))
     except (OSError, UnicodeError):
         if is_direct:
@@ -133,7 +134,7 @@ def _address(destination: str, port: int | None) -> str:
             ) from None
     except ValueError as error:
         # Another port may be forwarded to a VM.
-        if is_direct and route.end.port == SSH_PORT:
+        if is_direct and route.port == SSH_PORT:
             raise RefusedError(
                 f"The address of {destination} is {error}: write the one that other hosts use."
             ) from None

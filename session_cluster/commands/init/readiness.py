@@ -67,7 +67,7 @@ def _network_errors(target: Target) -> Iterator[str]:
         yield from (each.advice for each in blocked_from(target.ask, cluster, source, members))
     port = cluster.settings.visitor_port
     for lb in filter(members.__contains__, cluster.lb):
-        error = connection_error(target.logins[lb.name].route.end.address, port)
+        error = connection_error(target.logins[lb.name].route.address, port)
         # Nothing listens yet, so a refusal is the best answer. A site may be private on purpose.
         if error and not isinstance(error, ConnectionRefusedError):
             advice = opening_advice(target.ask, lb, [port], None)

@@ -64,9 +64,7 @@ def _result(run: Run) -> NothingToExecuteError:
     found = {member.name: run.facts_or_error(member) for member in run.cluster.members}
     rows = with_states(run.cluster, status_rows(run.cluster, found), found)
     rows = Group().map(lambda row: _with_reachability(run, row), rows)
-    # Hosts behind the same jump host share their advice.
-    errors = (error for error in found.values() if isinstance(error, RefusedError))
-    advice = list(dict.fromkeys(map(str, errors)))
+    advice = [str(error) for error in found.values() if isinstance(error, RefusedError)]
     # click's options are only available in the main greenlet, and deploy files run in others.
     if "--json" in sys.argv:
         output = json.dumps([asdict(row) for row in rows], indent=2) + "\n"

@@ -18,7 +18,7 @@ from pyinfra.connectors.util import CommandOutput
 from roles.engine.errors import RefusedError
 from roles.engine.pyinfra_internals import Stage, replace_execution, replace_failing, replace_stages
 from roles.engine.scripts import SudoAsksError
-from roles.engine.ssh.advice import ADVICE
+from roles.engine.ssh.connecting import ADVICE
 from session_cluster.shared.output.quiet_run import STEP_ERROR
 
 # The key of a command's failure in a host's connector data.
@@ -69,8 +69,7 @@ def _failures(state: State) -> str:
     sentences = [
         *([f"The command failed on {', '.join(failed)}."] if failed else []),
         *([f"The command did not run on {', '.join(skipped)}."] if skipped else []),
-        # Hosts behind the same jump host share their advice.
-        *dict.fromkeys(filter(None, (host.connector_data.get(ADVICE) for host in hosts))),
+        *filter(None, (host.connector_data.get(ADVICE) for host in hosts)),
     ]
     return " ".join(sentences)
 

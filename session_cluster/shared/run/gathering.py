@@ -4,7 +4,8 @@ from collections.abc import Mapping
 
 from roles.engine.errors import RefusedError, UnreachableError
 from roles.engine.member import Member
-from roles.engine.ssh.advice import ADVICE
+from roles.engine.ssh.connecting import ADVICE
+from roles.engine.ssh.sudo import SUDO_ADVICE
 from roles.engine.steps.run import Hosts
 from roles.lb.files import lb_paths
 from roles.lb.includes import included_patterns
@@ -41,9 +42,7 @@ def gather_facts(hosts: Hosts, member: Member, variables: Mapping[str, str]) -> 
     result = hosts.ask(member, "facts", variables, FACTS_TIMEOUT)
     if not result.succeeded:
         raise RefusedError(
-            f"{host.name} could not be read: {' / '.join(result.lines[-3:])}. Check that its "
-            "SSH user may use sudo, that `_sudo` is True in the inventory, and that "
-            "sudo_password_from is set if sudo needs a password."
+            f"{host.name} could not be read: {' / '.join(result.lines[-3:])}. {SUDO_ADVICE}"
         )
     return parse_facts(result.lines)
 

@@ -21,11 +21,12 @@ from roles.engine.pyinfra_internals import (
     add_missing_data,
     after_reading_inventory,
     replace_readers,
+    replace_ssh,
 )
-from roles.engine.ssh.known_hosts import known_hosts
-from roles.engine.ssh.route import read_configuration
+from roles.engine.ssh.connecting import connect, refuse_other_connectors
+from roles.engine.ssh.route import ssh_alias
 from session_cluster.shared.run.hosts import cluster_of
-from session_cluster.shared.startup.invocation import deploys_a_jar
+from session_cluster.shared.startup.invocation import deploys_a_jar, needs_ssh
 from session_cluster.shared.startup.local_files import (
     KNOWN_HOSTS,
     group_with_files_of,
@@ -63,6 +64,8 @@ def _groups(inventory: str) -> dict[str, Any]:
 
 def validate_cluster(inventory: Inventory) -> None:
     """Refuse an inventory that can't be deployed, or has settings without effect."""
+    if needs_ssh():
+        refuse_other_connectors(inventory)
     settings = cluster_of(inventory).settings
     for name, (file, value) in _stray.items():
         if getattr(settings, name) != value:
@@ -136,5 +139,6 @@ def _command_line_data(typed: Sequence[str], login: Mapping[str, Any]) -> dict[s
 
 
 def replace_pyinfra_readers() -> None:
-    replace_readers(_groups, _group_data, _command_line_data, read_configuration, known_hosts)
+    replace_readers(_groups, _group_data, _command_line_data)
+    replace_ssh(connect, ssh_alias)
     after_reading_inventory(_add_defaults)

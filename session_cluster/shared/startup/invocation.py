@@ -88,6 +88,10 @@ def needs_all_hosts() -> bool:
     return any(each.needs_all_hosts for each in _kit_commands())
 
 
+def needs_ssh() -> bool:
+    return any(each.needs_ssh for each in _kit_commands())
+
+
 def limit() -> Sequence[str]:
     return tuple(click.get_current_context().params["limit"])
 

@@ -87,7 +87,7 @@ def ssh_server(key: PKey, door: Callable[[], ServerInterface] = RejectsLogins) -
         transport.add_server_key(key)
         try:
             transport.start_server(server=door())
-        except (SSHException, EOFError):
+        except (SSHException, EOFError, ConnectionError):
             # The client rejected the host key.
             transport.close()
 

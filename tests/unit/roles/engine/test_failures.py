@@ -6,7 +6,7 @@ import pytest
 from paramiko import ECDSAKey
 
 from roles.engine.errors import RefusedError
-from roles.engine.ssh.advice import ADVICE
+from roles.engine.ssh.connecting import ADVICE
 from roles.engine.steps.failures import stop_run
 from tests.unit.doubles.loopback_deploy import deploy
 from tests.unit.doubles.loopback_nginx import unused_port
@@ -31,12 +31,12 @@ def test_stop_run_names_the_failed_hosts() -> None:
     assert message == "The run stopped at app1, app2, for the reason above."
 
 
-def test_stop_run_repeats_no_advice_for_unreachable_hosts() -> None:
-    gate = {ADVICE: "The jump host gate refuses the login."}
-    failed = [failed_host("app3", **gate), failed_host("app2", **gate)]
-    message = stop(*failed, failed_host("app1", **{ADVICE: "app1 does not answer."}))
-    advice = "app1 does not answer. The jump host gate refuses the login."
-    hint = "To deploy without unreachable hosts, add --data without=app1,app2,app3."
+def test_stop_run_gives_the_advice_for_each_unreachable_host() -> None:
+    message = stop(
+        *(failed_host(name, **{ADVICE: f"{name} is down."}) for name in ("app2", "app1"))
+    )
+    advice = "app1 is down. app2 is down."
+    hint = "To deploy without unreachable hosts, add --data without=app1,app2."
     assert message == f"Nothing was changed. {advice} {hint}"
 
 

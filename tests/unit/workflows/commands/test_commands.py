@@ -147,12 +147,19 @@ def test_inventory_for_a_newer_version_is_refused(site: Path) -> None:
     assert message in ended.stderr
 
 
+@pytest.mark.thorough
+@pytest.mark.parametrize("command", ["deploy -y", "backup", "verify", "host-keys"])
+def test_connector_other_than_ssh_is_refused(site: Path, command: str) -> None:
+    site.write_text('lb = app = redis = [("@local", {"address": "192.0.2.1"})]\n')
+    ended = run(*command.split(), site, folder=site.parent)
+    assert ended.returncode and "Run sshd on that host" in ended.stderr
+
+
 def test_own_deploy_file_can_include_the_kit(site: Path) -> None:
     own = site.parent / "everything.py"
     own.write_text("from session_cluster import deploy_site\n\ndeploy_site()\n")
-    (site.parent / "shop.jar").write_text("not a JAR")
     site.write_text('lb = app = redis = [("@local", {"address": "192.0.2.1"})]\n')
     ended = run("pyinfra", "-y", site, own, folder=site.parent)
-    assert ended.returncode == 1 and "the file is not a JAR" in ended.stderr
+    assert ended.returncode == 1 and "@local uses a pyinfra connector" in ended.stderr
     ended = run("pyinfra", "-y", "--serial", site, own, folder=site.parent)
     assert ended.returncode == 1 and "--serial is refused" in ended.stderr

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from roles.engine.member import InventoryHost
-from roles.engine.ssh.login import ssh_folder
+from roles.engine.ssh.prompts import ssh_folder
 from session_cluster.verify.target import write_logins
 from tests.unit.doubles.own_folder import UNREACHED, OwnFolder
 from tests.unit.doubles.ssh_server import LOOPBACK, Shell

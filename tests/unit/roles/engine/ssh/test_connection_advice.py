@@ -1,20 +1,23 @@
-"""Test the advice on actual errors of pyinfra's SSH connector."""
+"""Test the advice on connections that fail."""
 
 import logging
 import socket
+import subprocess
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 import pytest
-from paramiko import ECDSAKey, PKey
+from paramiko import ECDSAKey, PKey, SSHException
 from pyinfra.api.config import Config
+from pyinfra.api.exceptions import ConnectError
 from pyinfra.api.inventory import Inventory
 from pyinfra.api.state import State
 
-from roles.engine.ssh.advice import ADVICE, ConnectionErrors, connection_advice
-from roles.engine.ssh.route import Route, Stop
+from roles.engine.ssh import prompts
+from roles.engine.ssh.connecting import LAST_ADVICE, connect
 from tests.unit.doubles.loopback_nginx import unused_port
-from tests.unit.doubles.ssh_server import LOOPBACK, answering, ssh_server
+from tests.unit.doubles.ssh_server import LOOPBACK, RejectsForwarding, answering, ssh_server
 
 LOGIN = {
     "ssh_user": "deploy",
@@ -33,17 +36,22 @@ def hide_exceptions() -> None:
     logging.getLogger("paramiko").addHandler(logging.NullHandler())
 
 
+@pytest.fixture(autouse=True)
+def _nobody_answers(monkeypatch):
+    monkeypatch.setattr(prompts, "can_prompt", lambda: False)
+
+
 def advice(port: int, known_hosts: Path, *, connect_timeout: int = 20, **data: object) -> str:
     """Return the advice after a failed connection."""
     config = known_hosts.with_name("config")
     config.touch()
     login = {**LOGIN, "ssh_config_file": str(config), "ssh_known_hosts_file": str(known_hosts)}
     inventory = Inventory((["app1"], {**login, "ssh_port": port, **data}))
-    state = State(inventory, Config(CONNECT_TIMEOUT=connect_timeout))
-    state.add_callback_handler(ConnectionErrors())
+    State(inventory, Config(CONNECT_TIMEOUT=connect_timeout))
     host = inventory.get_host("app1")
-    host.connect(show_errors=False)
-    return str(host.connector_data[ADVICE])
+    with suppress(ConnectError, SSHException, OSError, EOFError):
+        connect(host, host.connector.data).close()
+    return host.connector_data.get(LAST_ADVICE, "")
 
 
 def write_known_hosts(folder: Path, port: int, key: PKey) -> Path:
@@ -90,7 +98,7 @@ def test_closed_port_gets_advice_to_check_that_host_runs(tmp_path: Path) -> None
 def test_server_without_ssh_gets_command_to_debug_it(tmp_path: Path) -> None:
     with answering(socket.socket.close) as port:
         message = advice(port, tmp_path / "none")
-    assert f"app1 starts no SSH session at {LOOPBACK}, port {port} (SSH error (" in message
+    assert f"app1 starts no SSH session at {LOOPBACK}, port {port} (" in message
     assert f"test it with ssh -v -p {port} {LOOPBACK}." in message
 
 
@@ -101,26 +109,19 @@ def test_silent_host_is_reported_as_time_out(tmp_path: Path) -> None:
     assert "(no answer within the time-out)" in message
 
 
-@pytest.mark.parametrize(
-    ("error", "expected"),
-    [
-        ("Could not connect (timed out)", "does not answer at 192.0.2.11, port 22: check that it"),
-        ("Could not connect ([Errno 113] No route to host)", "does not answer at 192.0.2.11"),
-        ("Could not resolve hostname ([Errno -2] Name or service not known)", "does not resolve"),
-        ("SSH error (No existing session)", "refuses the login"),
-        ("Authentication error (user=a) (Authentication timeout.)", "refuses the login"),
-        ("EOF error ()", "starts no SSH session at 192.0.2.11, port 22 (EOF error ())"),
-        (
-            "SSH error (StrictPolicy: No host key for 192.0.2.11 found in known_hosts)",
-            "(ssh-keyscan 192.0.2.11 >> inventory/known)",
-        ),
-        (
-            "SSH host key error (Host key for 192.0.2.11 does not match.)",
-            "(ssh-keygen -R 192.0.2.11 -f inventory/known)",
-        ),
-    ],
-)
-def test_advice_fits_error_and_its_commands_omit_default_port(error: str, expected: str) -> None:
-    end = Stop("192.0.2.11", "192.0.2.11", 22, ("inventory/known",))
-    message = connection_advice("app1", Route(end, (), None, Path("config")), error, True)
-    assert message.startswith("app1 ") and expected in message
+@pytest.mark.parametrize("kind", ["rsa -b 2048 -m PKCS8", "ecdsa -m PEM", "ed25519 -a 1"])
+def test_encrypted_key_needs_its_passphrase(tmp_path, kind):
+    key = str(tmp_path / "id")
+    subprocess.run(["ssh-keygen", "-qt", *kind.split(), "-N", "secret", "-f", key], check=True)
+    messages = {}
+    for passphrase in ("", "wrong", "secret"):
+        with ssh_server(KEY, RejectsForwarding) as port:
+            known = write_known_hosts(tmp_path, port, KEY)
+            messages[passphrase] = advice(port, known, ssh_key=key, ssh_key_password=passphrase)
+    assert "ssh-add" in messages[""] and "ssh-add" in messages["wrong"] and not messages["secret"]
+
+
+def test_paramikos_own_options_apply(tmp_path):
+    with ssh_server(KEY, RejectsForwarding) as port:
+        known, own = write_known_hosts(tmp_path, port, KEY), {"pkey": KEY, "port": port}
+        assert advice(unused_port(), known, ssh_paramiko_connect_kwargs=own) == ""

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.thorough
 KEY = ECDSAKey.generate()
 
 
-def error_message(folder: Path, port: int, known: PKey | None = KEY, **options: str) -> str:
+def error_message(folder: Path, port: int, known: PKey | None = KEY) -> str:
     """Deploy to a host behind the jump host on that port, and return the error message."""
     key = folder / "id"
     KEY.write_private_key_file(str(key))
@@ -30,7 +30,6 @@ def error_message(folder: Path, port: int, known: PKey | None = KEY, **options: 
         "User": "visitor",
         "IdentityFile": key,
         "UserKnownHostsFile": known_hosts,
-        **options,
     }
     config.write_text(f"Host app1\nProxyJump gate\n{config_block('gate', jump_options)}")
     result = deploy(folder, ssh_hostname="app1", ssh_config_file=str(config), ssh_key=str(key))
@@ -47,48 +46,21 @@ def config_block(name: str, options: Mapping[str, object]) -> str:
 def test_unreachable_jump_host_is_reported(tmp_path: Path) -> None:
     port = unused_port()
     assert error_message(tmp_path, port) == (
-        f"The jump host gate does not answer at {LOOPBACK}, port {port}: check that it runs, that "
-        "HostName and Port of gate in FOLDER/config are right, and that no firewall blocks "
-        "this machine."
+        "192.0.2.1 can't be reached through the jump host gate in FOLDER/config (ssh: connect to "
+        f"host {LOOPBACK} port {port}: Connection refused): test it with ssh -F FOLDER/config -v "
+        "app1."
     )
 
 
-def test_jump_host_that_refuses_login_is_reported(tmp_path: Path) -> None:
-    with ssh_server(KEY, RejectsLogins) as port:
-        assert error_message(tmp_path, port) == (
-            "The jump host gate refuses the login: check User and IdentityFile of gate in "
-            "FOLDER/config, or that an SSH agent has the key."
-        )
-
-
-@pytest.mark.parametrize("checking", [{}, {"StrictHostKeyChecking": "yes"}])
-def test_jump_host_with_unknown_key_is_reported(tmp_path: Path, checking: dict[str, str]) -> None:
-    port = unused_port()
-    assert error_message(tmp_path, port, known=None, **checking) == (
-        f"The jump host gate is not in FOLDER/known_hosts: add it (ssh-keyscan -p {port} "
-        f"{LOOPBACK} >> FOLDER/known_hosts) and compare its fingerprint with the host's own "
-        "before you deploy."
-    )
-
-
-def test_jump_host_with_changed_key_is_reported(tmp_path: Path) -> None:
-    with ssh_server(KEY) as port:
-        message = error_message(tmp_path, port, known=ECDSAKey.generate())
-    assert message.startswith(
-        "The jump host gate has a different SSH host key than in FOLDER/known_hosts. If the"
-    )
-    assert f"(ssh-keygen -R '[{LOOPBACK}]:{port}' -f FOLDER/known_hosts)" in message
-
-
-def test_jump_host_with_unresolvable_name_is_reported(tmp_path: Path) -> None:
-    message = error_message(tmp_path, 2222, HostName="gate.invalid", StrictHostKeyChecking="no")
-    assert message.startswith(
-        "The jump host gate has the hostname gate.invalid, which does not resolve"
-    )
-
-
-def test_jump_host_without_forwarding_is_reported(tmp_path: Path) -> None:
-    with ssh_server(KEY, RejectsForwarding) as port:
-        message = error_message(tmp_path, port)
-    assert message.startswith("The jump host gate can't connect to 192.0.2.1 at app1, port 22")
-    assert "that the jump host's sshd allows forwarding (AllowTcpForwarding)" in message
+@pytest.mark.parametrize(
+    ("server", "known", "reason"),
+    [
+        (RejectsLogins, KEY, f"visitor@{LOOPBACK}: Permission denied"),
+        (RejectsForwarding, KEY, "administratively prohibited"),
+        (RejectsForwarding, None, "Host key verification failed"),
+        (RejectsForwarding, ECDSAKey.generate(), "REMOTE HOST IDENTIFICATION HAS CHANGED"),
+    ],
+)
+def test_message_has_the_reason_that_ssh_gives(tmp_path, server, known, reason):
+    with ssh_server(KEY, server) as port:
+        assert reason in error_message(tmp_path, port, known)

@@ -7,11 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from roles.engine.errors import RefusedError
 from roles.engine.member import InventoryHost
 from roles.engine.ssh import login as ssh_login
-from roles.engine.ssh.login import SshLogin, render_ssh_config
-from roles.engine.ssh.route import read_route
+from roles.engine.ssh.login import SshLogin, write_login
 
 CONFIGURATION = """\
 Host front
@@ -36,10 +34,7 @@ def login(folder: Path, hostname: str, **data: object) -> SshLogin:
     user_config = folder / "own"
     user_config.write_text(CONFIGURATION)
     host_data = {**DATA, "ssh_hostname": hostname, "ssh_config_file": str(user_config), **data}
-    route = read_route("app1", host_data)
-    config = folder / "config"
-    config.write_text(render_ssh_config(InventoryHost("app1", ("app",), host_data), route, folder))
-    return SshLogin(route, None, config)
+    return write_login(InventoryHost("app1", ("app",), host_data), folder / "config")
 
 
 def effective_options(command: list[str]) -> dict[str, str]:
@@ -83,9 +78,9 @@ def test_jump_host_does_not_inherit_options_of_host(tmp_path: Path) -> None:
     assert options["identityfile"] != "/keys/id" and options["stricthostkeychecking"] == "ask"
 
 
-def test_host_with_ssh_password_is_refused(tmp_path: Path) -> None:
-    with pytest.raises(RefusedError, match="app1 has ssh_password, but the verification only"):
-        login(tmp_path, "app1", ssh_password="a")
+@pytest.fixture(autouse=True)
+def _without_terminal(monkeypatch):
+    monkeypatch.setattr(ssh_login, "can_prompt", lambda: False)
 
 
 @pytest.fixture
@@ -118,9 +113,9 @@ def test_connect_fails_after_time_limit(
 ) -> None:
     connection = login(tmp_path, "front")
     place_fake_ssh(tmp_path, f"exec cat <{pipe}")
-    monkeypatch.setattr(ssh_login, "LIMIT_SECONDS", 0.1)
+    monkeypatch.setattr(ssh_login, "LIMIT_SECONDS", 1)
     error = connection.connect()
-    assert error == "ssh did not finish within 0.1 s. Debug it with: ssh -v front"
+    assert error == "ssh did not finish within 1 s. Debug it with: ssh -v front"
 
 
 def test_ssh_that_fails_without_a_word_has_failed(tmp_path: Path, monkeypatch) -> None:

@@ -3,10 +3,9 @@
 from pathlib import Path
 
 import pytest
-from paramiko import ECDSAKey
 
 from roles.engine.errors import RefusedError
-from roles.engine.ssh.route import Route, Stop, read_route
+from roles.engine.ssh.route import Route, read_route
 
 CONFIGURATION = """\
 Host front
@@ -21,12 +20,11 @@ Host gate
 Host inner
     ProxyJump gate,second
 Host second
-    ProxyJump third
+    ProxyJump me@work@[2001:db8::1]
 Host command
     ProxyCommand nc %h %p
     ProxyJump gate
 """
-GATE = Stop("gate", "203.0.113.1", 22, ("~/.ssh/known_hosts",), "accept-new")
 
 
 def route(folder: Path, hostname: str, configuration: str = CONFIGURATION, **data: object) -> Route:
@@ -41,44 +39,43 @@ def error_message(folder: Path, hostname: str, configuration: str) -> str:
     return str(raised.value).replace(str(folder), "FOLDER")
 
 
-def test_alias_is_resolved_by_ssh_configuration(tmp_path: Path) -> None:
-    assert route(tmp_path, "front").end == Stop("front", "192.0.2.11", 2222, ("/keys/front",))
-
-
-def test_inventory_overrides_ssh_configuration(tmp_path: Path) -> None:
-    end = route(tmp_path, "front", ssh_port=22, ssh_known_hosts_file="known").end
-    assert end == Stop("front", "192.0.2.11", 22, ("known",))
+@pytest.mark.parametrize(
+    ("data", "expected"),
+    [
+        ({}, ("[192.0.2.11]:2222", ("/keys/front",))),
+        ({"ssh_port": 22, "ssh_known_hosts_file": "known"}, ("192.0.2.11", ("known",))),
+    ],
+)
+def test_inventory_overrides_ssh_configuration(tmp_path, data, expected):
+    found = route(tmp_path, "front", **data)
+    assert (found.known_name, found.known_hosts) == expected
 
 
 def test_host_without_ssh_hostname_is_looked_up_by_name(tmp_path: Path) -> None:
     path = tmp_path / "config"
     path.write_text("Host app1\nHostName 192.0.2.11\n")
-    end = read_route("app1", {"ssh_config_file": str(path)}).end
+    end = read_route("app1", {"ssh_config_file": str(path)})
     assert (end.name, end.address) == ("app1", "192.0.2.11")
 
 
-def test_jump_host_can_be_set_by_pattern(tmp_path: Path) -> None:
-    (jump,) = route(tmp_path, "192.0.2.12").jumps
-    assert (jump.name, jump.address, jump.port) == ("gate", "203.0.113.1", 2200)
+@pytest.mark.parametrize(
+    ("hostname", "command"),
+    [
+        ("192.0.2.12", "ssh -l visitor -p 2200 -W '[192.0.2.12]:22' gate"),
+        ("inner", "ssh -J gate -W '[inner]:22' second"),
+        ("second", "ssh -l me@work -W '[second]:22' 2001:db8::1"),
+        ("command", "nc command 22"),
+        ("front", ""),
+    ],
+)
+def test_jump_hosts_become_a_proxy_command(tmp_path, hostname, command):
+    assert route(tmp_path, hostname).proxy_command.replace(f" -F {tmp_path}/config", "") == command
 
 
-def test_jump_host_comes_after_its_own_jump_hosts(tmp_path: Path) -> None:
-    jumps = route(tmp_path, "inner").jumps
-    assert jumps[0] == GATE
-    assert [jump.name for jump in jumps] == ["gate", "third", "second"]
-
-
-def test_proxy_command_replaces_jump_hosts(tmp_path: Path) -> None:
-    parsed = route(tmp_path, "command")
-    assert (parsed.proxy_command, parsed.jumps) == ("nc command 22", ())
-
-
-def test_route_has_defaults_without_any_configuration(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("HOME", str(tmp_path))
-    end = Stop("app1", "app1", 22, ("~/.ssh/known_hosts",))
-    assert read_route("app1", {}) == Route(end, (), None, tmp_path / ".ssh/config")
+def test_route_is_direct_if_ssh_is_not_installed(monkeypatch):
+    monkeypatch.setenv("PATH", "")
+    found = read_route("without-ssh", {"ssh_user": "deploy"})
+    assert (found.user, found.known_name, found.proxy_command) == ("deploy", "without-ssh", "")
 
 
 @pytest.mark.parametrize(
@@ -112,35 +109,11 @@ def test_configuration_is_interpreted_as_by_ssh(tmp_path: Path) -> None:
         HostName %h
     """
     parsed = route(tmp_path, "app1", configuration)
-    assert parsed.end.address == "192.0.2.11"
-    assert [(jump.name, jump.port) for jump in parsed.jumps[-1:]] == [("gate", 22)]
-    assert route(tmp_path, "other", configuration).jumps == ()
+    assert parsed.proxy_command.endswith("-W '[192.0.2.11]:22' gate")
+    assert route(tmp_path, "other", configuration).proxy_command == ""
 
 
 @pytest.mark.parametrize("file", ["nowhere", "~/.ssh/config"])
 def test_ssh_config_file_that_pyinfra_cannot_find_is_refused(file: str) -> None:
     with pytest.raises(RefusedError, match=r"ssh_config_file of app1, .*, is not a file on this"):
         read_route("app1", {"ssh_config_file": file})
-
-
-@pytest.mark.parametrize(
-    ("checking", "address", "is_unknown"),
-    [
-        (None, "192.0.2.1", False),
-        (None, "192.0.2.2", True),
-        ("ask", "192.0.2.2", True),
-        ("yes", "192.0.2.2", True),
-        ("accept-new", "192.0.2.2", False),
-        ("no", "192.0.2.2", False),
-    ],
-)
-def test_server_is_unknown_if_pyinfra_would_ask_or_refuse(
-    tmp_path: Path, checking: str | None, address: str, is_unknown: bool
-) -> None:
-    known_hosts = tmp_path / "known_hosts"
-    key = ECDSAKey.generate()
-    known_hosts.write_text(f"[192.0.2.1]:2222 {key.get_name()} {key.get_base64()}\n")
-    assert (
-        Stop("gate", address, 2222, (str(known_hosts), "nowhere"), checking).is_unknown
-        == is_unknown
-    )

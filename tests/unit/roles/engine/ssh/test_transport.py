@@ -1,78 +1,40 @@
-"""Test SSH transports over sockets, jump hosts and ProxyCommands."""
+"""The byte stream to a host's sshd, over TCP and through a proxy command."""
 
+import os
 import socket
-import subprocess
-from collections.abc import Iterator
-from contextlib import contextmanager
-from typing import Any
+from hashlib import sha256
 
 import pytest
-from paramiko import Channel, ProxyCommand, SSHException, Transport
 
-from roles.engine.ssh.transport import Connection, prompt_transport
+from roles.engine.ssh.route import Route
+from roles.engine.ssh.transport import ProxyError, open_socket, prompt_transport
 from tests.unit.doubles.ssh_server import LOOPBACK
 
 
-class Jump(Channel):
-    """A channel through a jump host, to which `connection` leads."""
-
-    def __init__(self, connection: Connection) -> None:
-        super().__init__(0)
-        self.jump = Transport(connection)
-
-    def get_transport(self) -> Transport:
-        return self.jump
+def through(script, seconds=20):
+    return open_socket(Route("app1", {"proxycommand": [f"sh -c '{script}'"]}), seconds)
 
 
-@contextmanager
-def loopback_connection() -> Iterator[socket.socket]:
-    listener = socket.create_server((LOOPBACK, 0))
-    with listener, socket.create_connection(listener.getsockname()) as client:
-        yield client
+def test_small_packets_are_sent_at_once():
+    with socket.create_server((LOOPBACK, 0)) as listener:
+        route = Route(LOOPBACK, {"port": [str(listener.getsockname()[1])]})
+        with open_socket(route, 20) as connection:
+            assert prompt_transport(connection).sock is connection
+            assert connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY)
 
 
-@pytest.mark.parametrize("jumps", [0, 1, 2])
-def test_small_packets_are_sent_at_once_through_any_number_of_jumps(jumps: int) -> None:
-    with loopback_connection() as sock:
-        connection: Connection = sock
-        for _ in range(jumps):
-            connection = Jump(connection)
-        assert prompt_transport(connection).sock is connection
-        assert sock.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY)
+def test_proxy_command_gets_every_byte_and_survives_ctrl_c():
+    content = os.urandom(5_000_000)
+    with through("kill -INT $$; echo %h; sha256sum") as connection, connection.makefile() as output:
+        connection.sendall(content)
+        connection.shutdown(socket.SHUT_WR)
+        assert output.read().split() == ["app1", sha256(content).hexdigest(), "-"]
 
 
-@contextmanager
-def proxy_command(line: str) -> Iterator[ProxyCommand]:
-    started = ProxyCommand(line)
-    process: subprocess.Popen[Any] = started.process
-    with process:
-        yield started
-        process.kill()
-
-
-def test_proxy_command_sends_and_receives_data() -> None:
-    with proxy_command("head -c 5") as started:
-        sock: Any = prompt_transport(started).sock
-        sock.settimeout(20)
-        sock.send(b"hello")
-        assert sock.recv(100) == b"hello"
-        assert sock.recv(100) == b""
-
-
-def test_silent_proxy_command_times_out() -> None:
-    with proxy_command("cat") as started:
-        sock: Any = prompt_transport(started).sock
-        sock.settimeout(0.01)
-        with pytest.raises(TimeoutError):
-            sock.recv(100)
-
-
-@pytest.mark.parametrize("line", ["true", "head -c 1"])
-def test_ended_proxy_command_raises_connection_error(line: str) -> None:
-    with proxy_command(line) as started:
-        transport = prompt_transport(started)
-        with pytest.raises((SSHException, EOFError)):
-            transport.start_client(timeout=20)
-        transport.join(20)
-        started.process.wait(20)
-        transport.stop_thread()
+@pytest.mark.parametrize(
+    ("script", "seconds", "message"),
+    [("echo refused >&2", 20, "refused"), ("true", 20, "it has ended"), ("cat", 0.5, "no answer")],
+)
+def test_failed_proxy_command_is_explained(script, seconds, message):
+    with pytest.raises(ProxyError, match=message):
+        through(script, seconds)

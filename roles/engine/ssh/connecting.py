@@ -1,0 +1,184 @@
+"""Connects pyinfra to a host: OpenSSH provides the route, and paramiko runs the SSH session."""
+
+import shlex
+import socket
+from collections.abc import Mapping
+from contextlib import suppress
+from os.path import expanduser, isfile
+from typing import Any
+
+from paramiko import (
+    AuthenticationException,
+    BadHostKeyException,
+    PasswordRequiredException,
+    SSHClient,
+    SSHException,
+)
+from paramiko.agent import AgentRequestHandler
+from pyinfra.api import BaseStateCallback, Host, Inventory, State
+from pyinfra.api.exceptions import ConnectError
+from pyinfra.connectors.ssh import SSHConnector
+from pyinfra.connectors.sshuserclient.client import get_missing_host_key_policy
+
+from roles.engine.errors import RefusedError
+from roles.engine.pyinfra_internals import client_with_host_keys
+from roles.engine.ssh.authentication import Authentication, inventory_key, read_key
+from roles.engine.ssh.known_hosts import known_hosts
+from roles.engine.ssh.prompts import PROMPTS
+from roles.engine.ssh.route import SSH_PORT, Route, read_route, unsupported_connector
+from roles.engine.ssh.transport import ProxyError, open_socket
+
+# Keys in a host's connector data: the advice on an unreachable host, and on its last attempt.
+ADVICE, LAST_ADVICE = "session_cluster_connection_advice", "session_cluster_last_advice"
+# The entries of ssh_paramiko_connect_kwargs that override one of pyinfra's settings.
+SETTING_OF_OPTION = {
+    "username": "ssh_user",
+    "port": "ssh_port",
+    "password": "ssh_password",
+    "passphrase": "ssh_key_password",
+    "allow_agent": "ssh_allow_agent",
+    "look_for_keys": "ssh_look_for_keys",
+}
+# With one of these entries, paramiko authenticates by itself.
+OWN_CREDENTIALS = ("pkey", "key_filename", "gss_auth", "gss_kex")
+ADDRESS_SETTINGS = "ssh_hostname and ssh_port in the inventory"
+
+
+def connect(host: Host, data: Mapping[str, Any]) -> SSHClient:
+    """Return a client that is logged in. `data` are those of pyinfra's connector.
+
+    For a ConnectError, pyinfra makes no further attempt; for other errors, ssh_connect_retries.
+    """
+    own = data["ssh_paramiko_connect_kwargs"] or {}
+    data = {**data, **{name: own[key] for key, name in SETTING_OF_OPTION.items() if key in own}}
+    route, times_asked = read_route(host.name, data), PROMPTS.times_asked
+    try:
+        return _connect(host, route, data)
+    except (ConnectError, SSHException, EOFError):
+        # A prompt blocks all connections of this process, so their time limits may have passed.
+        if PROMPTS.times_asked == times_asked:
+            raise
+    return _connect(host, route, data)
+
+
+def _connect(host: Host, route: Route, data: Mapping[str, Any]) -> SSHClient:
+    keys, authentication = known_hosts(route.known_hosts), Authentication(route, data)
+    client = client_with_host_keys(keys, expanduser(route.known_hosts[0]))
+    options: dict[str, Any] = {
+        "hostname": route.address,
+        "port": route.port,
+        "username": route.user,
+        "timeout": host.state.config.CONNECT_TIMEOUT,
+        **(data["ssh_paramiko_connect_kwargs"] or {}),
+    }
+    if not any(map(options.get, OWN_CREDENTIALS)):
+        options.setdefault("auth_strategy", authentication)
+    if route.option("hostkeyalias") and keys.lookup(route.known_name):
+        # Given a socket, paramiko uses these only to find the host key.
+        options |= {"hostname": route.known_name, "port": SSH_PORT}
+    try:
+        policy = get_missing_host_key_policy(data["ssh_strict_host_key_checking"])
+        client.set_missing_host_key_policy(policy)
+        options["sock"] = options.get("sock") or open_socket(route, options["timeout"])
+        client.connect(**options)
+    except (OSError, SSHException, EOFError) as error:
+        client.close()
+        host.connector_data[LAST_ADVICE] = _advice(host.name, route, error, authentication)
+        if isinstance(error, AuthenticationException | BadHostKeyException):
+            raise ConnectError(f"SSH error ({error})") from None
+        raise
+    transport = client.get_transport()
+    assert transport is not None
+    transport.set_keepalive(int(route.option("serveraliveinterval", "0")))
+    if data["ssh_forward_agent"]:
+        AgentRequestHandler(transport.open_session())
+    return client
+
+
+def _advice(name: str, route: Route, error: Exception, authentication: Authentication) -> str:
+    address, port = route.address, route.port
+    test = f"test it with {shlex.join([*route.ssh, '-v', route.name])}."
+    if isinstance(error, ProxyError):
+        jump = route.option("proxyjump")
+        way = f"the jump host {jump}" if jump else "its ProxyCommand"
+        return f"{name} can't be reached through {way} in {route.configuration} ({error}): {test}"
+    if isinstance(error, BadHostKeyException):
+        return changed_key_advice(name, route)
+    if "No host key for" in str(error):
+        file, with_port = _known_hosts_in_shell(route), "" if port == SSH_PORT else f" -p {port}"
+        add = f"ssh-keyscan{with_port} {address} >> {file}"
+        if route.proxy_command:
+            add = "session-cluster host-keys INVENTORY"
+        return (
+            f"{name} is not in {file}: add it ({add}) and compare its fingerprint with the host's "
+            "own before you deploy."
+        )
+    if isinstance(error, AuthenticationException):
+        if locked := authentication.locked_files:
+            return (
+                f"{name} refuses the login, and the passphrase of {locked[0]} is missing or wrong: "
+                "type it in a terminal, or load the key into an SSH agent with ssh-add."
+            )
+        return (
+            f"{name} refuses the login: check ssh_user and ssh_key in the inventory, or that an "
+            "SSH agent has the key."
+        )
+    if isinstance(error, socket.gaierror):
+        return (
+            f"{name} has the hostname {address}, which does not resolve: check {ADDRESS_SETTINGS}."
+        )
+    if isinstance(error, OSError):
+        return (
+            f"{name} does not answer at {address}, port {port}: check that it runs, that "
+            f"{ADDRESS_SETTINGS} are right, and that no firewall blocks this machine."
+        )
+    # This is paramiko's message if the host sends nothing.
+    reason = str(error).replace("No existing session", "no answer within the time-out")
+    return (
+        f"{name} starts no SSH session at {address}, port {port} ({reason or 'it hangs up'}): "
+        f"check {ADDRESS_SETTINGS}, and test it with ssh -v -p {port} {address}."
+    )
+
+
+def changed_key_advice(name: str, route: Route) -> str:
+    file = _known_hosts_in_shell(route)
+    return (
+        f"{name} has a different SSH host key than in {file}. If the host was reinstalled, remove "
+        f"the old key (ssh-keygen -R {shlex.quote(route.known_name)} -f {file}) and add the new "
+        "one after comparing it. Otherwise, someone may be intercepting the connection."
+    )
+
+
+def _known_hosts_in_shell(route: Route) -> str:
+    file = route.known_hosts[0]
+    return f"~/{shlex.quote(file[2:])}" if file.startswith("~/") else shlex.quote(file)
+
+
+class ConnectionErrors(BaseStateCallback):
+    """Marks a host as unreachable once pyinfra has made its last attempt to connect."""
+
+    @staticmethod
+    def host_connect_error(state: State, host: Host, error: Exception) -> None:
+        host.connector_data[ADVICE] = host.connector_data.get(LAST_ADVICE, f"{host.name}: {error}")
+
+
+def refuse_other_connectors(inventory: Inventory) -> None:
+    for host in inventory:
+        if not issubclass(host.connector_cls, SSHConnector):
+            raise unsupported_connector(host.name)
+
+
+def refuse_unusable_logins(state: State) -> None:
+    """Raise RefusedError for a host whose SSH configuration or ssh_key can't be read."""
+    for host in filter(state.is_host_in_limit, state.inventory):
+        if not issubclass(host.connector_cls, SSHConnector):
+            continue
+        data = host.data.dict()
+        read_route(host.name, data)
+        with suppress(PasswordRequiredException):
+            if (key := inventory_key(data)) and not read_key(key):
+                problem = "has no private key" if isfile(key) else "is not a file"
+                raise RefusedError(
+                    f"Nothing was changed. The ssh_key of {host.name} can't be used ({key} "
+                    f"{problem}): set it to the path of a private key on this machine."
+                )

@@ -1,0 +1,141 @@
+"""Asks the user for SSH passphrases and passwords, one at a time, and only once per command.
+
+A command opens several connections at once, with paramiko and with ssh, and may open further ones
+in the middle of a rollout. The ssh processes send their prompts here through SSH_ASKPASS. The
+answers stay in this process's memory.
+"""
+
+import atexit
+import os
+import re
+import subprocess
+import sys
+from contextlib import suppress
+from functools import cache
+from getpass import getpass
+from pathlib import Path
+from socketserver import StreamRequestHandler, UnixStreamServer
+from tempfile import TemporaryDirectory
+from threading import Lock, Thread
+
+from roles.engine.ssh.route import Route
+
+# OpenSSH's prompts whose answer stays valid, unlike a one-time code.
+REUSABLE = re.compile(r"Enter passphrase for key .*|\S+@\S+ [Pp]assword: ")
+HOST_KEY_QUESTION = "(yes/no"
+
+
+class Prompts:
+    """The answers so far, by their prompts."""
+
+    def __init__(self) -> None:
+        self.answers: dict[str, str] = {}
+        self._lock = Lock()
+        self.times_asked = 0
+        self._answered = set[tuple[object, str]]()
+
+    def ask(self, login: object, prompt: str) -> str:
+        """Return the answer, or "". If the same `login` asks again, the first answer was wrong."""
+        with self._lock:
+            if prompt in self.answers and (login, prompt) not in self._answered:
+                answer = self.answers[prompt]
+            elif can_prompt():
+                self.times_asked += 1
+                answer = _ask_user(prompt)
+            else:
+                return ""
+            self._answered.add((login, prompt))
+            if REUSABLE.fullmatch(prompt):
+                self.answers[prompt] = answer
+            return answer
+
+    def wait_for_user(self) -> None:
+        """Return when no prompt is open."""
+        with self._lock:
+            pass
+
+
+PROMPTS = Prompts()
+
+
+def passphrase_prompt(key_file: str) -> str:
+    """Return OpenSSH's own prompt, which shortens the path, so that both share the answer."""
+    return f"Enter passphrase for key '{key_file[:100]}': "
+
+
+def password_prompts(route: Route) -> tuple[str, str]:
+    """Return OpenSSH's prompts for the methods `password` and `keyboard-interactive`."""
+    login = f"{route.user}@{route.option('hostkeyalias', route.address)}"
+    return f"{login}'s password: ", f"({login}) Password: "
+
+
+def can_prompt() -> bool:
+    return _has_terminal() or bool(_own_askpass())
+
+
+def _has_terminal() -> bool:
+    with suppress(OSError), open("/dev/tty", "rb"):
+        return True
+    return False
+
+
+def _own_askpass() -> str:
+    """Return the user's SSH_ASKPASS program if ssh would use it (ssh(1)), or else nothing."""
+    required = os.environ.get("SSH_ASKPASS_REQUIRE")
+    is_preferred = required == "prefer" or (required != "never" and not _has_terminal())
+    is_used = required == "force" or (is_preferred and "DISPLAY" in os.environ)
+    return os.environ.get("SSH_ASKPASS", "") if is_used else ""
+
+
+def _ask_user(prompt: str) -> str:
+    with suppress(EOFError, OSError):
+        if program := _own_askpass():
+            ended = subprocess.run([program, prompt], capture_output=True, text=True, check=False)
+            return ended.stdout.partition("\n")[0]
+        return getpass(prompt)
+    return ""
+
+
+def ssh_folder() -> "TemporaryDirectory[str]":
+    """Return a private folder for ssh's files.
+
+    The path of a socket may have about 100 characters, and macOS's TMPDIR takes half of them.
+    """
+    return TemporaryDirectory(prefix="ssh-", dir="/tmp" if os.access("/tmp", os.W_OK) else None)
+
+
+def ssh_environment() -> dict[str, str]:
+    """Return the environment in which ssh sends its prompts here, if there can be an answer."""
+    if not (can_prompt() or PROMPTS.answers):
+        return dict(os.environ)
+    return {
+        **os.environ,
+        "SSH_ASKPASS": str(Path(__file__).with_name("askpass.sh")),
+        "SSH_ASKPASS_REQUIRE": "force",
+        "SESSION_CLUSTER_PYTHON": sys.executable,
+        "SESSION_CLUSTER_PROMPTS": _serve_prompts(),
+    }
+
+
+class _PromptHandler(StreamRequestHandler):
+    def handle(self) -> None:
+        process, _, prompt = os.fsdecode(self.rfile.read()).partition(" ")
+        # Host keys must be known in advance, also those of jump hosts.
+        answer = "no" if HOST_KEY_QUESTION in prompt else PROMPTS.ask(process, prompt)
+        with suppress(OSError):
+            self.wfile.write(os.fsencode(f"{answer}\n"))
+
+
+class _PromptServer(UnixStreamServer):
+    # All hosts may be waiting for the same prompt.
+    request_queue_size = 128
+
+
+@cache
+def _serve_prompts() -> str:
+    """Start answering askpass.py; return the path of the socket, which only this user can reach."""
+    folder = ssh_folder()
+    atexit.register(folder.cleanup)
+    path = f"{folder.name}/prompts"
+    Thread(target=_PromptServer(path, _PromptHandler).serve_forever, daemon=True).start()
+    return path
