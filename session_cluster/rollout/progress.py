@@ -143,6 +143,7 @@ class Progress:
             self.say(slot.server, [f"{slot.name}: sessions moved into Redis: {count}"])
         for count in output["imported"]:
             self.record.moved_sessions[slot.server] += int(count)
+        self.record.has_uncounted_moves |= bool(output["uncounted"])
         if output["crashed"]:
             self.record.has_crashed = True
             self.record.lost_sessions.append(None)

@@ -106,7 +106,10 @@ def _moves_into_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str]:
     if moving := plan.slots("move"):
         when = " after the watch" if plan.slots("watch") else ""
         others = "" if is_forced else " Any that can't will stay with the old JVM."
-        yield f"{_of_slots(site, moving)} will move into Redis{when}.{others}"
+        yield (
+            f"{_of_slots(site, moving)} will move into Redis{when}. Until then, a crash of their "
+            f"JVM ends them.{others}"
+        )
     if restarting := [slot for slot in plan.slots("accept") if slot.takes_saved]:
         yield f"{_of_slots(site, restarting)} will move into Redis during the restart."
 

@@ -196,7 +196,9 @@ def test_jvm_that_crashes_during_either_move_ends_only_sessions_in_its_memory(cr
             assert 0 < len(stored) < len(idle), "the crash has missed the move"
             if crashing == "sticky":
                 idle = stored
-                assert ", 0 ended." not in output
+                assert "a crash of their JVM ends them" in output and ", 0 ended." not in output
+                assert profile == "sticky" or "an unknown number moved" in output
+            wait_until(lambda: "not ready" not in site.rig.status().output)
             logged_out += [idle.pop().log_out_and_keep_cookies() for _ in range(4)]
             site.run(f"session_profile={profile}")
             site.assert_one_jvm_per_server(profile)

@@ -33,6 +33,8 @@ class Moved(NamedTuple):
     sessions: int = 0
     staying: int = 0
     reason: str = ""
+    # False if the JVM has reported nothing, for example because it has crashed.
+    is_counted: bool = True
 
 
 def give(machine: Machine, phase: str, slot: Slot, redis_slot: Slot) -> MoveOrder:
@@ -98,8 +100,8 @@ def await_answer(
         return has_answered or read_description(machine.files, slot) is None
 
     machine.clock.wait_for(is_over, seconds)
-    silent = Moved(reason=f"the app in the slot {slot.name} has ended, or has not finished in time")
-    return _answer(machine.files, slot, order) or silent
+    reason = f"the app in the slot {slot.name} has ended, or has not finished in time"
+    return _answer(machine.files, slot, order) or Moved(reason=reason, is_counted=False)
 
 
 def await_all_moved(machine: Machine, slot: Slot, order: MoveOrder) -> Moved:

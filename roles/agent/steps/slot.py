@@ -192,7 +192,7 @@ class Actions:
 
     def move(self) -> None:
         moved = into_redis.move(self._machine, self._slot)
-        self._machine.say(f"moved {moved.sessions}")
+        self._machine.say(f"moved {moved.sessions}" if moved.is_counted else "uncounted yes")
         self._require_all(moved)
 
     def assign(self) -> None:

@@ -169,7 +169,9 @@ def _sessions(run: Run, measured: Measured, ended: Sequence[int | None]) -> str:
     if any(slot.profile.in_redis for each in after for slot in each.slots):
         counts.append(f"{_sum([in_redis(run, measured.after)])} in Redis")
     if profiles != {Profile.CLUSTERED} or any(each.old_apps for each in after):
-        counts.append(f"{sum(record_of(run).moved_sessions.values())} moved")
+        record = record_of(run)
+        moved = None if record.has_uncounted_moves else sum(record.moved_sessions.values())
+        counts.append(f"{_sum([moved])} moved")
         counts.append(f"{_sum(_on_old_release(run, measured))} still on the old release")
     if record_of(run).has_left_redis:
         ended = [*ended, _left_in_redis(run, measured)]

@@ -55,6 +55,8 @@ class Record:
     # The sessions that a handover or a restart has moved, by server or draining slot.
     moved_sessions: dict[str, int] = field(default_factory=dict)
     moved_by_candidate: dict[str, int] = field(default_factory=dict)
+    # A JVM has ended before it could report how many sessions it had moved.
+    has_uncounted_moves: bool = False
     # The JVMs that the run has stopped for good, by server and process. Its facts still list them.
     stopped: set[tuple[str, int]] = field(default_factory=set)
     # The slots that it has started or stopped, by server and name.
