@@ -15,6 +15,8 @@ from roles.virtual_ip.steps import VirtualIpRun
 
 # For the steps before and after the drain.
 SPARE_SECONDS = 60
+# A keepalived that has only just started needs a few seconds to take the address.
+TAKEOVER_SECONDS = 15
 
 
 def move_address(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> None:
@@ -34,7 +36,12 @@ def move_address(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> No
     others = [each for each in lbs if each != member]
     for other in others:
         required(run, other, "pass_back", {**variables, "seconds": seconds})
-    drain = {"drain_timeout": str(settings.drain_timeout)}
+    drain = {
+        "drain_timeout": str(settings.drain_timeout),
+        "takeover_seconds": str(TAKEOVER_SECONDS),
+        "address_bits": str(address.max_prefixlen),
+        "address_in_hex": hex(int(address)),
+    }
     for line in required(run, member, "give_up_address", {**variables, **drain}):
         run.host(member).log(line)
     for other in others:

@@ -48,7 +48,9 @@ def test_patch_stops_at_an_unhealthy_host_and_continues_later(rig: Rig, seen: Se
         assert "Left to patch: app1, app2" in stopped.output
         assert boots(rig) == before | {"app1": before["app1"] + 1}
         rig.run("app1", f"rm -r {folder} && systemctl daemon-reload")
-        assert KEPT in rig.deploy_well(*data, **PATCH).output
+        output = stopped.output + rig.deploy_well(*data, **PATCH).output
+    assert KEPT in output.removeprefix(stopped.output) and "has given up the virtual" in output
+    assert "no load balancer has announced" not in output
     assert boots(rig) == before | {host: before[host] + 1 for host in ("app1", "app2", holder)}
     assert wait_for_owner(rig) != holder
     assert rig.deploy_well(*data).changed == {}

@@ -7,7 +7,11 @@ connections() {
 }
 is_idle() { [ "$(connections)" = 0 ]; }
 
+# keepalived announces the address to the network between its first two advertisements.
+is_taken_over() { nft list table inet session_cluster_adverts | grep -qE 'packets ([2-9]|[0-9]{2})'; }
+
 clean_up() {
+    nft delete table inet session_cluster_adverts 2>/dev/null || true
     ip address del "$virtual_ip" dev lo 2>/dev/null || true
     nft delete table arp session_cluster_move 2>/dev/null || true
     rm -rf "$work"
@@ -25,11 +29,21 @@ table arp session_cluster_move {
     }
 }
 END
+# Counts the VRRP advertisements for this address, which only its holder sends. The address follows 8 bytes of header.
+nft -f - <<END
+table inet session_cluster_adverts
+delete table inet session_cluster_adverts
+table inet session_cluster_adverts {
+    chain prerouting {
+        type filter hook prerouting priority raw;
+        meta l4proto 112 @th,64,$address_bits $address_in_hex counter
+    }
+}
+END
 ip address replace "$virtual_ip" dev lo
 systemctl stop keepalived
-# New connections arrive until the other one has announced the address, which takes a few seconds if its keepalived
-# has only just started.
-sleep 4
+# New connections arrive here until the other load balancer has announced the address.
+await "$takeover_seconds" is_taken_over || say "no load balancer has announced the address within $takeover_seconds s"
 # The old workers close idle connections.
 systemctl reload nginx
 await "$drain_timeout" is_idle || say "cut $(connections) connections that were open after $drain_timeout s (drain_timeout)"
