@@ -21,6 +21,7 @@ from session_cluster.shared.catalog import DEPLOY
 from session_cluster.shared.cluster.peers import unit_patterns
 from session_cluster.shared.comparison.steps import record_site
 from session_cluster.shared.hooks import steps as hooks
+from session_cluster.shared.visits.virtual_ip import unanswered
 
 # pyinfra runs this file once for each host, the `member`. The settings are in group_data/, and
 # roles/profile.py explains what session_profile means for nginx, Redis and the app.
@@ -72,8 +73,7 @@ if "app" in roles:
 if "redis" in roles:
     redis.leave(run.redis, member)
 if "lb" in roles:
-    visit = partial(network.unanswered_at_virtual_ip, run)
-    virtual_ip.apply(run, member, cluster.every_lb, visit)
+    virtual_ip.apply(run, member, cluster.every_lb, partial(unanswered, run))
     acme.request(run, member)
 firewall.shut_out(run, member)
 baseline.apply(run, member)

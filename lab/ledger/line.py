@@ -8,9 +8,10 @@ from typing import Any
 import httpcore
 import httpx
 
+from roles.agent.machine.network import PROXY_PROTOCOL
 from roles.engine.member import Member
 from session_cluster.shared.visits.clients import trusting
-from session_cluster.shared.visits.site import PROXY_PROTOCOL, site_url
+from session_cluster.shared.visits.site import site_url
 from session_cluster.verify.target import Target
 
 # The receive buffer of a slow visitor, in bytes; the rest of a response waits at the load balancer.

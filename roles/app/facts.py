@@ -4,9 +4,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Self
 
+from roles.agent.facts import Found
 from roles.agent.slots.names import SLOTS, State
 from roles.agent.slots.session_store import SessionStore, parse_session_store
-from roles.engine.facts import Found, all_of, by_name, fact, facts, flag, number, read_facts, text
+from roles.engine.facts import all_of, by_name, fact, facts, flag, number, read_facts, text
 from roles.profile import Profile
 from roles.system.facts import SystemFacts
 
@@ -182,8 +183,6 @@ class AppFacts(SystemFacts):
 
     # The following facts are the active slot's.
     active: bool = flag(word="active")
-    # The process has started from its current files.
-    fresh: bool = flag()
     # Other users can read the environment or the properties.
     exposed: bool = flag()
     port: int | None = number()

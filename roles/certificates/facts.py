@@ -2,7 +2,8 @@
 
 from dataclasses import dataclass
 
-from roles.engine.facts import Found, content, facts, number, text
+from roles.agent.facts import Found
+from roles.engine.facts import content, facts, number, text
 
 
 @dataclass(frozen=True)

@@ -2,6 +2,7 @@
 
 from datetime import datetime, timedelta
 
+from roles.agent.health import is_other_certificate
 from roles.certificates.certificate import Certificate, certificate_error, covers, read_certificate
 from roles.certificates.facts import CertificateFacts
 from roles.certificates.pem import public_key
@@ -22,15 +23,12 @@ def found_certificate(facts: CertificateFacts) -> Certificate | None:
 
 def shows_another(facts: CertificateFacts) -> bool:
     """Return whether nginx serves another certificate than its file contains."""
-    shown = read_certificate(facts.shown_certificate or b"")
-    found = found_certificate(facts)
-    return shown is not None and found is not None and shown != found
+    return is_other_certificate(facts.shown_certificate, facts.certificate)
 
 
 def is_shown(facts: CertificateFacts) -> bool:
     """Return whether nginx is known to serve the certificate in its file."""
-    shown = read_certificate(facts.shown_certificate or b"")
-    return shown is not None and shown == found_certificate(facts)
+    return bool(facts.shown_certificate and facts.certificate) and not shows_another(facts)
 
 
 def shown_or_found(facts: CertificateFacts) -> Certificate | None:
@@ -52,23 +50,19 @@ def certificate_on_host_error(
     return certificate_error(what, facts.certificate, key, settings.server_names, now)
 
 
-def certificate_drift(facts: CertificateFacts, tls: Tls, now: datetime) -> list[str]:
-    """Report problems with the certificate that a load balancer uses."""
+def certificate_warnings(facts: CertificateFacts, tls: Tls, now: datetime) -> list[str]:
+    """Report that a load balancer's certificate ends soon, or is still the self-signed one."""
     certificate = shown_or_found(facts)
     if certificate is None or tls == "off":
         return []
-    drift = []
-    if shows_another(facts):
-        drift.append("nginx has not loaded its new certificate: deploy again")
+    warnings = []
     if certificate.ends <= now:
-        drift.append("its certificate has ended")
+        warnings.append("its certificate has ended")
     elif certificate.ends_soon(now, ENDS_SOON):
-        drift.append(f"its certificate ends on {certificate.ends:%Y-%m-%d}")
+        warnings.append(f"its certificate ends on {certificate.ends:%Y-%m-%d}")
     if tls == "acme" and certificate.is_self_signed:
-        drift.append("no CA has issued its certificate yet")
-    elif tls == "acme" and not (facts.acme and facts.acme.renews):
-        drift.append("its certificate is not renewed (certbot.timer)")
-    return drift
+        warnings.append("no CA has issued its certificate yet")
+    return warnings
 
 
 def needs_self_signed(

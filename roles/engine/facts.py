@@ -5,22 +5,13 @@ with its own name.
 """
 
 from base64 import b64decode
-from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import field, fields
 from typing import Any, TypeVar
 
-Found = Mapping[str, Sequence[str]]
+from roles.agent.facts import Found
+
 Facts = TypeVar("Facts")
-
-
-def facts_in(lines: Iterable[str]) -> Found:
-    """Return the values of each name."""
-    found: dict[str, list[str]] = defaultdict(list)
-    for line in lines:
-        name, _, value = line.partition(" ")
-        found[name].append(value.strip())
-    return found
 
 
 def lines_after(word: str, lines: Iterable[str]) -> list[str]:

@@ -6,9 +6,10 @@ from datetime import datetime
 from time import time
 
 from roles.agent.access_log.pages import Requests
+from roles.agent.facts import facts_in
 from roles.agent.queries import open_requests, read_log
 from roles.engine.agent import call_of
-from roles.engine.facts import all_of, facts_in, number, read_facts
+from roles.engine.facts import all_of, number, read_facts
 from roles.engine.member import Member
 from roles.engine.steps.run import Hosts
 from roles.lb.paths import LbPaths

@@ -4,7 +4,8 @@ from base64 import b64decode
 from dataclasses import dataclass
 from typing import Literal, cast
 
-from roles.engine.facts import Found, all_of, facts, flag, number, text
+from roles.agent.facts import Found
+from roles.engine.facts import all_of, facts, flag, number, text
 from roles.system.facts import SystemFacts
 
 

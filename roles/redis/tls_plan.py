@@ -171,7 +171,7 @@ def is_tls_current(
     return lasts and (found.protocols, found.files) == (protocols, files)
 
 
-def redis_certificate_drift(found: FoundRedisTls | None, now: datetime) -> list[str]:
+def redis_certificate_warnings(found: FoundRedisTls | None, now: datetime) -> list[str]:
     """Report that a Redis's certificate expires soon, which its timer should prevent."""
     certificate = found_redis_certificate(found)
     if certificate is None or certificate.ends - now >= ENDS_SOON:

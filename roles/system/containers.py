@@ -3,7 +3,7 @@
 import re
 from ipaddress import ip_interface
 
-from roles.engine.facts import Found
+from roles.agent.facts import Found
 
 # The processes that hold a port for a container of Docker or Podman.
 PROXIES = ("docker-proxy", "dockerd", "rootlesskit", "conmon", "rootlessport", "slirp4netns")

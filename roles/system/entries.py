@@ -7,7 +7,7 @@ with the file, so there is no list that an interrupted run could leave behind or
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
-from roles.engine.facts import Found
+from roles.agent.facts import Found
 from roles.engine.paths import EnginePaths
 
 

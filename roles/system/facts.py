@@ -3,7 +3,8 @@
 from dataclasses import dataclass
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
-from roles.engine.facts import Found, all_of, by_name, fact, facts, flag, number, text
+from roles.agent.facts import Found
+from roles.engine.facts import all_of, by_name, fact, facts, flag, number, text
 from roles.system.containers import is_container, published_ports
 from roles.system.entries import Entries, read_entries
 

@@ -6,11 +6,11 @@ from gevent.pool import Group
 
 from roles.agent.adoption.way_back import Adoption
 from roles.agent.entry import filled
+from roles.agent.facts import facts_in
 from roles.agent.limits import BUSY_TIMEOUT, OLD_STOP_SECONDS
 from roles.agent.steps import adoption
 from roles.engine.agent import PYTHON, AgentCall, call_of, program
 from roles.engine.errors import RefusedError
-from roles.engine.facts import facts_in
 from roles.engine.member import Member
 from roles.engine.steps.changes import change
 from roles.engine.templates import render

@@ -4,7 +4,8 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from roles.agent.entrance.requests import NO_RESPONSE, TIMED_OUT, Patience, Request, Response
+from roles.agent.entrance.requests import Patience, Request
+from roles.agent.machine.network import NO_RESPONSE, TIMED_OUT, Response
 from roles.engine.member import Member
 from session_cluster.adoption.questions import MOST_REQUESTS, Questions
 from session_cluster.rollout.proof.asking import Ask

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from urllib.parse import quote
 
-from roles.agent.entrance.requests import NO_RESPONSE
+from roles.agent.machine.network import NO_RESPONSE
 from roles.lb.own_routes import kind_of, matches_pattern
 from roles.lb.syntax import Directive
 from session_cluster.rollout.proof.entrances import MADE_UP

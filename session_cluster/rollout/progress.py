@@ -8,8 +8,8 @@ from time import time
 from pyinfra import logger
 from pyinfra.api import Host
 
+from roles.agent.facts import Found
 from roles.app.facts import SlotFacts
-from roles.engine.facts import Found
 from roles.engine.steps.run import FAILED, PHASE
 from session_cluster.rollout.migrations.log import outcomes
 from session_cluster.rollout.model import Plan, Slot, Step, listed

@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
+from roles.agent.facts import Found, facts_in
 from roles.agent.limits import BUSY_TIMEOUT, HANDOVER_SECONDS, MOVE_SECONDS
 from roles.agent.slots.candidate import NewRevision, RedisToday, file_lines
 from roles.agent.slots.environment import redis_place_in
@@ -18,7 +19,7 @@ from roles.app.migrations.migration import Migration
 from roles.app.own_files import read_app_files
 from roles.app.spring import stop_seconds
 from roles.engine.agent import call_of
-from roles.engine.facts import Found, facts_in, lines_after
+from roles.engine.facts import lines_after
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
 from roles.profile import Profile

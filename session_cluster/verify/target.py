@@ -23,8 +23,8 @@ from roles.engine.ssh.prompts import ssh_folder
 from roles.engine.ssh.sudo import SUDO_ADVICE, sudo_password
 from roles.engine.without_python import answered
 from session_cluster.shared.cluster.cluster import Cluster, build_cluster
+from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.cluster.paths import Paths
-from session_cluster.shared.visits.site import PROXY_PROTOCOL
 from session_cluster.verify.root import SshWithPassword
 
 
@@ -107,12 +107,11 @@ class Target:
     def _shown_certificate(self, lb: Member) -> str:
         """If nginx_site inherits or includes its certificate, only nginx knows the path."""
         settings = self.cluster.settings
-        proxy_header = PROXY_PROTOCOL.decode() if settings.proxy_protocol else ""
         handshake = shown_certificate.Handshake(
-            settings.https_port, settings.site_host or "", proxy_header
+            settings.https_port, settings.site_host or "", settings.proxy_protocol
         )
-        printed = "\n".join(self.ask(lb, *call_of(shown_certificate.main, handshake)))
-        return printed if printed.startswith("-----BEGIN CERT") else ""
+        facts = parse_facts(self.ask(lb, *call_of(shown_certificate.main, handshake)))
+        return (facts.shown_certificate or b"").decode()
 
     @cached_property
     def _certificates(self) -> dict[str, bytes]:

@@ -51,7 +51,9 @@ def test_verification_reports_each_of_several_faults(cluster: Rig) -> None:
         r"^={3,} FAILURES =*\n|^={3,} verification of", outcome.output, flags=re.MULTILINE
     )
     sections = re.split(r"^_{3,} .* _{3,}$", failures, flags=re.MULTILINE)[1:]
-    assert len(sections) == len(FAULTS), failures
+    drift = [section for section in sections if "as the last deploy has left it" in section]
+    sections = [section for section in sections if section not in drift]
+    assert len(sections) == len(FAULTS) and len(drift) == 3, failures
     for host, _, _, message in FAULTS:
         (section,) = (section for section in sections if message in section)
         assert f"{host}: " in section and "command:" in section

@@ -5,8 +5,8 @@ import ssl
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from roles.agent.machine.network import PROXY_PROTOCOL
 from roles.engine.member import Member
-from session_cluster.shared.visits.site import PROXY_PROTOCOL
 from session_cluster.verify.target import Target
 from tests.verify.smoke import SECONDS
 

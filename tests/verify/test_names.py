@@ -3,11 +3,11 @@
 import httpx
 import pytest
 
+from roles.agent.machine.network import PROXY_PROTOCOL
 from roles.engine.member import Member
 from roles.lb.paths import nginx_default_file
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.visits.clients import LoadBalancer, SiteTransport, trusting
-from session_cluster.shared.visits.site import PROXY_PROTOCOL
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 from tests.verify.smoke import SECONDS

@@ -6,6 +6,7 @@ from warnings import catch_warnings
 import httpx
 import pytest
 
+from roles.agent.machine.network import PROXY_PROTOCOL
 from roles.engine.member import Member
 from roles.lb.paths import nginx_default_file
 from session_cluster.shared.cluster.cluster import Cluster
@@ -16,7 +17,7 @@ from session_cluster.shared.visits.clients import (
     load_balancer,
     trusting,
 )
-from session_cluster.shared.visits.site import PROXY_PROTOCOL, site_url
+from session_cluster.shared.visits.site import site_url
 from session_cluster.verify.target import Target
 from tests.verify.evidence import Evidence, check
 from tests.verify.handshakes import connected, handshake_command

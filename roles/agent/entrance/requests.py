@@ -3,27 +3,13 @@
 import re
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
-from urllib.parse import urljoin
 
 from roles.agent.machine.commands import Commands
 from roles.agent.machine.machine import Machine
-from roles.agent.machine.network import NO_SESSION, PROBE, TEST_HEADER
+from roles.agent.machine.network import NO_SESSION, Response, probe
 
-# The statuses of a connection that was refused or closed, and of one that stayed silent.
-NO_RESPONSE, TIMED_OUT = 0, 1
-CURL_TIMED_OUT = 28
 DEFAULT_PORTS = {"http": 80, "https": 443}
-CURL = (
-    *("curl", "--disable", "--silent", "--globoff", "--path-as-is", "--noproxy", "*"),
-    # The request has no secret, and the verification checks the certificate.
-    "--insecure",
-    *("--output", "/dev/null", "--dump-header", "-", "--write-out", r"\n%{http_code}"),
-    # Many sites refuse curl by its name.
-    *("--user-agent", "Mozilla/5.0 (compatible; session-cluster)"),
-    *("--header", f"{TEST_HEADER}: {PROBE}"),
-)
 AS_BROWSER = ("--header", "Accept: text/html,*/*;q=0.8")
-HEADER = re.compile(r"^([\w-]+):[ \t]*([^\r\n]*)", re.MULTILINE)
 
 
 class Entrance(NamedTuple):
@@ -57,20 +43,6 @@ class Request(NamedTuple):
         return self.entrance.origin + self.path
 
 
-class Response(NamedTuple):
-    """The `location` is a whole URL, and may have secrets. Each cookie is `name=value`."""
-
-    status: int
-    location: str = ""
-    content_type: str = ""
-    cookies: Sequence[str] = ()
-
-    @property
-    def shown_status(self) -> str:
-        names = {NO_RESPONSE: "no response", TIMED_OUT: "no response in time"}
-        return names.get(self.status, str(self.status))
-
-
 class Patience(NamedTuple):
     """The time for each request, and after which no further one begins."""
 
@@ -100,7 +72,7 @@ def responses(
         if machine.clock.now() + request.pause >= end:
             return
         machine.clock.sleep(request.pause)
-        yield number, _send(machine.commands, request, patience.request_seconds)
+        yield number, send(machine.commands, request, patience.request_seconds)
 
 
 def _is_own(commands: Commands, address: str) -> bool:
@@ -110,30 +82,14 @@ def _is_own(commands: Commands, address: str) -> bool:
     return address.strip("[]") in assigned
 
 
-def _send(commands: Commands, request: Request, seconds: int) -> Response:
+def send(commands: Commands, request: Request, seconds: int, *options: str) -> Response:
     entrance = request.entrance
-    ended = commands.run(
-        *CURL,
-        *("--max-time", str(seconds)),
+    return probe(
+        commands,
+        request.url,
+        seconds,
         *(AS_BROWSER if request.as_browser else NO_SESSION),
         *(["--haproxy-protocol"] if entrance.has_proxy_protocol else []),
         *("--connect-to", f"::{entrance.address}:{entrance.port}"),
-        *("--request", request.method, "--url", request.url),
+        *("--request", request.method, *options),
     )
-    head, _, status = ended.output.decode("latin-1").rpartition("\n")
-    if not status.isdecimal() or not int(status):
-        return Response(TIMED_OUT if ended.code == CURL_TIMED_OUT else NO_RESPONSE)
-    headers = [(name.lower(), value.strip()) for name, value in HEADER.findall(head)]
-    return Response(
-        int(status),
-        _absolute(dict(headers).get("location", ""), request.url),
-        dict(headers).get("content-type", ""),
-        [value.partition(";")[0] for name, value in headers if name == "set-cookie"],
-    )
-
-
-def _absolute(location: str, url: str) -> str:
-    try:
-        return urljoin(url, location) if location else ""
-    except ValueError:
-        return location

@@ -7,7 +7,8 @@ from fnmatch import fnmatchcase
 from typing import NamedTuple
 from urllib.parse import unquote
 
-from roles.agent.entrance.requests import TIMED_OUT, Request, Response, request_from
+from roles.agent.entrance.requests import Request, request_from
+from roles.agent.machine.network import TIMED_OUT, Response
 
 # In the app's state folder on a load balancer.
 RECORD = "start-pages"

@@ -2,25 +2,30 @@
 
 import socket
 import ssl
+from base64 import b64encode
+from contextlib import suppress
 from typing import NamedTuple
 
 from roles.agent.machine.machine import Machine
+from roles.agent.machine.network import PROXY_PROTOCOL
 
-SECONDS = 5
+SECONDS = 2
 
 
 class Handshake(NamedTuple):
-    """nginx's port, a name unless the site has none, and what a proxy sends first."""
+    """nginx's port for HTTPS, and the site's name if it has one."""
 
-    https_port: int
+    shown_at: int
     shown_name: str
-    proxy_header: str
+    has_proxy_protocol: bool
 
 
 def main(machine: Machine, handshake: Handshake) -> None:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    with socket.create_connection(("127.0.0.1", handshake.https_port), SECONDS) as plain:
-        plain.sendall(handshake.proxy_header.encode())
+    address = ("127.0.0.1", handshake.shown_at)
+    with suppress(OSError), socket.create_connection(address, SECONDS) as plain:
+        plain.sendall(PROXY_PROTOCOL if handshake.has_proxy_protocol else b"")
         with context.wrap_socket(plain, server_hostname=handshake.shown_name or None) as secure:
-            machine.say(ssl.DER_cert_to_PEM_cert(secure.getpeercert(binary_form=True) or b""))
+            pem = ssl.DER_cert_to_PEM_cert(secure.getpeercert(binary_form=True) or b"")
+        machine.say(f"shown_certificate {b64encode(pem.encode()).decode()}")

@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
-from roles.agent.machine.network import Answer
+from roles.agent.machine.network import Response
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.description import read_description
 from roles.agent.slots.environment import comment_in
@@ -16,7 +16,7 @@ PROBE_SECONDS = 10
 # answer. These seconds are for apps that let something else answer while they start.
 FINAL_SECONDS = 3
 OF_ACTUATOR = "/health/readiness"
-READY, NOT_READY = Answer(200), Answer(503)
+READY, NOT_READY = Response(200), Response(503)
 
 
 class Readiness(NamedTuple):
@@ -28,7 +28,7 @@ class Readiness(NamedTuple):
     readiness_timeout: int
 
 
-def readiness_of(files: Files, slot: Slot, url: str, answer: Answer) -> Answer:
+def readiness_of(files: Files, slot: Slot, url: str, answer: Response) -> Response:
     """Return the answer from the readiness URL, or the JVM's own state if Actuator can't tell."""
     app, environment = read_description(files, slot), files.text(slot.environment)
     default = comment_in(environment, "Actuator") + OF_ACTUATOR
@@ -71,7 +71,7 @@ def await_readiness(machine: Machine, slot: Slot, checks: Readiness) -> str:
 def probe(machine: Machine, slot: Slot, checks: Readiness) -> str:
     """Check that a running slot answers, perhaps without the path that is configured now."""
     url = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
-    answers: list[Answer] = []
+    answers: list[Response] = []
 
     def is_answered() -> bool:
         answers.append(readiness_of(machine.files, slot, url, machine.network.ask(url)))
@@ -82,7 +82,7 @@ def probe(machine: Machine, slot: Slot, checks: Readiness) -> str:
     return f"readiness: {_describe(url, answers[-1])} for {PROBE_SECONDS} s"
 
 
-def _describe(url: str, answer: Answer) -> str:
+def _describe(url: str, answer: Response) -> str:
     if not answer.status:
         return f"{url} gave no answer"
     redirect = f" and redirects to {answer.location}" if answer.location else ""

@@ -11,8 +11,8 @@ from os.path import expanduser, expandvars, isfile
 from pathlib import Path
 from typing import Any
 
+from roles.agent.facts import Found, facts_in
 from roles.engine.errors import RefusedError
-from roles.engine.facts import Found, facts_in
 from roles.engine.folders import BASE
 
 SSH_PORT = 22

@@ -7,9 +7,10 @@ from dataclasses import dataclass, replace
 from posixpath import basename, join, normpath
 from typing import Any
 
+from roles.agent.facts import Found, facts_in
 from roles.app.limits import CONFIGURATION_SIZE
 from roles.engine.errors import RefusedError
-from roles.engine.facts import Found, all_of, fact, facts, facts_in, flag, read_facts, text
+from roles.engine.facts import all_of, fact, facts, flag, read_facts, text
 from roles.engine.member import Member
 from session_cluster.adoption.old_site.java_command import JavaCommand, parse_command
 from session_cluster.verify.target import Target

@@ -7,11 +7,11 @@ from pyinfra.api import FunctionCommand, Host
 from pyinfra.api.state import State, StateStage
 
 from roles.app.java import choose_java, java_error
-from roles.engine.agent import PYTHON_PACKAGE
+from roles.engine.agent import PYTHON_PACKAGE, variables_of
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import send_files_by_scp, transport_of
-from roles.engine.scripts import script_file, script_text
+from roles.engine.scripts import script_text
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.once import once
 from roles.firewall.plan import has_firewall, lockout_error
@@ -28,6 +28,7 @@ from session_cluster.commands.deploy.preflight import needs_own_address, preflig
 from session_cluster.commands.deploy.redis_moves import redis_move_error, rollback_move_error
 from session_cluster.commands.deploy.surroundings import surroundings_error
 from session_cluster.shared.cluster.cluster import GROUPS
+from session_cluster.shared.cluster.facts import expected_of
 from session_cluster.shared.cluster.packages import packages
 from session_cluster.shared.cluster.peers import services
 from session_cluster.shared.comparison.guards import destruction_error
@@ -161,6 +162,6 @@ def metrics_script(run: Run, member: Member) -> str:
         "site": inventory_name(run),
         "backup_hours": str(settings.backup_max_hours) if member in backed_up(cluster) else "",
         "metrics_file": f"{settings.metrics_folder}/{paths.metrics_unit}.prom",
-        "conversion": script_file("metrics.awk").read_text(encoding="utf-8"),
+        **variables_of(expected_of(cluster, member)),
     }
     return script_text("write_metrics", variables)

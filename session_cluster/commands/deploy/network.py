@@ -101,10 +101,3 @@ def show_site_at_end(run: Run) -> None:
             _show_site(run)
 
     replace_stages(run.inventory.state, lambda set_stage: partial(begin, set_stage))
-
-
-def unanswered_at_virtual_ip(run: Run) -> str | None:
-    # Imported here because the HTTP client loads slowly, and most runs don't need it.
-    from session_cluster.shared.visits.virtual_ip import unanswered
-
-    return unanswered(run)

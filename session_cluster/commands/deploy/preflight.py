@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 from roles.app.artifact import Artifact
 from roles.app.ownership import has_foreign_unit
 from roles.certificates.plan import certificate_on_host_error, is_shown
+from roles.engine.agent import PYTHON_PACKAGE
 from roles.engine.member import Member
 from roles.lb.conflicts import nginx_clashes
 from roles.lb.old_files import adopted_files
@@ -70,7 +71,9 @@ def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[s
             yield _port_in_use(listener, "http_port", f"choose another one in {own.path}")
     # An adopted site keeps the certificate that it shows, whatever that is worth.
     is_adopted = facts.adoption or adopted_files(cluster.settings, facts)
-    if not (own and is_adopted and is_shown(facts)):
+    # A host without Python can't tell which certificate nginx shows.
+    may_be_shown = is_shown(facts) or (facts.certificate and PYTHON_PACKAGE not in facts.packages)
+    if not (own and is_adopted and may_be_shown):
         yield certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
     yield virtual_address_error(cluster.settings.virtual_ip, member, facts)
 

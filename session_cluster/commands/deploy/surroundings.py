@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
+from roles.agent.facts import facts_in
 from roles.app.steps import FOLDER_SECONDS
-from roles.engine.facts import facts_in
 from roles.engine.member import Member
 from roles.engine.steps.once import once
 from session_cluster.shared.run.run import Run

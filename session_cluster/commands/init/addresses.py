@@ -7,8 +7,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
+from roles.agent.facts import facts_in
 from roles.engine.errors import RefusedError
-from roles.engine.facts import facts_in, number, read_facts
+from roles.engine.facts import number, read_facts
 from roles.engine.inventory_file import read_inventory
 from roles.engine.scripts import script_text
 from roles.engine.ssh.login import SshLogin

@@ -4,7 +4,8 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from roles.engine.facts import all_of, facts_in, flag, read_facts, text
+from roles.agent.facts import facts_in
+from roles.engine.facts import all_of, flag, read_facts, text
 
 # Installing these restarts a role's service, or replaces files that it loads later.
 PACKAGES = {

@@ -7,9 +7,10 @@ from dataclasses import replace
 from gevent.pool import Group
 from tenacity import RetryError, Retrying, retry_if_not_result, stop_after_delay, wait_fixed
 
+from roles.agent.facts import facts_in
 from roles.app.steps import archive_service
 from roles.engine.errors import RefusedError
-from roles.engine.facts import facts_in, read_facts
+from roles.engine.facts import read_facts
 from roles.engine.member import Member
 from roles.engine.ssh.sudo import reconnect
 from roles.engine.steps.changes import command, required

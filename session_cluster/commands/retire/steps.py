@@ -8,10 +8,11 @@ from functools import cache
 from pyinfra import host, logger
 from pyinfra.api import FunctionCommand, Host, Inventory, State, operation
 
+from roles.agent.facts import facts_in
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.app.ownership import foreign_files
 from roles.engine.errors import RefusedError
-from roles.engine.facts import facts_in, lines_after
+from roles.engine.facts import lines_after
 from roles.engine.scripts import ScriptResult, run_script
 from roles.engine.steps.changes import Commands, refuse, show, trial_place
 from roles.engine.steps.holding import under_own_lock

@@ -7,7 +7,7 @@ from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 from roles.app.revisions import revision_to_stay_with
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from session_cluster.commands.status.states import role_problem
+from session_cluster.shared.cluster.facts import role_health
 from session_cluster.shared.run.run import Run
 
 
@@ -19,11 +19,12 @@ def peers(run: Run, member: Member) -> list[Member]:
 
 def problems(run: Run, members: Collection[Member]) -> list[str]:
     """Return what is wrong with hosts, according to their last facts."""
+    found = {member: run.facts_or_error(member) for member in members}
     return [
         f"{member.name}: {problem}"
         for member in members
         for role in run.cluster.roles(member)
-        if (problem := role_problem(run.cluster, member, role, run.facts_or_error(member)))
+        if (problem := role_health(run.cluster, member, role, found[member]).main_problem)
     ]
 
 

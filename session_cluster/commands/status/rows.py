@@ -7,17 +7,16 @@ from functools import partial
 
 from roles.app.facts import SlotFacts
 from roles.app.revisions import ORIGINAL
-from roles.certificates.plan import certificate_drift, shown_or_found
+from roles.certificates.plan import certificate_warnings, shown_or_found
 from roles.engine.errors import RefusedError, UnreachableError
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED
 from roles.lb.facts import FoundServer
 from roles.profile import Profile
-from roles.redis.paths import RedisPaths
-from roles.redis.tls_plan import found_redis_certificate, redis_certificate_drift
+from roles.redis.tls_plan import found_redis_certificate, redis_certificate_warnings
 from roles.virtual_ip.plan import has_virtual_ip, holders
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.cluster.facts import HostFacts, role_health
 
 
 @dataclass(frozen=True)
@@ -57,13 +56,14 @@ class StatusRow:
 
     host: str
     role: str
-    release: str | None
-    installed: Sequence[str]
-    profile: str | None
-    health: str
-    in_rotation: bool | None
-    sessions: int | None
-    drift: Sequence[str] | None
+    release: str | None = None
+    installed: Sequence[str] = ()
+    profile: str | None = None
+    health: str = ""
+    in_rotation: bool | None = None
+    sessions: int | None = None
+    # Also has the end of a certificate, and problems with the virtual address between hosts.
+    drift: Sequence[str] | None = None
     certificate_days: int | None = None
     has_virtual_ip: bool | None = None
     kit_version: str | None = None
@@ -91,9 +91,12 @@ def status_rows(cluster: Cluster, found: Mapping[str, HostFacts | RefusedError])
     lb_row = partial(_lb_row, cluster=cluster, ip_drift=_virtual_ip_drift(cluster, found), now=now)
     redis_row = partial(_redis_row, now=now)
     return [
-        *(_row("lb", member, found[member.name], lb_row) for member in cluster.lb),
-        *(_row("app", member, found[member.name], app_row) for member in cluster.app),
-        *(_row("redis", member, found[member.name], redis_row) for member in cluster.redis),
+        *(_row(cluster, "lb", member, found[member.name], lb_row) for member in cluster.lb),
+        *(_row(cluster, "app", member, found[member.name], app_row) for member in cluster.app),
+        *(
+            _row(cluster, "redis", member, found[member.name], redis_row)
+            for member in cluster.redis
+        ),
     ]
 
 
@@ -116,37 +119,25 @@ def _virtual_ip_drift(
 
 
 def _row(
+    cluster: Cluster,
     role: str,
     member: Member,
     found: HostFacts | RefusedError,
     row_of: Callable[[Member, HostFacts], StatusRow],
 ) -> StatusRow:
     if isinstance(found, HostFacts):
-        row = replace(row_of(member, found), kit_version=found.kit_version)
-        if found.firewall.files is None or found.firewall.is_loaded:
-            return row
-        changed = "the firewall is not what the last deploy loaded"
-        return replace(row, drift=[*(row.drift or ()), changed])
+        row, drift = row_of(member, found), role_health(cluster, member, role, found).drift
+        return replace(row, drift=[*(row.drift or ()), *drift], kit_version=found.kit_version)
     health = "unreachable" if isinstance(found, UnreachableError) else "can't be read"
-    return StatusRow(member.name, role, None, (), None, health, None, None, None)
+    return StatusRow(member.name, role, health=health)
 
 
 def _lb_row(
     member: Member, facts: HostFacts, cluster: Cluster, ip_drift: str | None, now: datetime
 ) -> StatusRow:
-    drift = certificate_drift(facts, cluster.settings.tls, now)
     virtual_ip = cluster.settings.virtual_ip
-    if virtual_ip and not facts.keepalived.runs:
-        drift.append("keepalived does not run")
-    if ip_drift:
-        drift.append(ip_drift)
-    if facts.lb_installed is not None and facts.lb_installed != facts.lb_loaded:
-        drift.append("nginx' files are not what the last deploy loaded")
-    if facts.lacks_hold:
-        drift.append("the service that holds requests does not run")
     health = "in maintenance" if facts.maintenance else "well"
     if facts.lb_installed is not None and not facts.site_enabled:
-        drift.append("the site is not enabled")
         health = "does not serve the site"
     if not facts.nginx_active:
         health = "nginx does not run"
@@ -154,48 +145,33 @@ def _lb_row(
     return StatusRow(
         member.name,
         "lb",
-        None,
-        (),
-        facts.balancing,
-        health,
-        None,
-        None,
-        drift,
-        certificate.days_left(now) if certificate else None,
-        has_virtual_ip(facts, virtual_ip) if virtual_ip else None,
+        profile=facts.balancing,
+        health=health,
+        drift=[*certificate_warnings(facts, cluster.settings.tls, now), *filter(None, [ip_drift])],
+        certificate_days=certificate.days_left(now) if certificate else None,
+        has_virtual_ip=has_virtual_ip(facts, virtual_ip) if virtual_ip else None,
     )
 
 
 def _app_row(member: Member, facts: HostFacts, lbs: Sequence[HostFacts]) -> StatusRow:
-    drift = []
-    if facts.healthy is not None and facts.fingerprint != facts.healthy:
-        drift.append("its files are not what the last deploy left")
-    if facts.exposed:
-        drift.append("other users can read its environment or its properties")
-    if facts.active and not facts.fresh:
-        drift.append("its process is older than its files")
-    if facts.release is not None and facts.release not in facts.whole:
-        drift.append(f"release {facts.release} is not whole")
-    if facts.old_apps and facts.adoption == "done" and not facts.old_draining:
-        drift.append("the app from before the adoption still runs: deploy again")
     health = "ready" if facts.ready else "not ready"
     if facts.answered and not facts.ready:
         health = f"not ready ({facts.answered})"
     if not facts.active:
         health = "does not run"
     own = FoundServer(f"{member.url_address}:{facts.port}", down=False)
+    is_in_rotation = all(own in lb.upstream for lb in lbs if lb.upstream)
     draining = facts.slot("draining")
     until = draining.until
     return StatusRow(
         member.name,
         "app",
-        facts.release,
-        facts.installed,
-        facts.profile or None,
-        health,
-        all(own in lb.upstream for lb in lbs if lb.upstream) if lbs and facts.release else None,
-        None if facts.profile.in_redis else facts.sessions_in_memory,
-        drift,
+        release=facts.release,
+        installed=facts.installed,
+        profile=facts.profile or None,
+        health=health,
+        in_rotation=is_in_rotation if lbs and facts.release else None,
+        sessions=None if facts.profile.in_redis else facts.sessions_in_memory,
         previous_until=datetime.fromtimestamp(until, UTC).isoformat() if until else None,
         previous_sessions=draining.sessions,
         versions=facts.versions,
@@ -225,26 +201,12 @@ def _redis_health(facts: HostFacts) -> str:
 
 
 def _redis_row(member: Member, facts: HostFacts, now: datetime) -> StatusRow:
-    drift = []
-    if facts.redis is not None and facts.redis != facts.redis_files:
-        drift.append("Redis' files are not what the last deploy loaded")
-    if facts.redis_room == "stopped":
-        drift.append(
-            f"{RedisPaths.redis_room_unit} does not run: caches may take the sessions' memory"
-        )
-    if facts.rotates_passwords:
-        drift.append("its passwords have begun to change, and the old ones still count")
-    drift += redis_certificate_drift(facts.redis_tls, now)
     certificate = found_redis_certificate(facts.redis_tls)
     return StatusRow(
         member.name,
         "redis",
-        None,
-        (),
-        None,
-        _redis_health(facts),
-        None,
-        facts.sessions_in_redis,
-        drift,
-        certificate.days_left(now) if certificate else None,
+        health=_redis_health(facts),
+        sessions=facts.sessions_in_redis,
+        drift=redis_certificate_warnings(facts.redis_tls, now),
+        certificate_days=certificate.days_left(now) if certificate else None,
     )

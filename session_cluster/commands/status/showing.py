@@ -23,8 +23,7 @@ from session_cluster.commands.status.rows import StatusRow, status_rows
 from session_cluster.commands.status.states import (
     Found,
     backup_warning,
-    service_problem,
-    symptoms,
+    health_of_row,
     with_states,
 )
 from session_cluster.commands.status.table import status_table
@@ -63,7 +62,7 @@ def show_status(run: Run) -> NoReturn:
 def _result(run: Run) -> NothingToExecuteError:
     found = {member.name: run.facts_or_error(member) for member in run.cluster.members}
     rows = with_states(run.cluster, status_rows(run.cluster, found), found)
-    rows = Group().map(lambda row: _with_reachability(run, row), rows)
+    rows = Group().map(lambda row: _with_reachability(run, row, found), rows)
     advice = [str(error) for error in found.values() if isinstance(error, RefusedError)]
     # click's options are only available in the main greenlet, and deploy files run in others.
     if "--json" in sys.argv:
@@ -71,13 +70,13 @@ def _result(run: Run) -> NothingToExecuteError:
         return NothingToExecuteError(output, advice, is_for_machines=True)
     all_facts = (facts for facts in found.values() if isinstance(facts, HostFacts))
     locks = {facts.lock for facts in all_facts if facts.lock}
-    output = _page(rows, found, locks, backup_warning(run.cluster, found))
+    output = _page(run, rows, found, locks)
     return NothingToExecuteError(output, advice, is_for_machines=False)
 
 
-def _with_reachability(run: Run, row: StatusRow) -> StatusRow:
+def _with_reachability(run: Run, row: StatusRow, found: Found) -> StatusRow:
     """Add a warning for a closed port; visitors may still get through."""
-    if row.role != "lb" or service_problem("lb", run.facts_or_error(run.cluster.member(row.host))):
+    if row.role != "lb" or health_of_row(run.cluster, row, found).outage:
         return row
     if not (problem := closed_to_this_machine(run, run.cluster.member(row.host))):
         return row
@@ -92,16 +91,16 @@ def show_backup(stored: Stored) -> NoReturn:
     raise NothingToExecuteError(f"{result}\n", [], is_for_machines=False)
 
 
-def _page(rows: Sequence[StatusRow], found: Found, locks: Iterable[str], backup: str | None) -> str:
+def _page(run: Run, rows: Sequence[StatusRow], found: Found, locks: Iterable[str]) -> str:
     is_terminal = sys.stdout.isatty()
     console = Console(width=None if is_terminal else WIDE, force_terminal=is_terminal)
     with console.capture() as capture:
         console.print(status_table(rows))
-        if backup:
+        if backup := backup_warning(run.cluster, found):
             console.print(f"Backups: {backup}", markup=False)
         for row in rows:
-            for symptom in symptoms(row.role, found[row.host]):
-                console.print(f"{row.host}: {symptom}", markup=False, style="red")
+            for symptom in health_of_row(run.cluster, row, found).symptoms:
+                console.print(f"{row.host}: {symptom.sentence}", markup=False, style="red")
         if any(row.state == "critical" for row in rows):
             console.print("What to do: session-cluster docs troubleshooting")
         console.print(_versions(rows))

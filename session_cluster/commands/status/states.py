@@ -1,39 +1,23 @@
-"""Decides whether hosts are healthy, and how urgent their problems are."""
+"""Decides how urgent the hosts' problems are; roles/agent/health.py finds them."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 
+from roles.agent.health import Health
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.lock import FoundLock
 from session_cluster.commands.backups.stored import backed_up, backup_problem
 from session_cluster.commands.status.rows import StatusRow
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.cluster.facts import HostFacts, role_health
 
 Found = Mapping[str, HostFacts | RefusedError]
 
 
-def service_problem(role: str, facts: HostFacts | RefusedError) -> str | None:
-    """Report why a host doesn't serve in a role; None if it does."""
-    if isinstance(facts, RefusedError):
-        return "it can't be read"
-    if down := [each.sentence for each in facts.symptoms if each.role == role and each.is_down]:
-        return down[0]
-    if role == "lb":
-        return None if facts.sends_to else "nginx does not serve the site"
-    if role == "app":
-        return None if facts.ready else "the app is not ready"
-    redis = facts.redis_replication
-    if not facts.redis_answers or redis is None:
-        return "Redis does not answer"
-    return None if redis.is_primary or redis.link_is_up else "Redis does not follow the primary"
-
-
-def symptoms(role: str, facts: HostFacts | RefusedError) -> list[str]:
-    found = facts.symptoms if isinstance(facts, HostFacts) else ()
-    return [each.sentence for each in found if each.role == role]
+def health_of_row(cluster: Cluster, row: StatusRow, found: Found) -> Health:
+    return role_health(cluster, cluster.member(row.host), row.role, found[row.host])
 
 
 def _main_role(cluster: Cluster, member: Member) -> str:
@@ -46,21 +30,6 @@ def _warnings(facts: HostFacts | RefusedError) -> list[str]:
     is_unwatched = facts.unwatched_since and not FoundLock(facts.lock, facts.lock_age).holder
     unwatched = "its last deploy was interrupted, perhaps before the watch: deploy again"
     return [*facts.warnings, *([unwatched] if is_unwatched else [])]
-
-
-def role_problem(
-    cluster: Cluster, member: Member, role: str, facts: HostFacts | RefusedError
-) -> str | None:
-    """Report why a host doesn't serve in a role, or couldn't take over from another."""
-    if (problem := service_problem(role, facts)) or isinstance(facts, RefusedError):
-        return problem
-    if role == "lb" and cluster.settings.virtual_ip and not facts.keepalived.runs:
-        return "keepalived does not run"
-    if role == "redis" and cluster.redis_group.replicates and (redis := facts.redis_replication):
-        primary = member.address if redis.is_primary else redis.primary_address
-        if facts.sentinel_primary != primary:
-            return "Sentinel is down, or names another primary"
-    return None
 
 
 def backup_warning(cluster: Cluster, found: Found) -> str | None:
@@ -77,7 +46,7 @@ def _is_down(cluster: Cluster, role: str, rows: Sequence[StatusRow], found: Foun
         row
         for row in rows
         if row.role == role
-        and not service_problem(role, found[row.host])
+        and not health_of_row(cluster, row, found).outage
         and False not in (row.in_rotation, row.has_virtual_ip)
     ]
     read = [each for each in found.values() if isinstance(each, HostFacts)]
@@ -95,9 +64,9 @@ def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> li
         if row.role not in cluster.roles(member):
             return row
         is_slow = row.role == "app" and isinstance(facts, HostFacts) and facts.wants_archive
+        health = health_of_row(cluster, row, found)
         candidates = (
-            role_problem(cluster, member, row.role, facts),
-            *symptoms(row.role, facts),
+            *health.problems,
             "it is out of rotation" if row.in_rotation is False else None,
             *(row.drift or ()),
             *(_warnings(facts) if row.role == _main_role(cluster, member) else ()),
@@ -110,7 +79,7 @@ def with_states(cluster: Cluster, rows: Sequence[StatusRow], found: Found) -> li
         is_critical = has_expired or is_down
         if is_down and not problems and row.role == "redis":
             problems = ["no Redis accepts writes"]
-        if row.health in ("well", "ready", "answers", "leads") and symptoms(row.role, facts):
+        if row.health in ("well", "ready", "answers", "leads") and health.symptoms:
             row = replace(row, health="unhealthy")
         state = "critical" if is_critical else "warning"
         return replace(row, state=state if problems else "ok", problems=problems)

@@ -4,9 +4,9 @@ import json
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from roles.agent.facts import facts_in
 from roles.app.migrations.migration import Migration
 from roles.engine.errors import RefusedError
-from roles.engine.facts import facts_in
 from roles.engine.member import Member
 from session_cluster.shared.run.run import Run
 

@@ -3,7 +3,8 @@
 import json
 from collections.abc import Callable, Iterable, Sequence
 
-from roles.agent.entrance.requests import Patience, Request, Response
+from roles.agent.entrance.requests import Patience, Request
+from roles.agent.machine.network import Response
 from roles.agent.queries import ask_site as query
 from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError

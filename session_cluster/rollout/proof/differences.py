@@ -6,7 +6,8 @@ from dataclasses import dataclass
 from hashlib import sha256
 from urllib.parse import unquote
 
-from roles.agent.entrance.requests import DEFAULT_PORTS, Request, Response
+from roles.agent.entrance.requests import DEFAULT_PORTS, Request
+from roles.agent.machine.network import Response
 
 ID_LENGTH = 6
 VARIES, HIDDEN = "*", "…"

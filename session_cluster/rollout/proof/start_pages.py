@@ -3,7 +3,7 @@
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 
-from roles.agent.entrance.requests import Entrance, Patience, Request, Response
+from roles.agent.entrance.requests import Entrance, Patience, Request
 from roles.agent.entrance.start_pages import (
     Condition,
     Excuses,
@@ -15,6 +15,7 @@ from roles.agent.entrance.start_pages import (
     shown,
     status_of,
 )
+from roles.agent.machine.network import Response
 from roles.engine.member import Member
 from roles.lb.upstream import variable_name
 from session_cluster.rollout.proof.asking import Ask

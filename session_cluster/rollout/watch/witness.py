@@ -4,10 +4,11 @@ import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from roles.agent.machine.network import Answer
+from roles.agent.facts import facts_in
+from roles.agent.machine.network import Response
 from roles.agent.queries import look_at_slot
 from roles.engine.agent import call_of
-from roles.engine.facts import facts_in, number, read_facts
+from roles.engine.facts import number, read_facts
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED
 from session_cluster.shared.run.run import Run
@@ -56,11 +57,11 @@ def look_at(run: Run, instance: Watched, is_thorough: bool = False) -> Look:
     return read_facts(Look, facts_in(result.lines))
 
 
-def _needs_login(answer: Answer) -> bool:
+def _needs_login(answer: Response) -> bool:
     return answer.status in (401, 403) or bool(LOGIN.search(answer.location))
 
 
-def _is_refusal(answer: Answer) -> bool:
+def _is_refusal(answer: Response) -> bool:
     return 400 <= answer.status < 500 or _needs_login(answer)
 
 
@@ -97,7 +98,7 @@ class Slots:
             return False, False
         return new, _is_refusal(old)
 
-    def _try(self, path: str, is_bad: Callable[[Answer], bool]) -> tuple[bool, Answer | None]:
+    def _try(self, path: str, is_bad: Callable[[Response], bool]) -> tuple[bool, Response | None]:
         """Return whether the new release's answer is bad, and the previous one's answer."""
         if self.old is None:
             return False, None

@@ -4,27 +4,21 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from urllib.parse import unquote
 
+from roles.agent.facts import ReportedFacts, facts_in
+from roles.agent.health import Expected, Health, health_of
+from roles.agent.symptoms import parse_warning
 from roles.app.facts import AppFacts
 from roles.baseline.facts import BaselineFacts
-from roles.engine.facts import (
-    all_of,
-    by_name,
-    fact,
-    facts,
-    facts_in,
-    flag,
-    number,
-    read_facts,
-    text,
-)
+from roles.engine.errors import RefusedError
+from roles.engine.facts import all_of, by_name, fact, facts, flag, number, read_facts, text
 from roles.engine.member import Member
 from roles.firewall.facts import FirewallFacts
 from roles.lb.facts import LbFacts
 from roles.monitoring.facts import MonitoringFacts
 from roles.redis.facts import RedisFacts
 from roles.virtual_ip.facts import VirtualIpFacts
+from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.old_apps import FoundApp, found_apps
-from session_cluster.shared.cluster.symptoms import Symptom, parse_warning
 
 
 def _path(values: Sequence[str]) -> str:
@@ -39,8 +33,8 @@ class HostFacts(
 
     # They need the operator, but visitors notice nothing yet.
     warnings: tuple[str, ...] = all_of("warning", parse_warning)
-    # Only if the health was checked.
-    symptoms: tuple[Symptom, ...] = all_of("symptom", Symptom.parse)
+    # All facts as text, for `role_health`.
+    reported: ReportedFacts = facts(ReportedFacts)
     redis_accepts_writes: bool = flag()
     # The inode and the size of a load balancer's access log.
     log_end: str = text("0 0")
@@ -72,3 +66,22 @@ FactsOf = Callable[[Member], HostFacts]
 
 def parse_facts(lines: Iterable[str]) -> HostFacts:
     return read_facts(HostFacts, facts_in(lines))
+
+
+def expected_of(cluster: Cluster, member: Member) -> Expected:
+    settings = cluster.settings
+    return Expected(
+        own_address=member.address,
+        virtual_ip=settings.virtual_ip if member in cluster.lb else "",
+        tls=settings.tls,
+        replicas=len(cluster.every_redis) - 1 if cluster.redis_group.replicates else 0,
+    )
+
+
+def role_health(
+    cluster: Cluster, member: Member, role: str, found: HostFacts | RefusedError
+) -> Health:
+    """Return a host's health in a role. It has symptoms only if the run `checks_health`."""
+    if isinstance(found, RefusedError):
+        return Health(outage="it can't be read", failover_problem="", symptoms=(), drift=())
+    return health_of(role, found.reported, expected_of(cluster, member))

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from ipaddress import ip_address
 
-from roles.engine.facts import Found
+from roles.agent.facts import Found
 from roles.engine.member import Member
 from session_cluster.shared.cluster.cluster import Cluster
 

@@ -42,6 +42,7 @@ def packages(
     """
     paths = cluster.settings.paths
     needed = [*BASE_PACKAGES, *(FIREWALL_PACKAGES if firewall else ())]
+    needed += [PYTHON_PACKAGE] if cluster.settings.metrics_folder else []
     if member in cluster.lb:
         needed += LB_PACKAGES
         needed += CERTIFICATE_PACKAGES if cluster.settings.tls in ("self_signed", "acme") else ()

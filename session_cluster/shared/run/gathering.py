@@ -52,15 +52,15 @@ def fact_variables(
 ) -> dict[str, str]:
     """Return the variables of facts.sh. Health checks send requests, so a deploy does without."""
     settings = cluster.settings
-    host = f"{settings.site_host or member.url_address}:{settings.visitor_port}"
     pages = (s.path for s in settings.journey if s.method == "GET" and "{" not in s.path)
     return {
         "health_of": " ".join(cluster.roles(member)) if checks_health else "",
-        "site_url": f"{settings.scheme}://{host}",
+        "site_host": settings.site_host or member.url_address,
+        "has_tls": "yes" if settings.uses_tls else "",
         "health_page": settings.public_path(next(pages, f"{settings.actuator.site}/")),
         "removed_pages": "\n".join(settings.removed_pages),
         "visitor_port": str(settings.visitor_port),
-        "by_proxy": "--haproxy-protocol" if settings.proxy_protocol else "",
+        "has_proxy_protocol": "yes" if settings.proxy_protocol else "",
         "old_ports": " ".join(map(str, old_ports(cluster, member))),
         "replicas": str(max(0, len(cluster.every_redis) - 1)),
         "test_session_ids": "",
@@ -123,8 +123,7 @@ def _lb_variables(cluster: Cluster, member: Member) -> dict[str, str]:
         "own_includes": "\n".join(included_patterns(own.tree)) if own and is_lb else "",
         "certificate": certificate if serves_tls else "",
         "certificate_key": key if serves_tls else "",
-        # With the PROXY protocol, a plain TLS client can't read nginx's certificate.
-        "shown_at": str(settings.https_port) if serves_tls and not settings.proxy_protocol else "",
+        "shown_at": str(settings.https_port) if serves_tls else "",
         "shown_name": settings.site_host or "",
         "virtual_ip": virtual_ip,
         "keepalived_files": " ".join(keepalived) if virtual_ip else "",

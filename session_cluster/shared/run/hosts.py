@@ -7,10 +7,10 @@ from gevent import Greenlet, spawn
 from pyinfra.api import Inventory
 from pyinfra.api.state import StateStage
 
+from roles.agent.facts import facts_in
 from roles.agent.queries import inspect_slots
 from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
-from roles.engine.facts import facts_in
 from roles.engine.member import InventoryHost, Member
 from roles.engine.pyinfra_internals import are_readers_replaced
 from roles.engine.steps.run import Hosts

@@ -8,12 +8,12 @@ import httpcore
 import httpx
 from paramiko import Transport
 
-from roles.agent.machine.network import TEST_HEADER
+from roles.agent.machine.network import PROXY_PROTOCOL, TEST_HEADER
 from roles.engine.member import Member
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.visits.forwarding import ForwardedTransport, Forwarding
-from session_cluster.shared.visits.site import PROXY_PROTOCOL, site_url
+from session_cluster.shared.visits.site import site_url
 from session_cluster.shared.visits.visitor import cookie_jar
 
 AS_TEST = {TEST_HEADER: "1"}

@@ -14,7 +14,7 @@ from time import monotonic
 
 import httpx
 
-from roles.agent.machine.network import Answer
+from roles.agent.machine.network import Response
 from roles.app.dependencies import session_starters
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import transport_of
@@ -328,7 +328,7 @@ class Visits:
             self.forget()
         return None
 
-    def answer(self, path: str) -> Answer:
+    def answer(self, path: str) -> Response:
         """Return what a visitor without a session gets."""
         client = self.visitor(self.port, self.settings.smoke_timeout, self.settings.journey).client
         try:
@@ -336,11 +336,11 @@ class Visits:
             with client.stream(
                 "GET", client.base_url.copy_with(raw_path=path.encode())
             ) as response:
-                return Answer(response.status_code, response.headers.get("Location", ""))
+                return Response(response.status_code, response.headers.get("Location", ""))
         except httpx.InvalidURL:
-            return Answer(httpx.codes.BAD_REQUEST)
+            return Response(httpx.codes.BAD_REQUEST)
         except httpx.HTTPError:
-            return Answer(0)
+            return Response(0)
         finally:
             self.forget()
 

@@ -5,14 +5,12 @@ import ssl
 from contextlib import closing
 from http.client import HTTPConnection, HTTPException
 
-from roles.agent.machine.network import PROBE, TEST_HEADER
+from roles.agent.entrance.requests import Entrance, Request
+from roles.agent.machine.network import PROBE, PROXY_PROTOCOL, TEST_HEADER
 from roles.engine.member import url_address
 from roles.lb.settings import DEFAULT_PORTS
 from session_cluster.shared.cluster.settings import Settings
 
-# The start of a connection with the PROXY protocol, version 1. UNKNOWN means that the client's
-# address is the one that connects.
-PROXY_PROTOCOL = b"PROXY UNKNOWN\r\n"
 CONNECT_SECONDS, RESPONSE_SECONDS = 4, 15
 
 
@@ -38,21 +36,39 @@ def reason(error: Exception) -> str:
 
 def request_start_page(settings: Settings, address: str) -> int | OSError | HTTPException:
     """Return the start page's status at a load balancer's address, or why there is none."""
+    place = url_address(address)
+    entrance = Entrance(
+        settings.site_host or place,
+        place,
+        settings.visitor_port,
+        settings.uses_tls,
+        settings.proxy_protocol,
+    )
+    return status_of(Request(entrance, f"{settings.actuator.site}/"), RESPONSE_SECONDS)
+
+
+def status_of(request: Request, seconds: int) -> int | OSError | HTTPException:
+    """Send a probe from this machine. Hosts use curl for that, which this machine may lack."""
+    entrance = request.entrance
     headers = {
-        "Host": site_url(settings, url_address(address)).partition("://")[2],
+        "Host": entrance.origin.partition("://")[2],
         # Otherwise Spring Security creates a session, to continue the request after a login.
         "X-Requested-With": "XMLHttpRequest",
         TEST_HEADER: PROBE,
     }
     try:
-        with closing(HTTPConnection(address, settings.visitor_port, RESPONSE_SECONDS)) as client:
-            client.send(PROXY_PROTOCOL if settings.proxy_protocol else b"")
-            if settings.uses_tls:
+        with closing(
+            HTTPConnection(entrance.address.strip("[]"), entrance.port, seconds)
+        ) as client:
+            client.send(PROXY_PROTOCOL if entrance.has_proxy_protocol else b"")
+            if entrance.has_tls:
                 # The request has no secret, and the verification checks the certificate.
                 context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
                 context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-                client.sock = context.wrap_socket(client.sock, server_hostname=settings.site_host)
-            client.request("GET", f"{settings.actuator.site}/", headers=headers)
+                client.sock = context.wrap_socket(
+                    client.sock, server_hostname=entrance.host.strip("[]")
+                )
+            client.request(request.method, request.path, headers=headers)
             with client.getresponse() as response:
                 return response.status
     except (OSError, HTTPException) as error:

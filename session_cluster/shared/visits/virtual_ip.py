@@ -1,13 +1,14 @@
 """Checks that the site answers at the virtual address."""
 
+import json
 import time
 
-import httpx
-
+from roles.agent.entrance.requests import Entrance, Request
+from roles.agent.queries import ask_address
+from roles.engine.agent import call_of
 from roles.engine.member import url_address
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.visits.clients import LoadBalancer, SiteTransport, trusting
-from session_cluster.shared.visits.site import PROXY_PROTOCOL
+from session_cluster.shared.visits.site import reason, status_of
 
 # Time limits for the address to appear, and for one request, in seconds.
 PATIENCE, REQUEST_SECONDS = 12, 2
@@ -37,26 +38,28 @@ def unanswered(run: Run) -> str | None:
         time.sleep(INTERVAL)
 
 
+def _health_check(run: Run) -> Request:
+    """Return the request that nginx itself answers with 204."""
+    settings, address = run.settings, url_address(run.settings.virtual_ip)
+    entrance = Entrance(
+        run.paths.check_name,
+        address,
+        settings.http_port,
+        has_proxy_protocol=settings.proxy_protocol,
+    )
+    return Request(entrance, "/")
+
+
 def _ask_here(run: Run) -> str | None:
-    settings = run.settings
-    prefix = PROXY_PROTOCOL if settings.proxy_protocol else b""
-    lb = LoadBalancer(settings.virtual_ip, settings.http_port, prefix)
-    transport = SiteTransport(lb, trusting(None))
-    try:
-        with httpx.Client(transport=transport, timeout=REQUEST_SECONDS) as client:
-            status = client.get(f"http://{run.paths.check_name}").status_code
-    except httpx.HTTPError as error:
-        return str(error) or type(error).__name__
-    return None if status == httpx.codes.NO_CONTENT else f"status {status}"
+    status = status_of(_health_check(run), REQUEST_SECONDS)
+    if isinstance(status, Exception):
+        return reason(status)
+    return None if status == 204 else f"status {status}"
 
 
 def _ask_there(run: Run) -> str | None:
-    settings, servers = run.settings, run.cluster.app
+    servers = run.cluster.app
     server = next((each for each in servers if each not in run.cluster.lb), servers[0])
-    variables = {
-        "url": f"http://{url_address(settings.virtual_ip)}:{settings.http_port}/",
-        "by_proxy": "--haproxy-protocol" if settings.proxy_protocol else "",
-        "patience": str(REQUEST_SECONDS),
-    }
-    result = run.ask(server, "asks_nginx", variables, timeout=5 * REQUEST_SECONDS)
-    return None if result.succeeded else f"{server.name} ({' '.join(result.lines) or 'no answer'})"
+    remote = ask_address.RemoteRequest(json.dumps(_health_check(run)), REQUEST_SECONDS)
+    lines = run.ask(server, *call_of(ask_address.main, remote), 5 * REQUEST_SECONDS).lines
+    return None if "204" in lines else f"{server.name} ({' '.join(lines) or 'no answer'})"

@@ -4,9 +4,10 @@ from functools import cache
 
 from roles.agent.deploy_lock import between_steps
 from roles.agent.entry import call, filled
+from roles.agent.facts import facts_in
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.machine import Machine
-from roles.agent.machine.network import Answer
+from roles.agent.machine.network import Response
 from roles.agent.services.supervisor import look_at_slots
 from roles.agent.slots.handover import read_order
 from roles.agent.slots.layout import Layout
@@ -15,7 +16,7 @@ from roles.agent.slots.readiness import Readiness
 from roles.agent.slots.supervising import Supervisor
 from roles.app.facts import AppFacts
 from roles.app.paths import AppPaths
-from roles.engine.facts import facts_in, read_facts
+from roles.engine.facts import read_facts
 from tests.unit.doubles.memory_files import MemoryFiles
 from tests.unit.doubles.slot_units import SlotUnits
 from tests.unit.doubles.tomcat import sessions_in
@@ -65,7 +66,7 @@ class Kernel:
         return bool(self._systemd.at(port))
 
     def ask(self, url):
-        return Answer(200 * self.listens(int(url.split("/")[2].partition(":")[2])))
+        return Response(200 * self.listens(int(url.split("/")[2].partition(":")[2])))
 
     def page_from_loopback(self, url):
         return ""

@@ -125,6 +125,7 @@ class FolderHost:
             "certificate_key": f"{self.folder}/{certificate_key}",
             "ticket_key": f"{self.folder}/tickets.key",
             "shown_at": shown_at,
+            "has_proxy_protocol": "",
             "shown_name": "shop.example",
             "opens_ipv6_socket": opens_ipv6_socket,
             "unit": "site.service",

@@ -11,9 +11,10 @@ from pyinfra.api.config import Config
 from pyinfra.api.inventory import Inventory
 from pyinfra.api.state import State
 
+from roles.agent.facts import facts_in
 from roles.app.artifact import Artifact
 from roles.engine.command import Command
-from roles.engine.facts import facts_in, read_facts
+from roles.engine.facts import read_facts
 from roles.engine.member import Member
 from roles.engine.paths import EnginePaths
 from roles.engine.steps.lock import FoundLock

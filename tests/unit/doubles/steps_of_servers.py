@@ -130,6 +130,7 @@ def share_an_address(hosts: AnsweringHosts, monkeypatch: pytest.MonkeyPatch) -> 
     """Set up a virtual IP address that doesn't respond to this machine."""
     monkeypatch.setattr(trial, "reconnect", lambda host: None)
     monkeypatch.setattr(virtual_ip_visit, "_ask_here", lambda run: "no answer")
+    hosts.answers["ask_address"] = ["204"]
     run = hosts.run(virtual_ip="192.0.2.9")
     lb = run.cluster.lb[0]
     hosts.all_facts[lb.name] = [*FRESH_HOST.splitlines(), f"address eth0 {lb.address}/24"]

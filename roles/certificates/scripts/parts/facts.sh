@@ -3,10 +3,8 @@
 
 # The certificate that visitors get: an older one if nginx could not load the new one.
 print_shown() {
-    [ -n "$shown_at" ] || return 0
-    pem='/^-----BEGIN CERT/,/^-----END CERT/p'
-    echo "shown_certificate $(timeout 2 openssl s_client -connect "127.0.0.1:$shown_at" \
-        ${shown_name:+-servername "$shown_name"} </dev/null 2>/dev/null | sed -n "$pem" | base64 -w 0)"
+    # The query opens a socket itself, so the control machine can't answer it for a host without Python.
+    if [ -n "$shown_at" ] && has_python; then call_agent queries.shown_certificate; fi
 }
 
 print_certificate() {

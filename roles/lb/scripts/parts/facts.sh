@@ -59,3 +59,8 @@ print_nginx() {
         find "$static_releases" -mindepth 1 -maxdepth 1 -type d ! -name '.*' -printf 'static_versions %f\n'
     fi
 }
+
+print_lb_health() {
+    ask_agent queries.lb_health
+    ask_agent queries.recent_errors
+}

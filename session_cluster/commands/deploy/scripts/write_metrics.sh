@@ -13,12 +13,10 @@ print_expiry() { # print_expiry ROLE FACT
 
 mkdir -p "${metrics_file%/*}"
 {
-    cat "$facts"
     echo "now $(date +%s)"
     print_expiry lb shown_certificate || print_expiry lb certificate
     print_expiry redis redis_certificate
     [ ! -s "$redis_admin_password_file" ] ||
         ask_redis_for "$redis_admin_password_file" info | tr -d '\r' | sed 's/^/info_/; s/:/ /'
-} | awk -v app="$app_name" -v roles="$roles" -v replicas="$replicas" -v backup_hours="$backup_hours" \
-    -v virtual_ip="$virtual_ip" -v site="$site" -v needed_roles="$needed_roles" \
-    "$conversion" >"$metrics_file.new" && mv "$metrics_file.new" "$metrics_file"
+} >>"$facts"
+call_agent queries.metrics 3<"$facts" >"$metrics_file.new" && mv "$metrics_file.new" "$metrics_file"

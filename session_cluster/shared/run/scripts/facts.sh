@@ -18,7 +18,6 @@
 . redis/scripts/parts/sentinel_facts.sh
 . redis/scripts/parts/redis_tls.sh
 . monitoring/scripts/parts/metrics.sh
-. lb/scripts/parts/health.sh
 . redis/scripts/parts/health.sh
 
 print_room() {
@@ -106,6 +105,6 @@ print_line start_pages "$state/start-pages"
 print_line host_format "$state/format"
 print_sockets
 print_firewall
-# The one definition of healthy, for the status, the verification and the metrics.
+# These probes send requests. roles/agent/health.py judges their symptoms together with the other facts.
 for role in $health_of; do "print_${role}_health"; done
 true

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from roles.certificates.facts import CertificateFacts, FoundAcme
-from roles.certificates.plan import certificate_drift, is_renewed, needs_acme_certificate
+from roles.certificates.plan import certificate_warnings, is_renewed, needs_acme_certificate
 from roles.certificates.settings import LETS_ENCRYPT, CertificateSettings
 from tests.unit.doubles.certificates import NOW, SUBJECT, make_certificate
 from tests.unit.doubles.role import role_settings
@@ -78,7 +78,6 @@ def test_renewal_needs_running_timer_and_current_hook(
         (pem(left=-1), RENEWING, "acme", ["its certificate has ended"]),
         (pem(**SELF_SIGNED), None, "self_signed", []),
         (pem(**SELF_SIGNED), None, "acme", ["no CA has issued its certificate yet"]),
-        (pem(), None, "acme", ["its certificate is not renewed (certbot.timer)"]),
         (b"broken", None, "files", []),
     ],
 )
@@ -86,6 +85,6 @@ def test_status_reports_problems_with_certificate(
     certificate: bytes | None, acme: FoundAcme | None, tls: Any, problems: list[str]
 ) -> None:
     assert (
-        certificate_drift(CertificateFacts(certificate=certificate, acme=acme), tls, NOW)
+        certificate_warnings(CertificateFacts(certificate=certificate, acme=acme), tls, NOW)
         == problems
     )

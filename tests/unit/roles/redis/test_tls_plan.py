@@ -13,7 +13,7 @@ from roles.redis.group import RedisGroup
 from roles.redis.tls_plan import (
     is_tls_current,
     protocols_during_rollout,
-    redis_certificate_drift,
+    redis_certificate_warnings,
     redis_tls_error,
     tls_mismatch,
     trusted_ca,
@@ -76,9 +76,11 @@ def test_tls_is_current_if_protocols_files_and_certificate_match(
 def test_certificate_that_timer_did_not_renew_is_replaced_or_reported() -> None:
     later = NOW + timedelta(days=71)
     assert not is_tls_current(TLS_ONLY, "tls", "sum", b"", later)
-    assert redis_certificate_drift(TLS_ONLY, later) == []
+    assert redis_certificate_warnings(TLS_ONLY, later) == []
     ends = f"{NOW + timedelta(days=100):%Y-%m-%d}"
-    problems = [redis_certificate_drift(TLS_ONLY, NOW + timedelta(days=days)) for days in (87, 100)]
+    problems = [
+        redis_certificate_warnings(TLS_ONLY, NOW + timedelta(days=days)) for days in (87, 100)
+    ]
     assert problems == [[f"Redis' certificate ends on {ends}"], ["Redis' certificate has ended"]]
 
 

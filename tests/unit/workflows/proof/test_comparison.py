@@ -1,6 +1,6 @@
 """The comparison of an adoption, with a real nginx on loopback before and after the switch."""
 
-from base64 import b64encode
+from base64 import b64decode, b64encode
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import partial
@@ -8,8 +8,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from roles.agent.entrance.requests import Entrance, Patience, Request, Response, responses
+from roles.agent.entrance.requests import Entrance, Patience, Request, responses
 from roles.agent.machine.commands import Ended
+from roles.agent.machine.network import Response
 from roles.engine.errors import RefusedError
 from session_cluster.adoption.comparison import Comparison
 from session_cluster.adoption.questions import Questions, questions_for
@@ -164,8 +165,9 @@ def test_request_has_the_name_in_tls_and_uses_the_proxy_protocol(here, agent, tm
     request = Request(Entrance("shop.invalid", "127.0.0.1", port, True, True), "/")
     with running_nginx(tmp_path, "", site):
         (response,) = ask_site(run, run.cluster.lb[0], [request], PATIENT).values()
-        handshake = {"https_port": port, "shown_name": "", "proxy_header": "PROXY UNKNOWN\r\n"}
-        assert agent("queries.shown_certificate", handshake).lines == [made.certificate.decode()]
+        handshake = {"shown_at": port, "shown_name": "", "has_proxy_protocol": "yes"}
+        (line,) = agent("queries.shown_certificate", handshake).lines
+        assert b64decode(line.split()[1]) == made.certificate
     assert response.location == f"https://shop.invalid:{port}/shop.invalid/probe/"
 
 

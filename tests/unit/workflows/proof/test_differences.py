@@ -4,7 +4,8 @@ import json
 
 import pytest
 
-from roles.agent.entrance.requests import Entrance, Request, Response
+from roles.agent.entrance.requests import Entrance, Request
+from roles.agent.machine.network import Response
 from session_cluster.rollout.proof.differences import (
     changed_parts,
     common_parts,

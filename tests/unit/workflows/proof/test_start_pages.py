@@ -6,7 +6,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from roles.agent.entrance.requests import NO_RESPONSE, Entrance, Request, Response
+from roles.agent.entrance.requests import Entrance, Request
 from roles.agent.entrance.start_pages import (
     Excuses,
     StartPage,
@@ -14,7 +14,13 @@ from roles.agent.entrance.start_pages import (
     record_text,
     recorded_pages,
 )
+from roles.agent.machine.network import NO_RESPONSE, Response
+from roles.agent.machine.systemd import Systemd
+from roles.agent.queries.lb_health import HealthPage
+from roles.agent.symptoms import Symptom
+from roles.engine.agent import variables_of
 from roles.engine.errors import RefusedError
+from roles.engine.facts import lines_after
 from roles.engine.installed_files import checksum
 from roles.lb.previous_site import previous_site
 from roles.lb.steps import Routing
@@ -247,7 +253,8 @@ def test_nginx_site_comes_back_only_with_the_previous_release(
     assert found == loaded and said in sentences
 
 
-def test_status_sees_a_front_end_without_its_index(here, agent, tmp_path):
+def test_status_sees_a_front_end_without_its_index(here, agent, tmp_path, monkeypatch):
+    monkeypatch.setattr(Systemd, "is_active", lambda *_: True)
     index = tmp_path / "static/1/files/index.html"
     index.parent.mkdir(parents=True)
     index.with_name("favicon.ico").touch()
@@ -257,7 +264,11 @@ def test_status_sees_a_front_end_without_its_index(here, agent, tmp_path):
         agent("steps.record_start_pages", {**paths, "start_pages": text})
 
     def symptoms():
-        found = parse_facts(agent("queries.start_page_health", paths).lines).symptoms
+        page = HealthPage("192.0.2.1", site.port, False, False, "/favicon.ico")
+        variables = {**paths, **variables_of(page), "site_link": str(tmp_path)}
+        found = map(
+            Symptom.parse, lines_after("symptom ", agent("queries.lb_health", variables).lines)
+        )
         return [(each.is_down, each.sentence) for each in found]
 
     with edge(tmp_path, own=FRONT_END) as site:

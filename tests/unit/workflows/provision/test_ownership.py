@@ -7,8 +7,8 @@ from shutil import which
 import pytest
 from pyinfra.context import ctx_host
 
+from roles.agent.facts import facts_in
 from roles.engine.errors import RefusedError
-from roles.engine.facts import facts_in
 from roles.lb.existing_sites import NginxSite
 from roles.redis.facts import FoundRedis
 from roles.system.entries import read_entries

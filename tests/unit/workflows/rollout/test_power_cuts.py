@@ -25,7 +25,7 @@ def assert_next_deploy_completes(site):
     new = site.deploy("sticky")
     facts = site.hosts["app1"].facts()
     assert (site.history[-1][0], facts.revision, facts.release) == (new, new, new)
-    assert facts.ready and facts.fresh and facts.fingerprint == facts.healthy
+    assert facts.ready and facts.slot("active").is_fresh and facts.fingerprint == facts.healthy
 
 
 @pytest.mark.parametrize(

@@ -106,7 +106,7 @@ def test_complete_facts_are_parsed() -> None:
     )
     assert found.redis_memory_mb == 1187
     assert found.ready and found.maintenance and found.ipv6 and found.redis_answers
-    assert found.active and found.fresh and found.nginx_active and found.site_enabled
+    assert found.active and found.reported["fresh"] and found.nginx_active and found.site_enabled
     assert (found.lb_installed, found.lb_loaded, found.balancing) == ("b1", "b2", "ip_hash")
     assert found.upstream == (
         FoundServer("192.0.2.11:8080", down=True),
@@ -131,7 +131,7 @@ def test_empty_facts_have_default_values() -> None:
     assert found.port is found.sessions_in_memory is found.sessions_in_redis is None
     assert found.previous is found.lock is found.redis is found.redis_files is None
     assert found.history == found.rolled_back == () and found.lock_age == 0
-    assert not found.active and not found.fresh and not found.nginx_active
+    assert not found.active and not found.reported["fresh"] and not found.nginx_active
     assert found.revision is None and not found.session_store_of and found.revisions == ()
     assert not found.moved and not found.answers
     assert not found.ready and not found.maintenance and not found.ipv6

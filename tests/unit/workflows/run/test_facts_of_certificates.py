@@ -1,13 +1,11 @@
 """Facts about a load balancer's certificate and its renewal."""
 
-from datetime import UTC, datetime
-
 import trustme
 
 from roles.certificates.acme import hook_sum, render_renewal_hook, render_renewal_retry
 from roles.certificates.certificate import read_certificate
 from roles.certificates.facts import FoundAcme
-from roles.certificates.plan import certificate_drift, shown_or_found, shows_another
+from roles.certificates.plan import shown_or_found, shows_another
 from roles.certificates.settings import LETS_ENCRYPT
 from session_cluster.commands.check.processes import unused_port
 from session_cluster.shared.cluster.paths import Paths
@@ -33,8 +31,6 @@ def test_served_certificate_takes_precedence_over_file(host: FolderHost) -> None
         found = host.facts(shown_at=str(server.port))
         assert shows_another(found)
         assert shown_or_found(found) == read_certificate(old.cert_chain_pems[0].bytes())
-        problem = "nginx has not loaded its new certificate: deploy again"
-        assert problem in certificate_drift(found, "files", datetime.now(UTC))
         host.write("certificate.pem", old.cert_chain_pems[0].bytes().decode())
         assert not shows_another(host.facts(shown_at=str(server.port)))
     # If nginx does not respond, the certificate in its file counts.

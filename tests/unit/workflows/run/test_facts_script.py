@@ -23,7 +23,7 @@ def test_new_host_reports_its_system_and_no_deploy(host: FolderHost) -> None:
     assert found.packages == ("dpkg",)
     assert found.release is found.fingerprint is found.healthy is found.lb_installed is None
     assert not (found.installed or found.upstream or found.revisions)
-    assert not found.active and not found.fresh and not found.site_enabled
+    assert not found.active and not found.reported["fresh"] and not found.site_enabled
 
 
 def test_host_has_ipv6_if_it_can_open_ipv6_socket(host: FolderHost) -> None:

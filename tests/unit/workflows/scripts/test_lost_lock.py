@@ -20,7 +20,6 @@ READ_ONLY = {
     "addresses",
     "connections",
     "entries",
-    "asks_nginx",
     "files",
     "find_classes",
     "give",

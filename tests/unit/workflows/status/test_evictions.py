@@ -5,9 +5,10 @@ from functools import partial
 
 import pytest
 
+from roles.agent.symptoms import Symptom
+from roles.engine.facts import lines_after
 from roles.engine.scripts import script_file
 from session_cluster.commands.check.redis import local_redis
-from session_cluster.shared.cluster.facts import parse_facts
 from tests.unit.doubles.examples import cluster
 
 PARTS = script_file("redis.sh").parent / "parts"
@@ -33,7 +34,7 @@ def check(tmp_path):
         print_evictions
         """
         lines = subprocess.check_output(["sh"], input=script, text=True).splitlines()
-        symptoms = parse_facts(lines).symptoms
+        symptoms = list(map(Symptom.parse, lines_after("symptom ", lines)))
         assert not any(each.is_down for each in symptoms)
         return "".join(each.sentence for each in symptoms)
 

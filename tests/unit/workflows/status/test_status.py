@@ -27,7 +27,6 @@ SERVING = {
     "installed": (RELEASE,),
     "whole": (RELEASE,),
     "active": True,
-    "fresh": True,
     "port": 8080,
 }
 UPSTREAM = (
@@ -125,21 +124,6 @@ def test_row_of_load_balancer_has_days_left_of_certificate() -> None:
     found = {row.host: row for row in status_rows(site, hosts)}
     assert found[LB].certificate_days == 61 and found[LB].drift == []
     assert found["app1"].certificate_days is None
-
-
-def test_unloaded_firewall_is_reported_as_drift() -> None:
-    loaded = replace(facts().firewall, files="sum", is_loaded=True)
-    unloaded = replace(loaded, is_loaded=False)
-    assert rows(app1=facts(**SERVING, firewall=loaded))["app1"].drift == []
-    (problem,) = rows(app1=facts(**SERVING, firewall=unloaded))["app1"].drift or ()
-    assert problem == "the firewall is not what the last deploy loaded"
-
-
-def test_stopped_service_that_limits_caches_is_reported_as_drift() -> None:
-    stopped = rows(redis1=facts(redis_answers=True, redis_room="stopped"))["redis1"]
-    assert stopped.drift == [
-        "session-cluster-redis-room.service does not run: caches may take the sessions' memory"
-    ]
 
 
 @pytest.mark.parametrize("is_shared", [False, True])

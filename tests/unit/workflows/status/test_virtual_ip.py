@@ -4,8 +4,8 @@ from ipaddress import ip_interface
 
 import pytest
 
+from roles.agent.facts import ReportedFacts
 from roles.system.facts import HostAddress
-from roles.virtual_ip.facts import FoundKeepalived
 from session_cluster.commands.status.rows import status_rows
 from session_cluster.shared.cluster.facts import HostFacts
 from tests.unit.doubles.examples import facts, site_of
@@ -14,11 +14,12 @@ ADDRESS = "192.0.2.10"
 CLUSTER = site_of(["192.0.2.1", "192.0.2.2"], ["192.0.2.11"], ["192.0.2.21"], virtual_ip=ADDRESS)
 OWN = HostAddress("eth0", ip_interface("192.0.2.1/24"))
 VIRTUAL = HostAddress("eth0", ip_interface(f"{ADDRESS}/32"))
-RUNNING = FoundKeepalived(runs=True)
 
 
-def lb(*addresses: HostAddress, keepalived: FoundKeepalived = RUNNING) -> HostFacts:
-    return facts(nginx_active=True, addresses=addresses, keepalived=keepalived)
+def lb(*addresses: HostAddress, keepalived: str = "runs") -> HostFacts:
+    return facts(
+        nginx_active=True, addresses=addresses, reported=ReportedFacts({"keepalived": [keepalived]})
+    )
 
 
 @pytest.mark.parametrize(
@@ -27,7 +28,7 @@ def lb(*addresses: HostAddress, keepalived: FoundKeepalived = RUNNING) -> HostFa
         (lb(OWN, VIRTUAL), lb(), []),
         (lb(OWN, VIRTUAL), lb(VIRTUAL), [f"192.0.2.1 and 192.0.2.2 have {ADDRESS} at once"]),
         (lb(OWN), lb(), [f"no load balancer has {ADDRESS}"]),
-        (lb(keepalived=FoundKeepalived()), lb(VIRTUAL), ["keepalived does not run"]),
+        (lb(keepalived=""), lb(VIRTUAL), ["keepalived does not run"]),
     ],
 )
 def test_status_shows_which_load_balancer_has_the_address(

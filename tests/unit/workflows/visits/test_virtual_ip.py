@@ -14,10 +14,10 @@ def test_app_server_checks_address_that_this_machine_cannot_reach(
     monkeypatch.setattr(virtual_ip, "_ask_here", lambda run: "timed out")
     monkeypatch.setattr(virtual_ip, "PATIENCE", 0)
     run = hosts.run(virtual_ip=ADDRESS)
+    hosts.answers["ask_address"] = ["204"]
     assert virtual_ip.unanswered(run) is None
-    assert hosts.given["asks_nginx"]["url"] == f"http://{ADDRESS}:80/"
-    hosts.failing.add("asks_nginx")
-    hosts.answers["asks_nginx"] = ["000"]
+    assert f'"{ADDRESS}", 80' in hosts.given["ask_address"]["request"]
+    hosts.answers["ask_address"] = ["no response"]
     message = virtual_ip.unanswered(run) or ""
-    assert "tried from this machine (timed out) and from app1 (000)" in message
+    assert "tried from this machine (timed out) and from app1 (no response)" in message
     assert virtual_ip.unanswered(hosts.run()) is None

@@ -8,8 +8,8 @@ import pytest
 import trustme
 
 from lab.ledger.line import Line
+from roles.agent.machine.network import PROXY_PROTOCOL
 from session_cluster.shared.visits.clients import LoadBalancer, SiteTransport, trusting
-from session_cluster.shared.visits.site import PROXY_PROTOCOL
 from tests.unit.doubles.named_server import named_server
 
 NAME, SOURCE = "shop.example", "127.0.0.9"

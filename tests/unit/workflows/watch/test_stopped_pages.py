@@ -9,8 +9,9 @@ from roles.agent.entry import call
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import machine_of
+from roles.agent.symptoms import Symptom
+from roles.engine.facts import lines_after
 from session_cluster.rollout.watch.comparison import Comparison
-from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.reports.requests import counts_of, sort_requests
 from tests.unit.doubles.access_logs import line, requests
 
@@ -71,7 +72,10 @@ def test_status(tmp_path, path, old, new, counts, seconds):
     places = {"access_log": tmp_path / "log", "state": tmp_path, "site_file": tmp_path / "site"}
     machine = machine_of(Clock(), Files(), None, said.append)
     assert call("queries.recent_errors", machine, {**places, "removed_pages": REMOVED[0]}) == 0
-    assert any(path in each.sentence for each in parse_facts(said).symptoms) == counts
+    assert (
+        any(path in Symptom.parse(each).sentence for each in lines_after("symptom ", said))
+        == counts
+    )
 
 
 def test_refusal_names_the_way_through():

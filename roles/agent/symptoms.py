@@ -1,6 +1,6 @@
-"""Symptoms of an unhealthy host, from each role's health.sh, and warnings of what may come."""
+"""Puts into words what the probes of a host's health have printed, and the host's warnings."""
 
-from dataclasses import dataclass
+from typing import NamedTuple
 
 SENTENCES = {
     "not_serving": "nginx does not serve the site",
@@ -60,8 +60,7 @@ def parse_warning(value: str) -> str:
     return WARNINGS[name].format(*details)
 
 
-@dataclass(frozen=True)
-class Symptom:
+class Symptom(NamedTuple):
     """A role's problem on a host. Unless it `is_down`, only some visitors get errors."""
 
     role: str

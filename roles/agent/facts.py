@@ -1,0 +1,28 @@
+"""Reads the lines `name value` that the kit's scripts print about a host."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+
+Found = Mapping[str, Sequence[str]]
+
+
+def facts_in(lines: Iterable[str]) -> Found:
+    """Return the values of each name."""
+    found: dict[str, list[str]] = defaultdict(list)
+    for line in lines:
+        name, _, value = line.partition(" ")
+        found[name].append(value.strip())
+    return found
+
+
+class ReportedFacts:
+    """A host's facts as text. `facts[name]` is the first value, or "" if there is none."""
+
+    def __init__(self, values: Found) -> None:
+        self._values = values
+
+    def __getitem__(self, name: str) -> str:
+        return next(iter(self.all(name)), "")
+
+    def all(self, name: str) -> Sequence[str]:
+        return self._values.get(name, ())

@@ -1,0 +1,143 @@
+"""The one definition of a host's health and drift, as a pure function of its facts.
+
+`status` and `verify` call it on the control machine, and the metrics timer calls it on the host.
+The facts are the lines that session_cluster/shared/run/scripts/facts.sh prints.
+"""
+
+from base64 import b64decode
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from roles.agent.facts import ReportedFacts
+from roles.agent.hold.backends import backends_in
+from roles.agent.symptoms import SENTENCES, Symptom
+
+REDIS_ROOM_UNIT = "session-cluster-redis-room.service"
+
+
+class Expected(NamedTuple):
+    """The settings that a host's health depends on."""
+
+    own_address: str
+    virtual_ip: str
+    tls: str
+    replicas: int
+
+
+class Health(NamedTuple):
+    """The problems of a host in one role, as sentences; "" stands for none."""
+
+    # Why the host serves no visitors.
+    outage: str
+    # Why the host could not take over from another one.
+    failover_problem: str
+    # What the probes have found; unless a symptom `is_down`, only some visitors get errors.
+    symptoms: Sequence[Symptom]
+    # How the host differs from its last deploy.
+    drift: Sequence[str]
+
+    @property
+    def main_problem(self) -> str:
+        return self.outage or self.failover_problem
+
+    @property
+    def problems(self) -> list[str]:
+        found = (self.main_problem, *(each.sentence for each in self.symptoms), *self.drift)
+        return list(dict.fromkeys(filter(None, found)))
+
+
+def health_of(role: str, facts: ReportedFacts, expected: Expected) -> Health:
+    symptoms = [each for each in map(Symptom.parse, facts.all("symptom")) if each.role == role]
+    outage = next((each.sentence for each in symptoms if each.is_down), "") or _outage(role, facts)
+    failover_problem = _failover_problem(role, facts, expected)
+    return Health(outage, failover_problem, symptoms, list(_drift(role, facts, expected)))
+
+
+def is_other_certificate(served: bytes | None, installed: bytes | None) -> bool:
+    """Compare the first certificates of two PEM chains; return False if one is unknown."""
+    first, second = (
+        b"".join((pem or b"").split()).partition(b"-----END")[0] for pem in (served, installed)
+    )
+    return bool(first and second) and first != second
+
+
+def _outage(role: str, facts: ReportedFacts) -> str:
+    if role == "lb":
+        return "" if _serves_site(facts) else SENTENCES["not_serving"]
+    if role == "app":
+        return "" if facts["answered"] == "200" else SENTENCES["not_ready_active"]
+    if not facts["redis_answers"] or not facts["redis_replication"]:
+        return SENTENCES["no_answer"]
+    redis_role, _, link = _replication(facts)
+    return "" if redis_role == "master" or link == "up" else "Redis does not follow the primary"
+
+
+def _serves_site(facts: ReportedFacts) -> bool:
+    """A server whose requests are held for a restart counts, although nginx marks it down."""
+    backends = backends_in("".join(f"# Backend: {line}\n" for line in facts.all("backend")))
+    has_server = any(each.endswith(" up") for each in facts.all("upstream"))
+    is_enabled = facts["nginx"] == "active" and bool(facts["site_enabled"])
+    return is_enabled and (has_server or any(each.held_by for each in backends))
+
+
+def _replication(facts: ReportedFacts) -> Sequence[str]:
+    """Return Redis's role, and for a replica its primary's address and the state of the link."""
+    return [*facts["redis_replication"].split(), "", "", ""][:3]
+
+
+def _failover_problem(role: str, facts: ReportedFacts, expected: Expected) -> str:
+    if role == "lb" and expected.virtual_ip and facts["keepalived"] != "runs":
+        return "keepalived does not run"
+    if role == "redis" and expected.replicas:
+        redis_role, primary, _ = _replication(facts)
+        if facts["sentinel_primary"] != (
+            expected.own_address if redis_role == "master" else primary
+        ):
+            return "Sentinel is down, or names another primary"
+    return ""
+
+
+def _drift(role: str, facts: ReportedFacts, expected: Expected) -> Iterator[str]:
+    if role == "lb":
+        yield from _lb_drift(facts, expected)
+    else:
+        yield from _app_drift(facts) if role == "app" else _redis_drift(facts)
+    if facts["firewall_files"] and not facts["firewall_loaded"]:
+        yield "the firewall is not what the last deploy loaded"
+
+
+def _lb_drift(facts: ReportedFacts, expected: Expected) -> Iterator[str]:
+    if is_other_certificate(b64decode(facts["shown_certificate"]), b64decode(facts["certificate"])):
+        yield "nginx has not loaded its new certificate: deploy again"
+    if expected.tls == "acme" and facts["certificate"] and not facts["acme_renews"]:
+        yield "its certificate is not renewed (certbot.timer)"
+    if stopped_keepalived := _failover_problem("lb", facts, expected):
+        yield stopped_keepalived
+    if facts["lb_installed"] not in ("", facts["lb_loaded"]):
+        yield "nginx' files are not what the last deploy loaded"
+    if facts["lacks_hold"]:
+        yield "the service that holds requests does not run"
+    if facts["lb_installed"] and not facts["site_enabled"]:
+        yield "the site is not enabled"
+
+
+def _app_drift(facts: ReportedFacts) -> Iterator[str]:
+    if facts["healthy"] not in ("", facts["fingerprint"]):
+        yield "its files are not what the last deploy left"
+    if facts["exposed"]:
+        yield "other users can read its environment or its properties"
+    if facts["active"] == "active" and not facts["fresh"]:
+        yield "its process is older than its files"
+    if facts["release"] not in ("", *facts.all("whole")):
+        yield f"release {facts['release']} is not whole"
+    if facts["old_app"] and facts["adoption"] == "done" and not facts["old_draining"]:
+        yield "the app from before the adoption still runs: deploy again"
+
+
+def _redis_drift(facts: ReportedFacts) -> Iterator[str]:
+    if facts["redis"] not in ("", facts["redis_files"]):
+        yield "Redis' files are not what the last deploy loaded"
+    if facts["redis_room"] == "stopped":
+        yield f"{REDIS_ROOM_UNIT} does not run: caches may take the sessions' memory"
+    if facts["rotates_passwords"]:
+        yield "its passwords have begun to change, and the old ones still count"

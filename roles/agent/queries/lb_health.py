@@ -1,0 +1,81 @@
+"""Requests the site through this load balancer, and prints symptoms (roles/agent/symptoms.py)."""
+
+from typing import NamedTuple
+
+from roles.agent.access_log.requests import HEALTH_CHECK
+from roles.agent.entrance.requests import Entrance, Patience, Request, responses, send
+from roles.agent.entrance.start_pages import RECORD, Excuses, has_failed, recorded_pages, shown
+from roles.agent.machine.machine import Machine
+from roles.agent.machine.network import TIMED_OUT
+
+PATIENCE = Patience(request_seconds=4, round_seconds=4)
+
+
+class SiteFiles(NamedTuple):
+    """An app's files on a load balancer."""
+
+    site_file: str
+    site_link: str
+    state: str
+    removed_pages: str
+
+
+class HealthPage(NamedTuple):
+    """A page of the app, and how visitors reach it."""
+
+    site_host: str
+    visitor_port: int
+    has_tls: bool
+    has_proxy_protocol: bool
+    health_page: str
+
+
+def main(machine: Machine, site: SiteFiles, page: HealthPage) -> None:
+    is_enabled = machine.files.exists(site.site_link)
+    if not is_enabled or not machine.systemd.is_active("nginx"):
+        is_rejected = is_enabled and not machine.commands.succeeds("nginx", "-t")
+        machine.say(f"symptom down lb not_serving{'_rejected' if is_rejected else ''}")
+        return
+    in_maintenance = "\n# Maintenance: on" in f"\n{machine.files.text(site.site_file)}"
+    if status := _failed_status(machine, page, in_maintenance):
+        machine.say(f"symptom down lb request {status}")
+    else:
+        _check_start_pages(machine, site, in_maintenance)
+
+
+def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> str:
+    """Return the status if two requests in a row fail, with 000 for no response."""
+    entrance = Entrance(
+        page.site_host, "127.0.0.1", page.visitor_port, page.has_tls, page.has_proxy_protocol
+    )
+    # In the access logs of earlier versions, only this header marks the request as the kit's.
+    mark = ("--header", f"X-Request-ID: {HEALTH_CHECK.decode()}")
+    for _ in range(2):
+        response = send(
+            machine.commands, Request(entrance, page.health_page), PATIENCE.request_seconds, *mark
+        )
+        if response.is_from_app or (in_maintenance and response.status == 503):
+            return ""
+    # Hosts of earlier versions may lack curl.
+    if not machine.commands.succeeds("curl", "--version"):
+        return ""
+    return str(response.status) if response.status > TIMED_OUT else "000"
+
+
+def _check_start_pages(machine: Machine, site: SiteFiles, in_maintenance: bool) -> None:
+    """Print a symptom for each start page that has worked after a deploy, and fails twice now."""
+    pages = recorded_pages(machine.files.text(f"{site.state}/{RECORD}"))
+    excuses = Excuses(in_maintenance, site.removed_pages.splitlines())
+    for _ in range(2):
+        found = responses(machine, [page.request for page in pages], PATIENCE)
+        failed = [
+            (pages[number], response)
+            for number, response in found
+            # A deploy waits longer, so the page may always have been this slow.
+            if response.status != TIMED_OUT and has_failed(pages[number], response, excuses)
+        ]
+        pages = [page for page, _ in failed]
+    for page, response in failed:
+        degree = "down" if page.name == "/" else "degraded"
+        result = shown(page.request, response)
+        machine.say(f"symptom {degree} lb start_page {page.request.url} {result}")

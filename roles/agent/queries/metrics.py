@@ -1,0 +1,100 @@
+"""Prints a host's facts as metrics, in Prometheus's text format."""
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from roles.agent.facts import ReportedFacts, facts_in
+from roles.agent.health import Expected, health_of
+from roles.agent.machine.machine import Machine
+
+# write_metrics.sh passes the facts on this file descriptor.
+FACTS = "/dev/fd/3"
+HELP = {
+    "written_timestamp_seconds": "When these metrics were written.",
+    "warnings": "A disk is filling, Java was replaced, or the host has repaired something.",
+    "role_needed": "1 for each role of the site.",
+    "up": "1 if the service is healthy.",
+    "degraded": "1 if some visitors get errors, or a slot keeps crashing.",
+    "drift": "1 if the host differs from its last deploy.",
+    "sessions": "Sessions in Redis, or in the memory of an app server.",
+    "certificate_expiry_timestamp_seconds": "The end of the certificate.",
+    "servers": "App servers in the upstream.",
+    "servers_in_rotation": "App servers that are not marked down.",
+    "redis_accepts_writes": "1 on a primary that does.",
+    "redis_memory_bytes": "The memory that Redis uses.",
+    "redis_memory_limit_bytes": "Above this, Redis evicts sessions.",
+    "redis_evicting": "1 if Redis has recently evicted sessions: raise redis_memory_percent.",
+    "redis_replicas": "Replicas that follow this primary.",
+    "redis_replicas_expected": "Replicas in the inventory.",
+    "backup_timestamp_seconds": "The last backup; 0 is none.",
+    "backup_max_age_seconds": "When a backup is overdue; 0 is never.",
+    "backup_failed": "1 if the last backup or its test failed.",
+}
+
+
+class MonitoredSite(NamedTuple):
+    """The labels, and the roles of this host and of all. Hosts with backups have `backup_hours`."""
+
+    app_name: str
+    site: str
+    roles: str
+    needed_roles: str
+    backup_hours: str
+
+
+class Sample(NamedTuple):
+    """A metric's value; "" if it is unknown."""
+
+    name: str
+    value: float | str
+    role: str = ""
+
+
+def main(machine: Machine, site: MonitoredSite, expected: Expected) -> None:
+    facts = ReportedFacts(facts_in(machine.files.text(FACTS).splitlines()))
+    known = [each for each in samples(facts, site, expected) if each.value != ""]
+    for name in dict.fromkeys(each.name for each in known):
+        metric = f"session_cluster_{name}"
+        machine.say(f"# HELP {metric} {HELP[name]}\n# TYPE {metric} gauge")
+        for _, value, role in (each for each in known if each.name == name):
+            labels = f'app="{site.app_name}",site="{site.site}"' + (
+                f',role="{role}"' if role else ""
+            )
+            machine.say(f"{metric}{{{labels}}} {int(value) if isinstance(value, bool) else value}")
+
+
+def samples(facts: ReportedFacts, site: MonitoredSite, expected: Expected) -> Iterator[Sample]:
+    roles = site.roles.split()
+    yield Sample("written_timestamp_seconds", facts["now"])
+    yield Sample("warnings", len(facts.all("warning")))
+    yield from (Sample("role_needed", 1, role) for role in site.needed_roles.split())
+    for role in roles:
+        health = health_of(role, facts, expected)
+        yield Sample("up", not health.main_problem, role)
+        yield Sample("degraded", any(not each.is_down for each in health.symptoms), role)
+        yield Sample("drift", bool(health.drift), role)
+        yield Sample("certificate_expiry_timestamp_seconds", facts[f"{role}_expiry"], role)
+    if "lb" in roles:
+        servers = facts.all("upstream")
+        yield Sample("servers", len(servers))
+        yield Sample("servers_in_rotation", sum(each.endswith(" up") for each in servers))
+    if "app" in roles and facts["profile"] != "clustered":
+        yield Sample("sessions", facts["sessions_in_memory"], "app")
+    if "redis" in roles:
+        yield from _redis_samples(facts, expected)
+    if site.backup_hours:
+        yield Sample("backup_timestamp_seconds", facts["backup_time"] or 0)
+        yield Sample("backup_max_age_seconds", round(3600 * float(site.backup_hours)))
+        yield Sample("backup_failed", bool(facts["backup_error"]))
+
+
+def _redis_samples(facts: ReportedFacts, expected: Expected) -> Iterator[Sample]:
+    yield Sample("redis_accepts_writes", bool(facts["redis_accepts_writes"]))
+    yield Sample("redis_memory_bytes", facts["info_used_memory"])
+    yield Sample("redis_memory_limit_bytes", facts["info_maxmemory"])
+    yield Sample("redis_evicting", any(" redis evicts " in each for each in facts.all("symptom")))
+    yield Sample("redis_replicas_expected", expected.replicas)
+    if facts["info_role"] == "master":
+        replicas = (facts[f"info_slave{n}"] for n in range(int(facts["info_connected_slaves"])))
+        yield Sample("redis_replicas", sum("state=online" in each for each in replicas))
+        yield Sample("sessions", facts["sessions_in_redis"], "redis")
