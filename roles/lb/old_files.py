@@ -1,19 +1,20 @@
 """Decides what becomes of nginx's files when an adoption takes the old site out.
 
-A file that a wildcard includes is removed. Any other, such as nginx.conf, must go on existing, and
-only loses its server blocks.
+A file that a wildcard includes is removed, unless it has other sites too. Any other file, such as
+nginx.conf, must go on existing, and only loses the app's server blocks.
 """
 
 from posixpath import dirname
 
-from roles.agent.adoption.nginx_files import rewritten_mark
+from roles.agent.adoption.nginx_files import REWRITTEN, rewritten_mark
 from roles.lb.editing import INDENT, Edit, edited, replacing
-from roles.lb.existing_sites import http_blocks
 from roles.lb.facts import LbFacts
 from roles.lb.includes import NginxFiles, http_block, matches, pattern_of
+from roles.lb.other_sites import other_sites, overlapping, servers_in, stating_defaults
+from roles.lb.own_site import among_files
 from roles.lb.paths import LbPaths
 from roles.lb.settings import LbSettings
-from roles.lb.syntax import files_in, parse
+from roles.lb.syntax import Directive, files_in, parse
 
 # Reads any bytes, and writes them back unchanged.
 ANY_ENCODING = "latin-1"
@@ -32,10 +33,22 @@ def keeps_debians_site(settings: LbSettings, facts: LbFacts) -> bool:
 
 
 def must_exist(path: str, files: NginxFiles) -> bool:
-    return path == LbPaths.nginx_conf or path in _http_includes(files)
+    # An app that has moved out of the file earlier may still use its maps and zones.
+    is_shared = REWRITTEN in dict(files).get(path, "")
+    return path == LbPaths.nginx_conf or path in http_includes(files) or is_shared
 
 
-def _http_includes(files: NginxFiles) -> list[str]:
+def staying_servers(settings: LbSettings, facts: LbFacts) -> list[Directive]:
+    """Return the server blocks of other sites in the adopted files, unless nginx_site has them."""
+    adopted, files = adopted_files(settings, facts), _files(facts)
+    if not adopted or not settings.own_site:
+        return []
+    servers = [each for each in http_block(files).named("server") if each.file in adopted]
+    of_app = overlapping(servers, among_files(settings.own_site, files).servers)
+    return other_sites(servers, of_app, files) if of_app else []
+
+
+def http_includes(files: NginxFiles) -> list[str]:
     return [pattern_of(each) for each in http_block(files).named("include")]
 
 
@@ -44,7 +57,9 @@ def _files(facts: LbFacts) -> NginxFiles:
 
 
 def removed_files(settings: LbSettings, facts: LbFacts) -> list[str]:
-    return [path for path in adopted_files(settings, facts) if not must_exist(path, _files(facts))]
+    shared = {each.file for each in staying_servers(settings, facts)}
+    unshared = (path for path in adopted_files(settings, facts) if path not in shared)
+    return [path for path in unshared if not must_exist(path, _files(facts))]
 
 
 def remaining_files(settings: LbSettings, facts: LbFacts) -> NginxFiles:
@@ -63,7 +78,7 @@ def unread_files(settings: LbSettings, facts: LbFacts) -> list[str]:
     They match no other file, such as a site that was never enabled. And nginx accepts that a
     pattern matches nothing, as after `retire`.
     """
-    paths, patterns = settings.paths, _http_includes(_files(facts))
+    paths, patterns = settings.paths, http_includes(_files(facts))
     if not http_block(_files(facts)).children:
         return []
     own = (paths.upstream_file, paths.site_link, paths.own_site_link)
@@ -101,8 +116,13 @@ def _edits(
     settings: LbSettings, facts: LbFacts, path: str, text: str, is_adopted: bool
 ) -> list[Edit]:
     edits: list[Edit] = []
-    if is_adopted and must_exist(path, _files(facts)):
-        edits += map(replacing, http_blocks(parse(text), "server"))
+    if is_adopted and path not in removed_files(settings, facts):
+        # The facts have the same blocks with their includes, but in another encoding.
+        known = [each for each in http_block(_files(facts)).named("server") if each.file == path]
+        others, blocks = staying_servers(settings, facts), servers_in(text)
+        staying = [block for block, same in zip(blocks, known, strict=False) if same in others]
+        edits += (replacing(each) for each in blocks if each not in staying)
+        edits += stating_defaults(staying, _files(facts))
     if path == LbPaths.nginx_conf and (patterns := unread_files(settings, facts)):
         includes = "".join(f"{INDENT}include {pattern};\n" for pattern in patterns)
         # Last, so that the default servers stay, and the formats of logs are known.

@@ -1,5 +1,6 @@
 """Carries out the actions of an adoption on the hosts, with roles/agent/steps/adoption.py."""
 
+import json
 from collections.abc import Iterable
 
 from gevent.pool import Group
@@ -8,15 +9,32 @@ from roles.agent.adoption.way_back import Adoption
 from roles.agent.entry import filled
 from roles.agent.facts import facts_in
 from roles.agent.limits import BUSY_TIMEOUT, OLD_STOP_SECONDS
+from roles.agent.queries import old_files
 from roles.agent.steps import adoption
 from roles.engine.agent import PYTHON, AgentCall, call_of, program
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.changes import change
 from roles.engine.templates import render
+from roles.lb.leaving import installed_site
 from session_cluster.shared.cluster.old_apps import old_ports
 from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.gathering import FACTS_TIMEOUT
 from session_cluster.shared.run.run import Run
+
+
+def revised_files(run: Run, lb: Member) -> dict[str, str]:
+    """Return the old nginx files that can't come back as they were, because of other sites."""
+    facts = run.facts(lb)
+    if facts.adoption != "done":
+        return {}
+    call = call_of(old_files.main, old_files.AdoptionFolder(run.paths.adopted))
+    result = run.ask(lb, *call, FACTS_TIMEOUT)
+    if not result.succeeded:
+        raise RefusedError(f"{lb.name} could not be read: {' / '.join(result.lines[-3:])}")
+    found = map(json.loads, facts_in(result.lines)["old_file"])
+    texts = {path: (original, current) for path, original, current in found}
+    return installed_site(run.paths, facts.nginx_output or b"").revised_originals(texts)
 
 
 def call_for(run: Run, member: Member, action: str) -> AgentCall:
@@ -36,6 +54,7 @@ def call_for(run: Run, member: Member, action: str) -> AgentCall:
         guard_program=program(["services.guard"], shared),
         guard_unit_file=run.paths.guard_unit_file,
         guard_unit_text=render("adoption/systemd/system/guard.service.j2", **shared, python=PYTHON),
+        revised_files=json.dumps(revised_files(run, member) if action == "restore_nginx" else {}),
     )
     return call_of(adoption.main, run.paths.layout, filled(Adoption, shared), order)
 

@@ -1,18 +1,37 @@
-"""Says how an adopted site differs behind the kit, whatever its nginx file has."""
+"""Says how an adopted site differs behind the kit, as far as that applies to the site."""
 
+import re
 from collections.abc import Iterator, Sequence
 
+from roles.app.artifact import Artifact
+from roles.app.dependencies import has_library
+from roles.lb.own_site import OwnSite, has_tls
 
-def known_differences(public_endpoints: Sequence[str], has_proxies: bool) -> Iterator[str]:
-    exceptions = f", except {' and '.join(public_endpoints)}" if public_endpoints else ""
-    yield f"Visitors get 404 for Actuator's endpoints{exceptions} (public_endpoints)."
-    if not has_proxies:
+FORWARDED_HEADERS = (
+    "If a CDN or another proxy is in front, set trusted_proxies first. Otherwise the app loses the "
+    "visitor's address and scheme, because X-Forwarded-* headers no longer pass through nginx."
+)
+READS_FORWARDED_HEADER = re.compile(r"\$http_(x_forwarded|x_real_ip|forwarded|cf_)", re.IGNORECASE)
+REPLACED = ("proxy_next_upstream", "proxy_connect_timeout", "proxy_read_timeout")
+
+
+def actuator_difference(artifact: Artifact, public_endpoints: Sequence[str]) -> Iterator[str]:
+    if has_library(artifact, "spring-boot-actuator"):
+        exceptions = f", except {' and '.join(public_endpoints)}" if public_endpoints else ""
+        yield f"Visitors get 404 for Actuator's endpoints{exceptions} (public_endpoints)."
+
+
+def may_be_behind_proxy(own: OwnSite) -> bool:
+    """A site without TLS often has a proxy for it. A CDN may also leave no trace in nginx."""
+    servers = own.app_servers
+    has_real_ip = any(each.inherited("set_real_ip_from") for each in servers)
+    reads_headers = any(READS_FORWARDED_HEADER.search(each.written) for each in servers)
+    return has_real_ip or reads_headers or not any(map(has_tls, servers))
+
+
+def replaced_directives(own: OwnSite) -> Iterator[str]:
+    if used := [name for name in REPLACED if any(e.location.inherited(name) for e in own.passes)]:
         yield (
-            "X-Forwarded-* headers that arrive at nginx no longer reach the app. If a CDN or "
-            "another proxy is in front, set trusted_proxies first. Otherwise the app loses the "
-            "visitor's address and scheme."
+            f"The kit's retries and time limits replace {', '.join(used)}, except for a longer "
+            "read timeout: docs/own-nginx.md."
         )
-    yield (
-        "The kit decides about retries, short time limits and buffering between nginx and the "
-        "app. It has its own page for 502, and in sticky may add a cookie: docs/own-nginx.md."
-    )

@@ -1,17 +1,22 @@
 """The site that was set up by hand: its state, and the switch between it and the slots."""
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from gevent.pool import Group
 
+from roles.app.environment import cookie_attributes
 from roles.engine.member import Member
 from roles.lb.backends import Backend
+from roles.lb.old_files import removed_files, rewritten_files, staying_servers
+from roles.lb.other_sites import described
 from session_cluster.rollout.observing import START_MB, needed_mb
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
 from session_cluster.shared.cluster.old_apps import OldApp
 from session_cluster.shared.cluster.settings import Settings
+from session_cluster.shared.output.plan import ToDo
 
 UNSEEN = "in the old app, which adopt_apps doesn't name"
 
@@ -52,8 +57,34 @@ def lost_by_adoption(settings: Settings, old: OldApps) -> list[str]:
     return stopped if settings.adopt_apps else [UNSEEN]
 
 
+def announced_files(cluster: Cluster, facts: FactsOf) -> Iterator[str]:
+    """Say what becomes of the old site's nginx files."""
+    settings = cluster.settings
+    for lb in cluster.lb:
+        if removed := removed_files(settings, facts(lb)):
+            yield f"Replaces {' and '.join(removed)} by {settings.nginx_site}."
+        for path in rewritten_files(settings, facts(lb)):
+            change = "it gets `include` lines for the kit's files"
+            if path in settings.adopt_nginx:
+                change = f"{settings.nginx_site} takes the place of the app's server blocks"
+            yield f"Edits {path} on {lb.name}: {change}. The host keeps the original."
+        if others := staying_servers(settings, facts(lb)):
+            yield f"The server blocks of {described(others)} stay where they are."
+
+
 def announced_adoption(settings: Settings, old: OldApps) -> Iterator[str]:
-    yield f"Replaces {' and '.join(settings.adopt_nginx)} by {settings.nginx_site}."
+    cookie = cookie_attributes(settings, settings.uses_tls)
+    attributes = ", ".join(f"{name} {value}" for name, value in cookie.items())
+    yield (
+        f"The new app has port {settings.app_port}, and its session cookie has {attributes}. "
+        f"Unless it has its own limit, it accepts uploads of {settings.upload_limit_mb} MB."
+    )
+    for member, count in Counter(each.member for each in old.apps).items():
+        if count > 1:
+            yield ToDo(
+                f"One JVM replaces the {count} on {member.name}. Check that its heap and its "
+                "connection pools suffice for all their visitors."
+            )
     for app, name in old.apps.items():
         if reason := old.stopping.get(app.member):
             yield (

@@ -12,6 +12,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.run import PLAN
+from session_cluster.adoption.actions import revised_files
 from session_cluster.adoption.wiring import switch_of
 from session_cluster.rollout.observing import RESERVE_MB
 from session_cluster.shared.cluster.cluster import Cluster
@@ -95,5 +96,10 @@ def apply(run: Run, member: Member) -> None:
         raise RefusedError(destruction)
     go_back(run, member)
     if member == run.members[0]:
-        for sentence in _sentences(run.cluster, run.facts):
+        revised = (
+            f"On {lb.name}, {path} gets the app's old blocks; other sites stay as they are now."
+            for lb in run.cluster.lb
+            for path in revised_files(run, lb)
+        )
+        for sentence in (*_sentences(run.cluster, run.facts), *revised):
             logger.info(f"    {sentence}", extra={PLAN: True})

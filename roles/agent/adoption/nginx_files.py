@@ -1,5 +1,6 @@
 """Puts the old site's nginx files back; roles/lb/old_files.py says how they were taken out."""
 
+from collections.abc import Mapping
 from os.path import basename, dirname
 from typing import NamedTuple
 
@@ -7,10 +8,12 @@ from roles.agent.machine.errors import FailedError
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 
+REWRITTEN = "# Changed by session-cluster."
+
 
 def rewritten_mark(adopted: str) -> str:
     """Return the first line of a file that an adoption has changed."""
-    return f"# Changed by session-cluster. The original is in {adopted}/nginx."
+    return f"{REWRITTEN} The original is in {adopted}/nginx."
 
 
 class NginxPaths(NamedTuple):
@@ -23,17 +26,27 @@ class NginxPaths(NamedTuple):
     upstream_file: str
 
 
-def put_back(machine: Machine, nginx: NginxPaths) -> None:
-    """Replace nginx_site with the old files, unless nginx rejects them; raises FailedError."""
-    files, kept = machine.files, f"{nginx.adopted}/nginx"
-    listed = machine.commands.output("find", kept, "!", "-type", "d", "-printf", r"/%P\0")
-    paths = listed.split("\0")[:-1]
+def kept_paths(machine: Machine, adopted: str) -> list[str]:
+    """Return the paths of the files whose originals the adoption has kept."""
+    listed = machine.commands.output(
+        "find", f"{adopted}/nginx", "!", "-type", "d", "-printf", r"/%P\0"
+    )
+    return sorted(listed.split("\0")[:-1])
+
+
+def put_back(machine: Machine, nginx: NginxPaths, revised: Mapping[str, bytes]) -> None:
+    """Replace nginx_site with the old files, unless nginx rejects them; raises FailedError.
+
+    Files in `revised` get that content instead of their original one (roles/lb/leaving.py).
+    """
+    files, kept, paths = machine.files, f"{nginx.adopted}/nginx", kept_paths(machine, nginx.adopted)
     missing = [path for path in paths if not files.status(path, follow_link=False)]
     # They may have been edited since the adoption.
     copies = {
         path: f"{nginx.edited_files}/{path.removeprefix('/etc/nginx/').replace('/', '-')}"
         for path in paths
         if rewritten_mark(nginx.adopted) in files.text(path)
+        or (path in revised and path not in missing)
     }
     for path, copy in copies.items():
         files.make_folder(nginx.edited_files, 0o700)
@@ -42,6 +55,9 @@ def put_back(machine: Machine, nginx: NginxPaths) -> None:
     hidden = _hide(files, nginx.own_site_link)
     for path in (*missing, *copies):
         _copy(machine, f"{kept}{path}", path)
+        if path in revised:
+            original = files.status(path)
+            files.write(path, revised[path], original.mode & 0o777 if original else 0o600)
     tested = machine.commands.run("nginx", "-tq")
     if tested.code and copies:
         # The original nginx.conf may include only one of these, and they need each other.

@@ -1,5 +1,6 @@
 """Brings the old site back: for a run whose adoption has failed, and for the guard."""
 
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from roles.agent.adoption.nginx_files import NginxPaths, put_back
@@ -51,13 +52,15 @@ def start_old_apps(machine: Machine, layout: Layout, adoption: Adoption) -> None
         raise FailedError(f"the old app does not listen {seconds} s after its start: see its log")
 
 
-def restore_nginx(machine: Machine, layout: Layout, adoption: Adoption) -> None:
+def restore_nginx(
+    machine: Machine, layout: Layout, adoption: Adoption, revised: Mapping[str, bytes]
+) -> None:
     """The kit's own server block stays for requests under way, if the old files include it."""
     files, kept, link = machine.files, f"{adoption.adopted}/nginx", adoption.own_site_link
     if not files.exists(kept) and not files.exists(link):
         return
     with changing_nginx(machine, adoption.nginx_state):
-        put_back(machine, adoption.nginx_paths)
+        put_back(machine, adoption.nginx_paths, revised)
         files.remove(f"{layout.state}/lb")
         machine.commands.require("systemctl", "reload-or-restart", "nginx")
         files.remove(kept)

@@ -56,7 +56,7 @@ def _go_back(machine: Machine, layout: Layout, adoption: Adoption, site: DrainLi
     if any(app.has("stopped") for app in old_apps(machine, adoption)):
         stop_slots(machine, layout, adoption)
     start_old_apps(machine, layout, adoption)
-    restore_nginx(machine, layout, adoption)
+    restore_nginx(machine, layout, adoption, revised={})
     # A load balancer on another host notices the end of the run by itself, perhaps later.
     if site.lb_count != 1 or not machine.files.exists(site.site_file):
         machine.clock.sleep(SILENCE_SECONDS)

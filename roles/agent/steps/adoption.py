@@ -1,5 +1,6 @@
 """Carries out one action of an adoption (session_cluster/adoption/actions.py)."""
 
+import json
 from typing import NamedTuple
 
 from roles.agent.adoption.old_changes import OldApp
@@ -14,7 +15,7 @@ from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.layout import Layout
 
-WAYS_BACK = {"start_old": start_old_apps, "restore_nginx": restore_nginx, "stop_slots": stop_slots}
+WAYS_BACK = {"start_old": start_old_apps, "stop_slots": stop_slots}
 
 
 class AdoptionOrder(NamedTuple):
@@ -26,6 +27,8 @@ class AdoptionOrder(NamedTuple):
     guard_program: str
     guard_unit_file: str
     guard_unit_text: str
+    # JSON: by path, the text that the way back restores instead of a file's original, in Latin-1.
+    revised_files: str
 
 
 def main(machine: Machine, layout: Layout, adoption: Adoption, order: AdoptionOrder) -> None:
@@ -49,6 +52,11 @@ def main(machine: Machine, layout: Layout, adoption: Adoption, order: AdoptionOr
     elif order.action == "stop_old":
         for app in old_apps(machine, adoption):
             app.stop()
+    elif order.action == "restore_nginx":
+        texts = json.loads(order.revised_files).items()
+        restore_nginx(
+            machine, layout, adoption, {path: text.encode("latin-1") for path, text in texts}
+        )
     elif order.action == "end":
         files.remove(adoption.state_file)
     else:

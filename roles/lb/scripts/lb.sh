@@ -52,6 +52,9 @@ disable_old_site() {
     done
     while read -r path text; do
         ! grep -qF "$rewritten_mark" "$path" || continue
+        # A link in sites-enabled stays a link, so that edits of the other sites in its target still apply.
+        target=$(readlink -f "$path")
+        case "$target" in "${nginx_conf%/*}"/*) path=$target ;; esac
         set_aside "$path"
         place_decoded "$path" "$(stat -L -c %a "$path")" "$text"
     done <"$work/rewritten_lines"

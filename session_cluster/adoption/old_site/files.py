@@ -2,16 +2,26 @@
 
 import re
 from collections.abc import Mapping
+from itertools import dropwhile
 from os.path import lexists, relpath
 from pathlib import Path
 
 from roles.app.environment import render_lines
+from roles.app.passwords import secrets_in_text
 from roles.engine.errors import RefusedError
+from roles.lb.syntax import Directive, parse
 from session_cluster.adoption.old_site.carrying import Carried
 from session_cluster.adoption.old_site.finding import OldSite
 
-# A directive that seems to have a password for another backend.
-NGINX_SECRET = re.compile(r"(?im)^[^#]*(authorization|api.?key|token|secret)[^;$]*;")
+# A header, variable or directive whose name suggests a secret, and a value that is none.
+NGINX_SECRET = re.compile(r"(?i)authorization|api.?key|token|secret|password|secure_link_md5")
+NO_SECRET = re.compile(r"(?i)|on|off|always|build|=|!=|\d{1,4}|((basic|bearer) )?(\$\w+)+")
+# Their values are paths, or names of hosts and headers.
+PUBLIC_DIRECTIVES = re.compile(
+    r"(?i)(location|server_name|root|alias|include|\w+_(log|file|certificate\w*|(pass|hide)_header)"
+    r"|add_header (access-control-\S+|vary)) .*",
+    re.DOTALL,
+)
 
 
 class SiteFiles:
@@ -40,7 +50,7 @@ class SiteFiles:
     def add_nginx(self, old: OldSite, name: str) -> dict[str, object]:
         text = old.front.own_file(old.routes[old.front], name)
         path = (
-            self.private if NGINX_SECRET.search(text) else Path("nginx")
+            self.private if seems_secret(parse(text)) else Path("nginx")
         ) / f"{self.inventory.stem}.conf"
         self.files[path] = text.encode()
         files = (file for front, routes in old.routes.items() for file in front.files_of(routes))
@@ -73,6 +83,20 @@ class SiteFiles:
             f"Wrote {' and '.join([*public, f'{relpath(folder / self.private)}/'])}, which has the "
             "secrets. Git ignores that folder: keep a copy elsewhere."
         )
+
+
+def seems_secret(directive: Directive) -> bool:
+    """Return whether nginx's directive, or one inside it, has a literal password or token."""
+    words = [word.strip("()") for word in directive.words]
+    if directive.name == "map":
+        words += [each.name for each in directive.children if each.name != "default"]
+    # The value follows the first name that suggests a secret.
+    _, *values = list(dropwhile(lambda word: not NGINX_SECRET.search(word), words)) or [""]
+    line = " ".join(words)
+    if PUBLIC_DIRECTIVES.fullmatch(line):
+        values = []
+    values += secrets_in_text(line) + re.findall(r"(?i)\bbearer (\S+)", line)
+    return not all(map(NO_SECRET.fullmatch, values)) or any(map(seems_secret, directive.children))
 
 
 def render_env_file(variables: Mapping[str, str]) -> str:

@@ -5,11 +5,18 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
+from posixpath import basename, dirname
 
 from roles.engine.errors import RefusedError
 from roles.lb.own_site import public_listens
 from roles.lb.syntax import Directive, files_in, parse
-from session_cluster.adoption.old_site.front import OldNginx, Route, RunningApp
+from session_cluster.adoption.old_site.front import (
+    KITS_MARK,
+    OWN_SITE_SUFFIX,
+    OldNginx,
+    Route,
+    RunningApp,
+)
 from session_cluster.adoption.old_site.survey import OldHost
 from session_cluster.adoption.old_site.targets import URL
 from session_cluster.verify.target import open_target
@@ -17,6 +24,8 @@ from session_cluster.verify.target import open_target
 # They would start the app again after the kit has stopped it.
 SUPERVISORS = ("supervisord", "runsv", "s6-supervise", "PM2", "monit")
 ACTUATOR = re.compile(r"actuator|manage|metrics|health|prometheus")
+# The command of another program than /usr/sbin/nginx, or of one with files outside /etc/nginx.
+OTHER_NGINX = re.compile(r"^(?!/usr/sbin/nginx\b)|\s-[cp]\s*(?!\s|/etc/nginx\b)")
 IN_CONTAINERS = "The guide for such sites has the steps: session-cluster docs containers"
 BY_HAND = (
     "Run `init` without --adopt for the same JAR, with another name and app_port. Copy your nginx "
@@ -85,6 +94,8 @@ def find_site(hosts: Sequence[OldHost], domains: Sequence[str], old_app: str = "
     fronts = [OldNginx(host, hosts) for host in hosts]
     apps = _by_app([route for front in fronts for route in front.routes])
     apps = [app for app in apps if any(_is_for(route, domains) for route in app)]
+    if not any(_is_at(route, old_app) or not old_app for app in apps for route in app):
+        _refuse_app_in_kits_site(fronts, domains, old_app)
     if not apps:
         raise RefusedError(_nothing_found(hosts, domains))
     app = _chosen(apps, domains, old_app)
@@ -168,6 +179,33 @@ def running_site(inventory: Path) -> str | None:
     return None
 
 
+def _refuse_app_in_kits_site(
+    fronts: Sequence[OldNginx], domains: Sequence[str], old_app: str
+) -> None:
+    """The next deploy of the other app would undo any change of its nginx file on the host."""
+    for front in fronts:
+        for route in front.routes_in_kits_sites():
+            if not _is_for(route, domains) or (old_app and not _is_at(route, old_app)):
+                continue
+            owner = basename(route.file).removesuffix(OWN_SITE_SUFFIX)
+            server = route.directive.around("server")
+            advice = (
+                "Cut its server blocks and its upstream out of that nginx_site, and save them in a "
+                f"new file in {dirname(route.file)} on {front.host.name}. Deploy {owner}, which "
+                "loads both changes at once, and run this again."
+            )
+            if server and "SessionClusterClient" in server.written:
+                advice = (
+                    f"It shares a server block with {owner}, and only one site can own that block. "
+                    "Run `init` without --adopt for it, deploy it with another http_port, and "
+                    "point its location in that nginx_site at this port."
+                )
+            raise RefusedError(
+                f"nginx reaches {route.instances[0].process} through the nginx_site of {owner}, "
+                f"which the kit deploys. {advice}"
+            )
+
+
 def _nothing_found(hosts: Sequence[OldHost], domains: Sequence[str]) -> str:
     running = [(host.name, process) for host in hosts for process in host.survey.processes]
     for name, process in running:
@@ -184,8 +222,14 @@ def _nothing_found(hosts: Sequence[OldHost], domains: Sequence[str]) -> str:
         )
     apps = ", ".join(f"{process} on {name}" for name, process in running)
     for host in hosts:
+        for command in filter(OTHER_NGINX.search, host.survey.nginx_commands):
+            return (
+                f"Found {apps}, but {host.name} runs nginx as `{command}`. The kit manages only "
+                "the distribution's nginx, with its files in /etc/nginx. Move the site there, and "
+                "run this again."
+            )
         for file, text in files_in(host.survey.nginx).items():
-            for each in parse(text).below("proxy_pass"):
+            for each in parse("" if KITS_MARK in text else text).below("proxy_pass"):
                 if not (found := URL.fullmatch(each.value)) or found[2].startswith("unix:"):
                     return (
                         f"Found {apps}, but can't tell where `proxy_pass {each.value}` in {file} "

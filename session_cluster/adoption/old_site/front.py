@@ -11,8 +11,10 @@ from roles.engine.errors import RefusedError
 from roles.engine.member import url_address
 from roles.lb.editing import Edit, edited, replacing
 from roles.lb.existing_sites import PLACE, PORT, http_blocks, names_of
-from roles.lb.includes import http_block, in_configuration, matches, pattern_of
+from roles.lb.includes import in_configuration, matches, pattern_of
+from roles.lb.inherited import BEFORE_ALL_MAPS
 from roles.lb.old_files import must_exist
+from roles.lb.other_sites import described, other_sites, stating_defaults
 from roles.lb.paths import LbPaths
 from roles.lb.syntax import Directive, files_in, parse, word
 from session_cluster.adoption.old_site.as_before import as_before
@@ -20,6 +22,8 @@ from session_cluster.adoption.old_site.survey import OldHost, Process
 from session_cluster.adoption.old_site.targets import URL, Destination, possible_urls, target_of
 
 MOST_INCLUDES = 5
+KITS_MARK = "Made by the deploy"
+OWN_SITE_SUFFIX = ".session-cluster.conf"
 # Options of an upstream's server that change which one ip_hash chooses.
 WEIGHTS = re.compile(r"weight=(?!1$)|down$")
 
@@ -82,10 +86,11 @@ class OldNginx:
         self._files = files_in(host.survey.nginx)
         self._configuration = tuple(self._files.items())
         self._instance_at = cache(self._instance)
-        own = {f: text for f, text in self._files.items() if "Made by the deploy" not in text}
+        own = {f: text for f, text in self._files.items() if KITS_MARK not in text}
         self._upstreams = {
             block.value: (file, block)
-            for file, text in own.items()
+            for file, text in self._files.items()
+            if file in own or file.endswith(OWN_SITE_SUFFIX)
             for block in http_blocks(parse(text), "upstream")
         }
         self.texts = {file: self._movable(file, text) for file, text in own.items()}
@@ -95,9 +100,10 @@ class OldNginx:
         }
         self.routes = [route for route in self._routes() if route.instances]
 
-    def upstream_names(self) -> set[str]:
+    def upstream_names(self, routes: Sequence[Route]) -> set[str]:
         """Return the names of the upstreams that stay where they are."""
-        return {name for name, (file, _) in self._upstreams.items() if not self._leaving(file)}
+        gone = {self._leaving(f) for f in self.files_of(routes) if not self._staying(f, routes)}
+        return {name for name, (file, _) in self._upstreams.items() if file not in gone}
 
     def _leaving(self, file: str) -> str:
         """Return the file if an adoption would remove it, and "" if only its server blocks go."""
@@ -147,6 +153,16 @@ class OldNginx:
         strangers = [place for place in places if not found[place]]
         return Route(file, directive, target, upstream, [*filter(None, found.values())], strangers)
 
+    def routes_in_kits_sites(self) -> Iterator[Route]:
+        """Yield the routes to running apps in the nginx_site of an app that the kit deploys."""
+        for file, text in self._files.items():
+            tree = parse(text if file.endswith(OWN_SITE_SUFFIX) else "")
+            for directive in tree.below("proxy_pass"):
+                target = target_of(directive)
+                route = self._route(file, directive, target, target.host) if target else None
+                if route and route.instances:
+                    yield route
+
     def _instance(self, place: str) -> RunningApp | None:
         parts = PLACE.fullmatch(place)
         name, port = (parts["address"] or "", int(parts["at"] or PORT)) if parts else ("", 0)
@@ -165,15 +181,27 @@ class OldNginx:
                     return RunningApp(host, process, address, port)
         return None
 
-    def files_of(self, routes: Sequence[Route]) -> list[str]:
+    def _files_with(self, routes: Sequence[Route]) -> list[str]:
         """Return the files with these routes, their upstreams, and other blocks for their names."""
         names = {name for route in routes for name in route.names} - {"_", ""}
         used = {route.file for route in routes}
-        used |= {self._leaving(route.upstream[0]) for route in routes if route.upstream}
-        files = [
+        upstreams = {route.upstream[1].value for route in routes if route.upstream}
+        for file in {route.upstream[0] for route in routes if route.upstream}:
+            # A file with further upstreams or maps may serve other sites too.
+            if all(each.value in upstreams for each in parse(self._files[file]).children):
+                used.add(self._leaving(file))
+        return [
             file
             for file in self.trees
             if file in used or any(names & {*names_of(each)} for each in self._servers(file))
+        ]
+
+    def files_of(self, routes: Sequence[Route]) -> list[str]:
+        """Return the files from which something moves into nginx_site."""
+        files = [
+            file
+            for file in self._files_with(routes)
+            if self._moving(file, routes) or not self._servers(file)
         ]
         for file in files:
             if not file.startswith(f"{dirname(LbPaths.nginx_conf)}/"):
@@ -190,34 +218,49 @@ class OldNginx:
         upstreams = {route.upstream[1].value for route in routes if route.upstream}
         for file in self.files_of(routes):
             blocks = self.trees[file].named("upstream")
-            edits = [
-                replacing(each) for each in blocks if not each.file and each.value in upstreams
-            ]
+            of_app = [each for each in blocks if not each.file and each.value in upstreams]
+            edits = list(map(replacing, self._staying(file, routes) or of_app))
             edits += _to_app([route for route in routes if route.file == file], app_name)
-            edits += self._default_servers(file)
+            edits += stating_defaults(self._moving(file, routes), self._configuration)
             text = edited(self.texts[file], edits)[0].strip()
             parts.append(f"# From {file}. http://{app_name} is the app.\n{text}\n")
         return "\n".join(parts)
 
-    def _default_servers(self, file: str) -> Iterator[Edit]:
-        """Mark the blocks that get unknown host names because nginx reads them first."""
-        everywhere = http_block(self._configuration).named("server")
-        sharing: dict[str, list[Directive]] = {}
-        for listen in (each for server in everywhere for each in server.named("listen")):
-            sharing.setdefault(_socket(listen), []).append(listen)
-        own = [each for server in self._servers(file) for each in server.named("listen")]
-        for socket, listens in sharing.items():
-            files = [each.parent.file for each in listens if each.parent]
-            is_stated = any({"default_server", "default"} & {*each.values} for each in listens)
-            if files[0] == file and len(set(files)) > 1 and not is_stated:
-                first = next(each for each in own if _socket(each) == socket)
-                yield Edit(first.end - 1, first.end - 1, " default_server")
+    def other_servers(self, routes: Sequence[Route]) -> list[Directive]:
+        """Return the server blocks of other sites that share a file with the app's."""
+        servers = [each for file in self._files_with(routes) for each in self._servers(file)]
+        of_app = {server for route in routes if (server := route.directive.around("server"))}
+        return other_sites(servers, of_app, self._configuration)
+
+    def _staying(self, file: str, routes: Sequence[Route]) -> list[Directive]:
+        """Return a file's directives that don't move into nginx_site."""
+        others = [each for each in self.other_servers(routes) if each in self._servers(file)]
+        shared = [e for e in self.trees[file].children if not e.file and e.name != "server"]
+        formats = {each.value for each in shared if each.name == "log_format"}
+        logs = (
+            log for s in self._servers(file) if s not in others for log in s.below("access_log")
+        )
+        # nginx needs these before their first use, and may read the kit's files first.
+        depends_on_order = any(formats.intersection(each.values) for each in logs) or any(
+            each.name in BEFORE_ALL_MAPS for each in shared
+        )
+        return [*others, *shared] if others and not depends_on_order else []
+
+    def _moving(self, file: str, routes: Sequence[Route]) -> list[Directive]:
+        staying = self._staying(file, routes)
+        return [each for each in self._servers(file) if each not in staying]
 
     def notes(self, routes: Sequence[Route]) -> Iterator[str]:
         """Yield what the file doesn't carry over, or needs on each load balancer."""
-        trees = [parse(self.texts[file]) for file in self.files_of(routes)]
+        moving = [each for file in self.files_of(routes) for each in self._moving(file, routes)]
+        if along := [each for each in self.other_servers(routes) if each in moving]:
+            yield (
+                f"The server blocks of {described(along)} move into nginx_site too, because their "
+                "file has a log_format or map size that nginx must read first. Edit them there."
+            )
+        own = parse(self.own_file(routes, "app"))
         paths = ("root", "alias", "include", "ssl_certificate", "auth_basic_user_file")
-        if needed := sorted({each.value for tree in trees for each in tree.below(*paths)}):
+        if needed := sorted({each.value for each in own.below(*paths)}):
             yield (
                 f"nginx goes on reading {', '.join(needed)}. Another load balancer needs them too."
             )
@@ -240,11 +283,6 @@ def _unindented(block: Directive) -> str:
     """Return a block's text without the indent of its first line."""
     line = block.source[block.source.rfind("\n", 0, block.start) + 1 : block.start]
     return block.written.replace(f"\n{line}", "\n") if line.isspace() else block.written
-
-
-def _socket(listen: Directive) -> str:
-    """Return the same text for `80`, `*:80` and `0.0.0.0:80`."""
-    return re.sub(r"^(\*|0\.0\.0\.0):", "", listen.value)
 
 
 def _to_app(routes: Sequence[Route], app_name: str) -> Iterator[Edit]:

@@ -95,6 +95,8 @@ class Survey:
     addresses: tuple[str, ...] = all_of("address")
     ports: tuple[int, ...] = all_of("port", int)
     nginx: str = fact(_decoded)
+    # The program and the arguments of each nginx that runs.
+    nginx_commands: tuple[str, ...] = all_of("nginx_command")
     starts_at_boot: bool = flag()
     processes: tuple[Process, ...] = facts(_processes)
 

@@ -21,7 +21,7 @@ from roles.redis.steps import announced_restart, announced_versions
 from roles.system.steps import mark_format
 from session_cluster.adoption.runner import AdoptingRunner
 from session_cluster.adoption.steps import announced_old_apps, lost_with_old_apps
-from session_cluster.adoption.switch import announced_adoption
+from session_cluster.adoption.switch import announced_adoption, announced_files
 from session_cluster.commands.deploy.accidents import announced_old_revision, announced_warnings
 from session_cluster.commands.deploy.differences import show_differences
 from session_cluster.commands.deploy.firewall import announced_firewall
@@ -58,7 +58,6 @@ def _other_sections(run: Run) -> list[Section]:
     is_deploy = run.command.installs_jar
     warnings = [
         *announced_doubts(run),
-        *announced_surroundings(run),
         *announced_warnings(run.cluster, run.facts),
         *(
             announced_old_revision(run.cluster, run.facts, run.decision.revision)
@@ -68,6 +67,7 @@ def _other_sections(run: Run) -> list[Section]:
         *announced_edits(run),
     ]
     hosts = [
+        *announced_surroundings(run),
         *(announced_restart(run.redis) if is_deploy else []),
         *announced_versions(run.redis),
         *announced_renewal(run.redis),
@@ -108,9 +108,10 @@ def announce(run: Run) -> None:
 
 def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> None:
     if isinstance(runner, AdoptingRunner):
-        old_site = announced_adoption(run.settings, runner.old_site)
+        files = announced_files(run.cluster, run.facts)
+        old_site = [*files, *announced_adoption(run.settings, runner.old_site)]
     else:
-        old_site = announced_old_apps(run)
+        old_site = list(announced_old_apps(run))
     sections = announcer_of(run).sections(runner.site, runner.plan, _other_losses(run))
     for line in plan_lines([*sections, (Topic.OLD_SITE, old_site), *others]):
         logger.info(f"    {line}", extra={PLAN: True})

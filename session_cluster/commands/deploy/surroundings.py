@@ -6,6 +6,7 @@ from roles.agent.facts import facts_in
 from roles.app.steps import FOLDER_SECONDS
 from roles.engine.member import Member
 from roles.engine.steps.once import once
+from session_cluster.shared.output.plan import ToDo
 from session_cluster.shared.run.run import Run
 
 
@@ -53,4 +54,7 @@ def announced_surroundings(run: Run) -> Iterator[str]:
     if any(others):
         yield "The app's user changes, so running slots can't hand sessions over to the new ones."
     if settings.user == "root":
-        yield "The app runs as root (app_user), so a flaw in it gives away the whole host."
+        yield ToDo(
+            "The app runs as root (app_user), so a flaw in it gives away the whole host. Choose "
+            "another user."
+        )

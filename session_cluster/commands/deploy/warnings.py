@@ -10,14 +10,19 @@ from roles.app.dependencies import (
     own_session_store,
     session_starters,
 )
-from roles.app.environment import cookie_attributes
 from roles.certificates.pem import missing_issuer
 from roles.certificates.supplied import supplied_certificate
 from roles.engine.errors import RefusedError
 from roles.lb.conflicts import displaced_defaults
-from roles.lb.old_files import adopted_files, rewritten_files
+from roles.lb.old_files import adopted_files, remaining_files
 from roles.lb.own_routes import visitors_path
-from session_cluster.adoption.known_differences import known_differences
+from roles.lb.own_site import among_files
+from session_cluster.adoption.known_differences import (
+    FORWARDED_HEADERS,
+    actuator_difference,
+    may_be_behind_proxy,
+    replaced_directives,
+)
 from session_cluster.shared.cluster.database import bypass_errors
 from session_cluster.shared.cluster.jar_checks import other_profiles
 from session_cluster.shared.cluster.journey import StartPage, may_have_session
@@ -29,6 +34,7 @@ from session_cluster.shared.cluster.redis_use import (
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.cluster.validation import SMOKE_DEFAULTS as DEFAULTS
 from session_cluster.shared.cluster.validation import smoke_journey
+from session_cluster.shared.output.plan import ToDo
 from session_cluster.shared.run.run import Run
 
 # The last page of the default journey, which only the sample app has.
@@ -56,21 +62,24 @@ def announced_doubts(run: Run) -> list[str]:
     if forced and runs_clustered:
         raise RefusedError("\n".join(forced))
     is_changing = any(map(run.needs_update, run.cluster.app))
-    return [
+    to_do = [
         *bypasses,
         *([*forced, *data_without_redis(artifact, settings)] if is_changing else []),
         *_profiles(artifact, settings),
         *(_journey(artifact, settings) if is_new else []),
-        *redis_warnings(artifact, settings),
         *_two_stores(artifact),
         *_smoke_settings(run),
         *_chain(settings),
+        *_unrouted_steps(settings),
+    ]
+    return [
+        *map(ToDo, to_do),
+        *redis_warnings(artifact, settings),
         *_limits(run),
         *_kernel(run),
         *filter(None, [newer_build_warning(artifact.path)]),
         *_other_sites(run),
-        *_adopted_nginx(run),
-        *_unrouted_steps(settings),
+        *_adopted_nginx(run, artifact),
     ]
 
 
@@ -175,21 +184,16 @@ def _other_sites(run: Run) -> list[str]:
     ]
 
 
-def _adopted_nginx(run: Run) -> Iterator[str]:
+def _adopted_nginx(run: Run, artifact: Artifact) -> Iterator[str]:
     settings = run.settings
-    adopting = [lb for lb in run.cluster.lb if adopted_files(settings, run.facts(lb))]
-    for lb in adopting:
-        for path in rewritten_files(settings, run.facts(lb)):
-            yield f"Edits {path} on {lb.name}, and keeps the original for the way back."
-    if adopting:
-        yield from known_differences(settings.public_endpoints, bool(settings.trusted_proxies))
-        cookie = cookie_attributes(settings, settings.uses_tls)
-        attributes = ", ".join(f"{name} {value}" for name, value in cookie.items())
-        yield (
-            f"The new app has port {settings.app_port}, and its session cookie has {attributes}. "
-            f"Unless it has its own limit, it accepts uploads of {settings.upload_limit_mb} MB "
-            "(upload_limit_mb). The kit's other defaults for Spring are in docs/apps.md."
-        )
+    for facts in map(run.facts, run.cluster.lb):
+        if not (settings.own_site and adopted_files(settings, facts)):
+            continue
+        own = among_files(settings.own_site, remaining_files(settings, facts))
+        yield from actuator_difference(artifact, settings.public_endpoints)
+        yield from replaced_directives(own)
+        if may_be_behind_proxy(own) and not settings.trusted_proxies:
+            yield ToDo(FORWARDED_HEADERS)
 
 
 def _unrouted_steps(settings: Settings) -> list[str]:
@@ -211,8 +215,11 @@ def _unrouted_steps(settings: Settings) -> list[str]:
 def announced_edits(run: Run) -> list[str]:
     """Warn of changes by hand in nginx's files, which the run replaces."""
     return [
-        f"On {lb.name}, {path} was edited by hand. The run replaces it, and keeps a copy in "
-        f"{run.paths.edited_files}. Put your own directives into nginx_site: docs/own-nginx.md."
+        ToDo(
+            f"On {lb.name}, {path} was edited by hand. The run replaces it, and keeps a copy in "
+            f"{run.paths.edited_files}. Put your own directives into nginx_site: "
+            "docs/own-nginx.md."
+        )
         for lb in run.cluster.lb
         if run.facts(lb).lb_installed != run.facts(lb).lb_loaded
         for path in run.facts(lb).edited_by_hand

@@ -14,7 +14,7 @@ import click
 
 from roles.app.artifact import Artifact, read_artifact
 from roles.engine.errors import RefusedError
-from session_cluster.adoption.known_differences import known_differences
+from session_cluster.adoption.known_differences import FORWARDED_HEADERS, actuator_difference
 from session_cluster.adoption.old_site.carrying import carry_over, free_ports
 from session_cluster.adoption.old_site.files import SiteFiles
 from session_cluster.adoption.old_site.finding import OldSite, find_site
@@ -104,7 +104,7 @@ def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool
         f"{each} runs neither nginx nor the app, and stays out of the inventory." for each in unused
     ]
     site = replace(site, public_endpoints=PUBLIC_ENDPOINTS)
-    notes += known_differences(PUBLIC_ENDPOINTS, has_proxies=False)
+    notes += [*actuator_difference(artifact, PUBLIC_ENDPOINTS), FORWARDED_HEADERS]
     return Adopted(site, files, notes, [*carried.to_do, *old.nginx_to_do()])
 
 
@@ -123,7 +123,7 @@ def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost], o
     """Ask for a name that is free: the old service keeps its own, for the way back."""
 
     def is_taken(name: str) -> bool:
-        is_upstream = any(name in front.upstream_names() for front in old.routes)
+        is_upstream = any(name in front.upstream_names(own) for front, own in old.routes.items())
         return is_upstream or any(host.has_name(name) for host in hosts)
 
     def refuse_taken(name: str) -> None:

@@ -1,5 +1,6 @@
 """Removes an app from a host: stops its services and deletes its secrets."""
 
+from base64 import b64decode, b64encode
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
@@ -18,6 +19,8 @@ from roles.engine.steps.changes import Commands, refuse, show, trial_place
 from roles.engine.steps.holding import under_own_lock
 from roles.engine.steps.lock import new_id
 from roles.engine.steps.run import PLAN
+from roles.lb.leaving import InstalledSite, installed_site
+from roles.lb.old_files import ANY_ENCODING
 from roles.lb.ownership import foreign_to_lb
 from roles.system.entries import read_entries
 from session_cluster.commands.retire.settings import Retirement, build_retirement
@@ -45,6 +48,7 @@ class Look:
     others: tuple[str, ...]
     # Files with the app's name that the kit has not made, by role. These roles stay as they are.
     foreign: Mapping[str, Sequence[str]]
+    site: InstalledSite
 
     @property
     def spared(self) -> str:
@@ -70,17 +74,18 @@ class Look:
         if not self.deletes and not self.was_here:
             found = f"only {' and '.join(self.others)}" if self.others else "nor any other app"
             return f"{app_name} was never deployed there, {found}: set --data app_name=NAME."
-        return None
+        return self.site.obstacle_to_retiring()
 
     def plan(self, host: str, app_name: str) -> str:
         """Report what will be removed."""
         if not self.deletes:
             return f"{host}: {app_name} is already removed."
         deletes = ", ".join(self.deletes)
-        return f"{host}: will stop and remove {deletes}. Data and logs stay.{self.spared}"
+        removal = f"{host}: will stop and remove {deletes}. Data and logs stay.{self.spared}"
+        return " ".join([removal, *self.site.retiring_sentences()])
 
 
-def read_look(lines: Sequence[str], foreign: Mapping[str, Sequence[str]]) -> Look:
+def read_look(paths: Paths, lines: Sequence[str], foreign: Mapping[str, Sequence[str]]) -> Look:
     """Parse the output of retire.sh with action=look."""
     return Look(
         user=next(iter(lines_after(USER, lines)), "unknown"),
@@ -89,6 +94,7 @@ def read_look(lines: Sequence[str], foreign: Mapping[str, Sequence[str]]) -> Loo
         was_here=KNOWS in lines,
         others=tuple(lines_after(OTHER, lines)),
         foreign=foreign,
+        site=installed_site(paths, b64decode("".join(facts_in(lines)["nginx_files"]))),
     )
 
 
@@ -106,7 +112,12 @@ class RetireAction(StrEnum):
 
 
 def _run(
-    host: Host, paths: Paths, action: RetireAction, lock_id: str, spared: Collection[str]
+    host: Host,
+    paths: Paths,
+    action: RetireAction,
+    lock_id: str,
+    spared: Collection[str],
+    site: InstalledSite | None = None,
 ) -> ScriptResult:
     limits = {RetireAction.LOOK: LOOK_TIMEOUT, RetireAction.APPLY: 2 * BUSY_TIMEOUT + STOP_TIMEOUT}
     variables = {
@@ -117,6 +128,8 @@ def _run(
         "trial": trial_place("firewall"),
         "busy_timeout": str(BUSY_TIMEOUT),
         "lock_id": lock_id,
+        "other_sites_file": site.kept_file if site else "",
+        "other_sites_text": b64encode(site.kept_text.encode(ANY_ENCODING)).decode() if site else "",
     }
     return run_script(host, "retire", variables, timeout=limits[action])
 
@@ -132,7 +145,8 @@ def _look(host: Host, paths: Paths) -> Look:
     entries = read_entries(facts_in(_lines(host, listed)))
     found = {"lb": list(foreign_to_lb(paths, entries)), "app": list(foreign_files(paths, entries))}
     foreign = {role: files for role, files in found.items() if files}
-    return read_look(_lines(host, _run(host, paths, RetireAction.LOOK, new_id(), foreign)), foreign)
+    result = _run(host, paths, RetireAction.LOOK, new_id(), foreign)
+    return read_look(paths, _lines(host, result), foreign)
 
 
 def _take(state: State, host: Host, paths: Paths, look: Look) -> bool:
@@ -140,7 +154,7 @@ def _take(state: State, host: Host, paths: Paths, look: Look) -> bool:
         host,
         paths,
         "retire",
-        lambda lock: _run(host, paths, RetireAction.APPLY, lock.id, look.foreign),
+        lambda lock: _run(host, paths, RetireAction.APPLY, lock.id, look.foreign, look.site),
     )
     if not result.succeeded:
         return show(host, result)

@@ -34,6 +34,12 @@ print_lb() {
         say "serves nginx's site $app_name: it has answered requests within the last minute"
     fi
     say "delete nginx's site $app_name"
+    # `nginx -T` prints nothing if the configuration is broken, so the app's file follows in any case.
+    [ ! -e "$own_site_link" ] || say "nginx_files $({
+        nginx -T 2>/dev/null || true
+        echo "# configuration file $own_site_link:"
+        cat "$own_site_link"
+    } | base64 -w 0)"
 }
 
 remove_lb() {
@@ -41,6 +47,12 @@ remove_lb() {
     # shellcheck disable=SC2046
     set -- "$site_link" "$site_file" "$own_site_link" "$own_site_file" "$upstream_file" $(unused_defaults)
     keep "$@" "$nginx_shutdown_file" "$nginx_names_file"
+    if [ -n "$other_sites_text" ]; then
+        [ ! -e "$other_sites_file" ] || { say "$other_sites_file exists: rename it, and run this again" && exit 1; }
+        keep "$other_sites_file"
+        place_decoded "$other_sites_file" 0600 "$other_sites_text"
+        say "left $other_sites_file"
+    fi
     rm -f "$@"
     limit_shutdown "$nginx_shutdown_file" "$nginx_conf" "${site_link%/*}"
     fit_names "$nginx_names_file" "$nginx_conf" "${site_link%/*}"

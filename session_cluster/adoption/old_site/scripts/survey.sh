@@ -33,6 +33,10 @@ ss -Hltn | awk '{ sub(/.*:/, "", $4); print "port", $4 }'
 grep -rhs '^[[:space:]]*@reboot' /var/spool/cron/crontabs /etc/crontab | sed 's/.*/starts_at_boot yes/'
 for name in /proc/[0-9]*/comm; do
     read -r command 2>/dev/null <"$name" || continue
+    case "$command" in nginx | openresty)
+        tr -d '\0' <"${name%/comm}/cmdline" | awk -v program="$(readlink "${name%/comm}/exe")" '
+            sub(/^nginx: master process [^ ]*/, "") { print "nginx_command", program $0 }' ;;
+    esac
     [ "$command" = java ] || continue
     process=${name%/comm}
     process=${process#/proc/}

@@ -90,10 +90,10 @@ def test_way_back_restores_nginx_conf_and_keeps_later_edits(host, monkeypatch, i
     machine, adopting = machine_of(Clock(), Files(), Commands(), print), host.files()
     paths = (adopted, host.state / "edited", host.folder / "sites-enabled/own", link, upstream)
     if is_accepted:
-        put_back(machine, NginxPaths(*map(str, paths)))
+        put_back(machine, NginxPaths(*map(str, paths)), {})
         assert before.items() <= host.files().items() and not link.exists()
         assert edited in [each.read_text() for each in (host.state / "edited").iterdir()]
     else:
         with pytest.raises(FailedError, match="so the kit's stay"):
-            put_back(machine, NginxPaths(*map(str, paths)))
+            put_back(machine, NginxPaths(*map(str, paths)), {})
         assert host.files() == adopting

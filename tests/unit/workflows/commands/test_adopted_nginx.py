@@ -1,10 +1,14 @@
 """The app that `init --adopt` finds behind nginx, and the nginx file that it writes."""
 
+from dataclasses import replace
+
 import pytest
 
 from roles.app.artifact import read_artifact
 from roles.engine.errors import RefusedError
+from roles.lb.syntax import parse
 from session_cluster.adoption.old_site.carrying import carry_over
+from session_cluster.adoption.old_site.files import seems_secret
 from session_cluster.adoption.old_site.finding import find_site
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.jars import write_app
@@ -139,3 +143,38 @@ def test_visitors_over_plain_http_keep_a_cookie_next_to_https(tmp_path, listens,
     artifact, settings = read_artifact(write_app(tmp_path / "shop.jar")), cluster().settings
     carried = carry_over(site.instances[0], artifact, settings, iter([8081]), site.has_both_schemes)
     assert carried.properties.get("server.servlet.session.cookie.secure") == secure
+
+
+@pytest.mark.parametrize(
+    ("command", "is_named"),
+    [
+        ("/usr/local/openresty/nginx/sbin/nginx", True),
+        ("/usr/sbin/nginx -c /srv/nginx.conf", True),
+        ("/usr/sbin/nginx -g daemon on; -c /etc/nginx/nginx.conf", False),
+    ],
+)
+def test_nginx_outside_the_distributions_paths_is_named(command, is_named):
+    host = Host(java(), nginx={})
+    host.survey = replace(host.survey, nginx_commands=(command,))
+    with pytest.raises(RefusedError, match=command if is_named else "has a proxy_pass"):
+        own_file(host)
+
+
+@pytest.mark.parametrize(
+    ("directive", "is_secret"),
+    [
+        ("server_tokens off;", False),
+        ("location /oauth/token { proxy_pass http://auth/token; }", False),
+        ("add_header Access-Control-Allow-Headers 'Authorization, X-Token' always;", False),
+        ("proxy_set_header Authorization $http_authorization;", False),
+        ("proxy_set_header Authorization '';", False),
+        ("ssl_certificate_key /run/secrets/site.key;", False),
+        ("location / { proxy_set_header Authorization 'Basic YTpi'; }", True),
+        ("proxy_pass https://maps.example/?key=a1b2c3&q=$arg_q;", True),
+        ("if ($http_x_api_key != a1b2c3) { return 403; }", True),
+        ("map $http_x_token $ok { default 0; a1b2c3 1; }", True),
+        ("secure_link_secret a1b2c3;", True),
+    ],
+)
+def test_only_a_literal_secret_makes_the_nginx_file_private(directive, is_secret):
+    assert seems_secret(parse(f"server {{ {directive} }}")) == is_secret

@@ -1,0 +1,24 @@
+"""Prints each nginx file that an adoption has removed or changed: its original and current text."""
+
+import json
+from os.path import dirname, join
+from typing import NamedTuple
+
+from roles.agent.adoption.nginx_files import kept_paths
+from roles.agent.machine.machine import Machine
+
+
+class AdoptionFolder(NamedTuple):
+    """The folder with the originals."""
+
+    adopted: str
+
+
+def main(machine: Machine, folder: AdoptionFolder) -> None:
+    for path in kept_paths(machine, folder.adopted):
+        original = f"{folder.adopted}/nginx{path}"
+        if target := machine.files.link_target(original):
+            original = join(dirname(path), target)
+        # Latin-1 passes any bytes on unchanged.
+        texts = [(machine.files.read(each) or b"").decode("latin-1") for each in (original, path)]
+        machine.say(f"old_file {json.dumps([path, *texts])}")

@@ -1,0 +1,196 @@
+"""Keeps a load balancer's other sites working when the app leaves, by `retire` or the way back.
+
+Other sites can be in the app's nginx_site, because version 0.4.0 adopted whole files, or because
+the operator has added them. They can also have changed, or moved into the kit, since the adoption.
+"""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from posixpath import dirname
+
+from roles.agent.adoption.nginx_files import REWRITTEN, rewritten_mark
+from roles.lb.editing import Edit, edited, replacing
+from roles.lb.includes import NginxFiles, matches
+from roles.lb.inherited import BEFORE_ALL_MAPS
+from roles.lb.old_files import ANY_ENCODING, http_includes
+from roles.lb.other_sites import (
+    CONTENT,
+    DEFAULT_OPTIONS,
+    described,
+    host_names,
+    marking_default,
+    other_sites,
+    overlapping,
+    servers_in,
+    socket_of,
+)
+from roles.lb.paths import LbPaths
+from roles.lb.syntax import Directive, files_in, parse
+
+# The name that a directive of the http block defines for other files.
+DEFINED_NAME = re.compile(
+    r"^(?:upstream|log_format) (\S+)|^(?:map|geo|split_clients) .*\$(\w+)$|zone=([\w-]+):"
+)
+
+
+@dataclass(frozen=True)
+class InstalledSite:
+    """The app's nginx_site as a load balancer has it; `files` are all that its nginx reads."""
+
+    paths: LbPaths
+    files: NginxFiles
+
+    @cached_property
+    def text(self) -> str:
+        return dict(self.files).get(self.paths.own_site_link, "")
+
+    @cached_property
+    def servers(self) -> list[Directive]:
+        return servers_in(self.text)
+
+    @cached_property
+    def other_servers(self) -> list[Directive]:
+        of_app = [each for each in self.servers if self._is_apps(each)]
+        return other_sites(self.servers, of_app, self.files)
+
+    @property
+    def app_servers(self) -> list[Directive]:
+        return [each for each in self.servers if each not in self.other_servers]
+
+    @property
+    def other_texts(self) -> list[str]:
+        own = (self.paths.own_site_link, self.paths.site_link, self.paths.upstream_file)
+        return [text for path, text in self.files if path not in own]
+
+    def _is_apps(self, block: Directive) -> bool:
+        """Return whether a block uses the app's upstream or static files, or is its check."""
+        name = self.paths.app_name.replace("-", "[-_]")
+        is_used = re.search(rf"(//|\$\{{?){name}[-_](inner|static)\b", block.written)
+        return bool(is_used) or self.paths.check_name in host_names([block])
+
+    # For `retire`.
+
+    @cached_property
+    def kept_text(self) -> str:
+        """Return what other sites need of nginx_site; "" if they need nothing."""
+        top = (" ".join(each.words) for each in parse(self.text).children)
+        defined = {"".join(names) for line in top for names in DEFINED_NAME.findall(line)}
+        used = set(re.findall(r"[\w.-]+", " ".join(self.other_texts)))
+        if not self.other_servers and not defined & used:
+            return ""
+        rest, _ = edited(self.text, list(map(replacing, self.app_servers)))
+        # The deploy has moved these from nginx_site into the upstream file.
+        sizes = parse(dict(self.files).get(self.paths.upstream_file, "")).named(*BEFORE_ALL_MAPS)
+        title = f"# The other sites from the nginx_site of {self.paths.app_name}, which is retired."
+        return "\n".join([title, *(each.written for each in sizes), rest.partition("\n")[2]])
+
+    @property
+    def kept_file(self) -> str:
+        """Return a path for `kept_text` that nginx reads; "" if there is none."""
+        folders = map(dirname, (self.paths.own_site_link, self.paths.upstream_file))
+        choices = (f"{folder}/{self.paths.app_name}.other-sites.conf" for folder in folders)
+        patterns = http_includes(self.files)
+        return next((path for path in choices if any(matches(p, path) for p in patterns)), "")
+
+    def obstacle_to_retiring(self) -> str | None:
+        if self.paths.certificate_file in self.kept_text:
+            reason = "which use the app's certificate"
+        elif f"//{self.paths.app_name}-acme" in self.kept_text:
+            reason = "which use the app's upstream for ACME"
+        elif self.kept_text and not self.kept_file:
+            reason = "and `nginx -T` shows no folder that nginx would read them from"
+        else:
+            return None
+        return (
+            f"{self.paths.own_site_file} also has other sites ({described(self.other_servers)}), "
+            f"{reason}. Move their blocks to a file that nginx reads, with their own certificate, "
+            "or delete them. Then run this again."
+        )
+
+    def retiring_sentences(self) -> Iterator[str]:
+        if self.kept_text:
+            sites = described(self.other_servers) or "its maps, zones and upstreams"
+            yield f"What other sites need of nginx_site ({sites}) stays, in {self.kept_file}."
+        for server in self.app_servers:
+            locations = (each for each in server.named("location") if each.named(*CONTENT))
+            others = [each.values[-1] for each in locations if not self._is_apps(each)]
+            if others := [path for path in others if "acme" not in path]:
+                yield f"{described([server])} also stops serving {', '.join(others)}."
+
+    # For the way back.
+
+    def revised_originals(self, texts: Mapping[str, tuple[str, str]]) -> dict[str, str]:
+        """Return the text to restore for each old file whose original would harm another site.
+
+        `texts` has each file's original text, and its current one ("" if the file is gone).
+        """
+        originals = {path: servers_in(original) for path, (original, _) in texts.items()}
+        every = [each for servers in originals.values() for each in servers]
+        of_app = overlapping(every, self.app_servers)
+        if not of_app:
+            return {}
+        elsewhere = (each for text in self.other_texts for each in servers_in(text))
+        outdated = {*other_sites(every, of_app, self.files), *overlapping(every, elsewhere)}
+        outdated |= set(overlapping(every, self.other_servers))
+        returning = [each for each in every if each in of_app or each not in outdated]
+        revised, unplaced = {}, list(self.other_servers)
+        with_servers = [path for path in texts if originals[path]]
+        for path, (original, current) in texts.items():
+            carried = (
+                unplaced if path == with_servers[-1] else overlapping(unplaced, originals[path])
+            )
+            unplaced = [each for each in unplaced if each not in carried]
+            blocks = [*(each for each in originals[path] if each in returning), *carried]
+            text = self._with_blocks(self._base(original, current), blocks)
+            if _meaning(parse(text)) != _meaning(parse(original)) or _marks(text) != _marks(
+                original
+            ):
+                revised[path] = text
+        return revised
+
+    def _base(self, original: str, current: str) -> str:
+        """Return a file without the app's blocks: the current one, if other sites use it."""
+        current = current.replace(f"{rewritten_mark(self.paths.adopted)}\n", "")
+        if servers_in(current) or (current and _marks(current) != _marks(original)):
+            return current
+        return edited(original, list(map(replacing, servers_in(original))))[0]
+
+    def _with_blocks(self, text: str, blocks: Sequence[Directive]) -> str:
+        """Add blocks in the order in which nginx has them now, with today's default servers."""
+
+        def place(block: Directive) -> int:
+            return min(
+                (each.start for each in overlapping(self.servers, [block])), default=len(self.text)
+            )
+
+        added = "".join(f"\n{each.written}\n" for each in sorted(blocks, key=place))
+        unmarked = _default_sockets(self.app_servers) - _default_sockets(servers_in(added))
+        added, _ = edited(
+            added, marking_default(overlapping(servers_in(added), self.app_servers), unmarked)
+        )
+        end = next((each.end - 1 for each in parse(text).named("http")), len(text))
+        return edited(text, [Edit(end, end, added)])[0]
+
+
+def installed_site(paths: LbPaths, nginx_output: bytes) -> InstalledSite:
+    """Read the output of `nginx -T`. The texts must be written back in ANY_ENCODING."""
+    return InstalledSite(paths, tuple(files_in(nginx_output.decode(ANY_ENCODING)).items()))
+
+
+def _default_sockets(servers: Sequence[Directive]) -> set[str]:
+    listens = (each for server in servers for each in server.named("listen"))
+    return {socket_of(each) for each in listens if DEFAULT_OPTIONS.intersection(each.values)}
+
+
+def _marks(text: str) -> set[str]:
+    """Return the lines by which adoptions have marked a file as changed."""
+    return {line for line in text.splitlines() if line.startswith(REWRITTEN)}
+
+
+def _meaning(block: Directive) -> str:
+    """Return the directives, without the order of server blocks and without `default_server`."""
+    inside = list(map(_meaning, block.children))
+    words = [word for word in block.words if word != "default_server"]
+    return f"{words}{{{''.join(sorted(inside) if block.name in ('', 'http') else inside)}}}"

@@ -1,0 +1,104 @@
+"""Tells the app's server blocks from those of other sites in the same nginx file.
+
+An adoption, its way back and `retire` use this to leave the other sites working.
+"""
+
+import re
+from collections.abc import Collection, Iterable, Sequence
+
+from roles.lb.editing import Edit
+from roles.lb.existing_sites import EVERYWHERE, http_blocks, listens_of, names_of
+from roles.lb.includes import NginxFiles, http_block
+from roles.lb.syntax import Directive, parse
+
+CONTENT = ("root", "alias", "proxy_pass", "fastcgi_pass", "uwsgi_pass", "scgi_pass", "grpc_pass")
+DEFAULT_OPTIONS = {"default_server", "default"}
+
+
+def servers_in(text: str) -> list[Directive]:
+    return http_blocks(parse(text), "server")
+
+
+def host_names(servers: Iterable[Directive]) -> set[str]:
+    return {name.lower() for server in servers for name in names_of(server)} - {"_", ""}
+
+
+def described(servers: Iterable[Directive]) -> str:
+    """Return the blocks' host names for a message; for a block without a name, its ports."""
+    names = (host_names([s]) or {f"port {each.port}" for each in listens_of(s)} for s in servers)
+    return ", ".join(sorted(set[str]().union(*names)))
+
+
+def claims(servers: Iterable[Directive]) -> set[tuple[str, str, int]]:
+    """Return the host names, addresses and ports by which nginx chooses these blocks."""
+    return {
+        (name, "" if listen.address in EVERYWHERE else listen.address, listen.port)
+        for server in servers
+        for name in host_names([server]) or {""}
+        for listen in listens_of(server)
+    }
+
+
+def overlapping(servers: Iterable[Directive], others: Iterable[Directive]) -> list[Directive]:
+    """Return the `servers` that get the same requests as one of the `others` would."""
+    claimed = claims(others)
+    return [each for each in servers if claims([each]) & claimed]
+
+
+def other_sites(
+    servers: Sequence[Directive], of_app: Collection[Directive], files: NginxFiles
+) -> list[Directive]:
+    """Return the `servers` that other sites need. `of_app` are known to be the app's."""
+    app_names = host_names(of_app)
+    app_names |= {n.removeprefix("www.") for n in app_names} | {f"www.{n}" for n in app_names}
+    on_host = [*servers, *http_block(files).named("server")]
+    other_names = host_names(each for each in on_host if not host_names([each]) & app_names)
+
+    def is_other(server: Directive) -> bool:
+        names = host_names([server])
+        if any(server.below(*CONTENT)) and not names & host_names(of_app):
+            return not (names & app_names and _redirect_targets(server))
+        # One block may redirect the names of several sites to HTTPS.
+        return bool(names & other_names) and not _redirect_targets(server) & app_names
+
+    rest = [each for each in servers if each not in of_app]
+    # A catch-all block without content serves all sites, so it is the app's only if that is alone.
+    has_others = any(map(is_other, rest))
+    return [each for each in rest if is_other(each) or (has_others and not host_names([each]))]
+
+
+def _redirect_targets(server: Directive) -> set[str]:
+    values = (value for each in server.below("return", "rewrite") for value in each.values)
+    return set(re.findall(r"://(\$?[\w.-]+)", " ".join(values)))
+
+
+def socket_of(listen: Directive) -> str:
+    """Return the same text for `80`, `*:80` and `0.0.0.0:80`."""
+    return re.sub(r"^(\*|0\.0\.0\.0):", "", listen.value)
+
+
+def stating_defaults(servers: Sequence[Directive], files: NginxFiles) -> list[Edit]:
+    """Return edits that keep these blocks the default servers when the order of files changes.
+
+    Without a `default_server`, the first block of a socket gets the unknown host names.
+    """
+    blocks_at: dict[str, list[Directive]] = {}
+    stated = set()
+    for server in http_block(files).named("server"):
+        for listen in server.named("listen"):
+            blocks_at.setdefault(socket_of(listen), []).append(server)
+            if DEFAULT_OPTIONS.intersection(listen.values):
+                stated.add(socket_of(listen))
+    sockets = {
+        socket
+        for socket, blocks in blocks_at.items()
+        if (own := overlapping(blocks, servers))[:1] == blocks[:1] and own != blocks
+    }
+    return marking_default(servers, sockets - stated)
+
+
+def marking_default(servers: Sequence[Directive], sockets: Collection[str]) -> list[Edit]:
+    """Return edits that make the first of these blocks at each socket its default server."""
+    listens = [each for server in servers for each in server.named("listen") if not each.file]
+    first = {socket_of(each): each for each in reversed(listens) if socket_of(each) in sockets}
+    return [Edit(each.end - 1, each.end - 1, " default_server") for each in first.values()]
