@@ -45,6 +45,8 @@ class Artifact:
     libraries: frozenset[str] = frozenset()
     redis_code: RedisCode = field(default_factory=RedisCode)
     version: str = ""
+    # "flyway" and "liquibase", if the app's own classes use them.
+    own_migration_tools: frozenset[str] = frozenset()
 
     def release(self, label: str) -> str:
         """Return the identifier of this JAR's release; each label makes a different one."""
@@ -121,6 +123,7 @@ def _read(path: Path) -> Artifact:
             documents=documents,
             sets_up_redis=code.sets_up_redis,
             redis_code=code.redis,
+            own_migration_tools=code.migration_tools,
             version=read_version(archive, manifest),
             libraries=frozenset(name.rpartition("/")[2] for name in names if name.endswith(".jar")),
         )

@@ -1,4 +1,4 @@
-"""Read from a JAR's classes which Java they need, and how they use Redis."""
+"""Read from a JAR's classes which Java they need, and how they use Redis and migrations."""
 
 import re
 from collections.abc import Iterator
@@ -30,7 +30,14 @@ CACHE_ANNOTATION = re.compile(
 )
 OWN_CACHE_KEYS = (b"computePrefixWith", b"prefixCacheNameWith", b"disableKeyPrefix")
 CACHING = b"/EnableCaching;"
-WORDS = (*INDEXED, OWN_SETUP, OLD_INDEXED, CACHING)
+# Names that a class contains if it uses a migration tool itself.
+MIGRATION_TOOLS = {
+    b"org/flywaydb/core/Flyway": "flyway",
+    b"liquibase/Liquibase": "liquibase",
+    b"liquibase/command/CommandScope": "liquibase",
+    b"SpringLiquibase": "liquibase",
+}
+WORDS = (*INDEXED, OWN_SETUP, OLD_INDEXED, CACHING, *MIGRATION_TOOLS)
 MAGIC = b"\xca\xfe\xba\xbe"
 # Classes for Java 1 have version 45.
 FIRST_VERSION = 44
@@ -62,6 +69,7 @@ class OwnCode:
     java: int | None
     sets_up_redis: bool
     redis: RedisCode
+    migration_tools: frozenset[str]
 
 
 def own_classes(archive: ZipFile) -> Iterator[tuple[str, bytes]]:
@@ -88,6 +96,7 @@ def read_code(archive: ZipFile, main_class: str) -> OwnCode:
         max((each for each in versions if each is not None), default=None),
         not words.isdisjoint(annotations) and OWN_SETUP not in words,
         beans.code(is_caching=CACHING in words),
+        frozenset(tool for word, tool in MIGRATION_TOOLS.items() if word in words),
     )
 
 

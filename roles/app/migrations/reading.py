@@ -96,8 +96,9 @@ def _runs(tool: str, artifact: Artifact, configuration: Configuration, is_report
 
     is_enabled = configuration.value(f"spring.{tool}.enabled").strip().lower() != "false"
     has_module = has(f"spring-boot-{tool}-") or not any(map(MODULAR_BOOT.match, artifact.libraries))
-    # An app with its own bean needs neither.
-    return has(f"{tool}-core") and (is_reported or (is_enabled and has_module))
+    # An app that runs the tool itself needs neither Spring Boot's switch nor its module.
+    runs_it_itself = is_reported or tool in artifact.own_migration_tools
+    return has(f"{tool}-core") and (runs_it_itself or (is_enabled and has_module))
 
 
 def _url(tool: str, configuration: Configuration) -> str:

@@ -47,6 +47,23 @@ def test_reported_location_replaces_the_guess(tmp_path, properties):
     assert "V2__b.sql" in said and "V3" not in said and "The kit takes" not in said
 
 
+@pytest.mark.parametrize(
+    ("library", "used_class", "is_judged"),
+    [
+        (FLYWAY, "org/flywaydb/core/Flyway", True),
+        (FLYWAY, "org/flywaydb/core/api/FlywayException", False),
+        (LIQUIBASE, "liquibase/Liquibase", True),
+        (LIQUIBASE, "liquibase/command/CommandScope", True),
+        (LIQUIBASE, "org/flywaydb/core/Flyway", False),
+    ],
+)
+def test_disabled_tool_counts_if_the_apps_code_uses_it(tmp_path, library, used_class, is_judged):
+    disabled = {"spring.flyway.enabled": False, "spring.liquibase.enabled": False}
+    old = {"shop/Start.class": used_class, "sql/V1__a.sql": CREATE, MASTER: changelog(CREATE)}
+    new = {"sql/V2__b.sql": DROP, MASTER: changelog(CREATE, DROP)}
+    assert ("drops loan" in plan(tmp_path, old, new, library, properties=disabled)) == is_judged
+
+
 def test_release_that_leaves_the_reported_location_is_still_judged(tmp_path):
     old, new = {"sql/V1__a.sql": CREATE}, {"db/migration/V2__b.sql": DROP}
     assert "drops loan" in plan(tmp_path, old, new, reported=("flyway classpath:sql",))
