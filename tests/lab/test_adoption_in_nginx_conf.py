@@ -56,7 +56,8 @@ def test_server_blocks_leave_nginx_conf_and_return(tmp_path):
         move.add_settings(f"java_command = {JAVA!r}", f"journey = {JOURNEY}", "watch_seconds = 0")
         output = move.run("deploy")
         assert "Edits /etc/nginx/nginx.conf on app1" in output and "Replaces" not in output
-        assert "trusted_proxies" not in output and "retries" not in output
+        # The site has no TLS, so a proxy may be in front. It sets no retries of its own.
+        assert "set trusted_proxies first" in output and "retries" not in output
         assert "proxy_pass" not in rig.run("app1", "cat /etc/nginx/nginx.conf")
         move.run("drain", "allow_session_loss=true")
         assert answers(rig) == before and not move.runs_old_app()
