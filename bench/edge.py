@@ -105,7 +105,7 @@ def _slow_reader_figures(
         "Slow readers, without and with buffering",
         ROUNDS,
         alternating_each(
-            lambda: with_slow_readers(edge.unbuffered), lambda: with_slow_readers(edge.buffered)
+            lambda: with_slow_readers(edge.kit), lambda: with_slow_readers(edge.buffered)
         ),
     )
     speeds, threads = zip(*rounds, strict=True)

@@ -13,14 +13,14 @@ from bench.measure import measure_together
 from bench.site import Site
 from roles.engine.member import Member
 from roles.lb.backends import Backend
-from roles.lb.nginx_features import FIRST_TO_FINISH_ANSWERS, FIRST_TO_SAY_HTTP2, HostNginx
+from roles.lb.nginx_features import FIRST_TO_SAY_HTTP2, HostNginx
 from roles.lb.site import SiteState, render_own_site, render_site
 from roles.lb.upstream import ProxiedApp, render_upstream
 from roles.profile import Profile
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.paths import Paths
 
-TUTORIALS_PORT, OTHERWISE_PORT, TLS_PORT, UNUSED_PORT, ALONE_PORT = 8081, 8082, 8443, 8083, 8084
+TUTORIALS_PORT, BUFFERED_PORT, TLS_PORT, UNUSED_PORT, ALONE_PORT = 8081, 8082, 8443, 8083, 8084
 OWN_SITE_PORT = 8085
 TUTORIALS = "bench-tutorials"
 
@@ -29,9 +29,9 @@ TUTORIALS = "bench-tutorials"
 class Edge:
     """The URLs of the sites on a load balancer.
 
-    `direct` is an app server, and `alone` the kit's site with only that server. `buffered` and
-    `unbuffered` are the kit's site as configured for the two Debian releases. `own_site` is the
-    kit's site behind a server block of the operator's.
+    `direct` is an app server, and `alone` the kit's site with only that server. `buffered` is the
+    kit's site with nginx's default of buffering responses. `own_site` is the kit's site behind a
+    server block of the operator's.
     """
 
     kit: str
@@ -40,7 +40,6 @@ class Edge:
     tutorials: str
     tls: str
     buffered: str
-    unbuffered: str
     own_site: str
 
 
@@ -51,15 +50,13 @@ def additional_sites(site: Site) -> Iterator[Edge]:
     lb, server = cluster.lb[0], cluster.app[0]
     version = site.target.host(lb).check_output("nginx -v 2>&1 | sed 's/.*nginx.//; s/ .*//'")
     release = tuple(map(int, version.split(".")))
-    buffers = release >= FIRST_TO_FINISH_ANSWERS
     nginx = HostNginx(
         ipv6=False,
-        buffers_answers=buffers,
         says_http2=release >= FIRST_TO_SAY_HTTP2,
         connections=0,
         open_files=0,
     )
-    plain: dict[str, Any] = {"app_name": "bench-otherwise", "http_port": OTHERWISE_PORT}
+    plain: dict[str, Any] = {"app_name": "bench-buffered", "http_port": BUFFERED_PORT}
     alone: dict[str, Any] = {"app_name": "bench-alone", "http_port": ALONE_PORT}
     tls: dict[str, Any] = {
         "app_name": "bench-tls",
@@ -70,7 +67,7 @@ def additional_sites(site: Site) -> Iterator[Edge]:
     }
     files = {
         f"/etc/nginx/conf.d/{TUTORIALS}.conf": _tutorial_configuration(cluster),
-        **_kit_files(cluster, lb, replace(nginx, buffers_answers=not buffers), plain),
+        **_with_buffering(_kit_files(cluster, lb, nginx, plain)),
         **_kit_files(cluster, lb, nginx, alone, cluster.app[:1]),
         **_kit_files(cluster, lb, nginx, tls),
         **_own_site_files(cluster, lb, nginx),
@@ -87,15 +84,13 @@ def additional_sites(site: Site) -> Iterator[Edge]:
         )
         host = site.target.visible_address(lb)
         kit = f"http://{host}:{cluster.settings.http_port}"
-        other = f"http://{host}:{OTHERWISE_PORT}"
         yield Edge(
             kit=kit,
             direct=f"http://{site.target.visible_address(server)}:{cluster.settings.app_port}",
             alone=f"http://{host}:{ALONE_PORT}",
             tutorials=f"http://{host}:{TUTORIALS_PORT}",
             tls=f"https://{host}:{TLS_PORT}",
-            buffered=kit if buffers else other,
-            unbuffered=other if buffers else kit,
+            buffered=f"http://{host}:{BUFFERED_PORT}",
             own_site=f"http://{host}:{OWN_SITE_PORT}",
         )
     finally:
@@ -103,6 +98,10 @@ def additional_sites(site: Site) -> Iterator[Edge]:
 
 
 RELOAD = "systemctl reload nginx"
+
+
+def _with_buffering(files: dict[str, str]) -> dict[str, str]:
+    return {path: text.replace("proxy_buffering off;", "") for path, text in files.items()}
 
 
 def _tutorial_configuration(cluster: Cluster) -> str:

@@ -5,8 +5,6 @@ from dataclasses import dataclass, field
 from roles.lb.facts import LbFacts
 from roles.lb.includes import NginxFiles
 
-# Earlier versions may end a worker at a reload before its responses are complete (ticket #2367).
-FIRST_TO_FINISH_ANSWERS = (1, 23, 1)
 # Earlier versions enable HTTP/2 in `listen`, which is deprecated from this one on.
 FIRST_TO_SAY_HTTP2 = (1, 25, 1)
 # A worker allocates half a kilobyte for each possible connection: less than one percent of the
@@ -23,13 +21,12 @@ FURTHER_FILES = 512
 class HostNginx:
     """nginx's properties that differ between hosts.
 
-    `buffers_answers` tells whether buffering responses is safe, `says_http2` whether HTTP/2 has its
-    own directive. `connections` and `open_files` are the limits of each worker. `files` are
-    those next to nginx_site, which may inherit from them or include them.
+    `says_http2` tells whether HTTP/2 has its own directive. `connections` and `open_files` are the
+    limits of each worker. `files` are those next to nginx_site, which may inherit from them or
+    include them.
     """
 
     ipv6: bool
-    buffers_answers: bool
     says_http2: bool
     connections: int
     open_files: int
@@ -42,7 +39,6 @@ def host_nginx(facts: LbFacts) -> HostNginx:
     needed = FILES_A_CONNECTION * connections + FURTHER_FILES
     return HostNginx(
         ipv6=facts.ipv6,
-        buffers_answers=_is_at_least(FIRST_TO_FINISH_ANSWERS, facts.nginx_version),
         says_http2=_is_at_least(FIRST_TO_SAY_HTTP2, facts.nginx_version),
         connections=connections,
         open_files=max(needed, facts.worker_rlimit_nofile or 0),

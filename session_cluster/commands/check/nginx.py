@@ -38,9 +38,7 @@ http {
 }
 """
 # Every version accepts the files for these features.
-ANY_NGINX = HostNginx(
-    ipv6=False, buffers_answers=False, says_http2=False, connections=512, open_files=1024
-)
+ANY_NGINX = HostNginx(ipv6=False, says_http2=False, connections=512, open_files=1024)
 TICKET_KEY_BYTES = 80
 
 

@@ -11,23 +11,6 @@ from tests.unit.doubles.role import role_facts
 facts = partial(role_facts, LbFacts)
 
 
-@pytest.mark.parametrize(
-    ("version", "buffers"),
-    [
-        ("1.18.0", False),
-        ("1.22.1", False),
-        ("1.23.0", False),
-        ("1.23.1", True),
-        ("1.24.0", True),
-        ("1.26.3", True),
-        ("2.0.0", True),
-        (None, True),
-    ],
-)
-def test_buffering_is_off_if_a_reload_may_cut_responses(version: str | None, buffers: bool) -> None:
-    assert host_nginx(facts(nginx_version=version)).buffers_answers is buffers
-
-
 @pytest.mark.parametrize("ipv6", [True, False])
 def test_nginx_uses_ipv6_if_host_has_it(ipv6: bool) -> None:
     assert host_nginx(facts(ipv6=ipv6)).ipv6 is ipv6

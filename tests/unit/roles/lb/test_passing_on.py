@@ -7,23 +7,20 @@ from pathlib import Path
 import httpx
 import pytest
 
-from roles.lb.nginx_features import HostNginx
 from tests.unit.doubles.edge_app import LETS_GO_WITHIN_SECONDS, PART
-from tests.unit.doubles.lb import nginx
-from tests.unit.doubles.loopback_site import HERE, edge, visitor
+from tests.unit.doubles.loopback_site import edge, visitor
 
 pytestmark = pytest.mark.thorough
 
-BUFFERING = nginx(ipv6=False, buffers_answers=True, says_http2=False)
 EVENTS = {"Accept": "text/event-stream"}
 
 
-@pytest.mark.parametrize("features", [HERE, BUFFERING])
-def test_server_sent_events_arrive_without_delay(tmp_path: Path, features: HostNginx) -> None:
+@pytest.mark.parametrize("headers", [EVENTS, {"Accept": "*/*"}], ids=["asked for", "unexpected"])
+def test_server_sent_events_arrive_without_delay(tmp_path, headers):
     with (
-        edge(tmp_path, on=features, read_timeout=1) as site,
+        edge(tmp_path, read_timeout=1) as site,
         visitor(site) as client,
-        client.stream("GET", "/lines?text/event-stream", headers=EVENTS) as response,
+        client.stream("GET", "/lines?text/event-stream", headers=headers) as response,
     ):
         lines = response.iter_lines()
         assert next(lines) == "data: first"
@@ -43,10 +40,9 @@ def test_only_text_is_compressed(tmp_path: Path, path: str, encoding: str | None
     assert plain.headers.get("Content-Encoding") == ("br" if encoding == "br" else None)
 
 
-@pytest.mark.parametrize("features", [HERE, BUFFERING])
-def test_headers_of_16_kb_pass_in_both_directions(tmp_path: Path, features: HostNginx) -> None:
+def test_headers_of_16_kb_pass_in_both_directions(tmp_path: Path) -> None:
     size = 16 * 1024
-    with edge(tmp_path, on=features) as site, visitor(site) as client:
+    with edge(tmp_path) as site, visitor(site) as client:
         in_request = client.get("/", headers={"X-Large": "a" * size})
         in_response = client.get(f"/large-header?{size}")
     assert in_request.status_code == 200 and len(in_request.json()["X-Large"][0]) == size
@@ -58,7 +54,7 @@ def test_large_response_is_read_at_the_speed_of_the_visitor(tmp_path: Path) -> N
     # nginx reads more.
     count = 1000
     with (
-        edge(tmp_path, on=BUFFERING, down=("app2",)) as site,
+        edge(tmp_path, down=("app2",)) as site,
         visitor(site) as client,
         client.stream("GET", f"/parts?{count}") as response,
     ):

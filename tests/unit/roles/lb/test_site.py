@@ -116,20 +116,6 @@ def test_upstream_gets_host_and_request_id() -> None:
     ]
 
 
-def test_buffering_is_off_only_if_a_reload_may_cut_responses() -> None:
-    found = {
-        buffers: site(features=nginx(buffers_answers=buffers)).blocks["server"]
-        for buffers in (True, False)
-    }
-    assert not found[True].all("proxy_buffering")
-    assert found[False].one("proxy_buffering") == ["off"]
-    others = {
-        buffers: [words for words in server.directives if "proxy_buffer" not in words[0]]
-        for buffers, server in found.items()
-    }
-    assert others[False] == others[True]
-
-
 def test_access_log_is_json_with_request_and_upstream() -> None:
     name, escape, *pieces = site().one("log_format")
     assert escape == "escape=json"

@@ -36,7 +36,7 @@ def test_nginx_accepts_rendered_files(
     assert "[warn]" not in result.stderr and "test is successful" in result.stderr
 
 
-@pytest.mark.parametrize("features", [{}, {"buffers_answers": False}, {"ipv6": False}])
+@pytest.mark.parametrize("features", [{}, {"ipv6": False}])
 def test_nginx_accepts_site_for_hosts_without_some_features(
     tmp_path: Path, features: dict[str, bool]
 ) -> None:

@@ -1,4 +1,4 @@
-"""TLS handshakes and requests with different host names."""
+"""Requests over TLS: handshakes with different host names, and streamed responses."""
 
 import os
 from collections.abc import Iterator
@@ -52,6 +52,13 @@ def test_request_for_another_name_than_in_handshake_is_refused(secure: SecureSit
     assert secure.status(NAME) == 200
     assert secure.status("evil.example") == 421
     assert secure.site.begun("GET /") == 1
+
+
+def test_event_arrives_before_the_end_of_its_response(secure):
+    url = f"https://127.0.0.1:{secure.site.settings.https_port}/lines?text/event-stream"
+    request = {"headers": {"Host": NAME, "Accept": "*/*"}, "extensions": {"sni_hostname": NAME}}
+    with httpx.Client(verify=False) as client, client.stream("GET", url, **request) as response:
+        assert next(response.iter_lines()) == "data: first"
 
 
 def test_handshake_for_unknown_name_is_refused(secure: SecureSite) -> None:
