@@ -3,7 +3,7 @@
 import re
 import shlex
 
-from session_cluster.shared.startup.typed_data import typed_data
+from session_cluster.shared.startup.inputs import typed_data
 
 ASSIGNMENT = re.compile(r'\b([a-z_]+)(?:=| = )("[^"]*"|\[[^]]*]|[\w.:-]*\w|)')
 

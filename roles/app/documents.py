@@ -7,6 +7,8 @@ from functools import cached_property
 from typing import Any
 from zipfile import ZipFile
 
+import javaproperties
+
 from roles.app.archive import read_entry
 from roles.app.classes import CLASSES
 from roles.app.limits import (
@@ -17,7 +19,6 @@ from roles.app.limits import (
     check_size,
 )
 from roles.app.profile_expression import accepts
-from roles.app.properties_file import read_properties
 from roles.app.spring import canonical, flattened
 from roles.app.spring_yaml import read_yaml
 from roles.engine.short_messages import shortened
@@ -36,6 +37,12 @@ STEERING = (canonical("spring.profiles"), canonical("spring.config"))
 INDEX = re.compile(r"\[\d+\]$")
 LONE_SURROGATE = re.compile(r"[\ud800-\udfff]")
 Properties = tuple[tuple[str, Any], ...]
+
+# Separates the documents in a .properties file.
+SEPARATOR = re.compile(r"[#!]---\s*")
+# A comment, or a line with those that continue it. javaproperties joins them in quadratic time.
+LINE = re.compile(r"[ \t\f]*+[#!].*|(?:[^\\\n]++|\\[\s\S]?)++")
+CONTINUATION = re.compile(r"(\\\\)|\\\n[ \t\f]*")
 
 
 @dataclass(frozen=True)
@@ -161,3 +168,19 @@ def _encodable(value: Any) -> Any:
     if isinstance(value, list):
         return list(map(_encodable, value))
     return LONE_SURROGATE.sub("?", value) if isinstance(value, str) else value
+
+
+def read_properties(text: str, allowance: Allowance) -> tuple[list[Any], int | None]:
+    """Return a .properties file's documents; or an empty one, and a malformed line's number."""
+    text = text.replace("\r\n", "\n").replace("\r", "\n")
+    allowance.spend(text.count("\n"), len(text))
+    parts: list[dict[str, str]] = [{}]
+    for line in LINE.finditer(text):
+        if SEPARATOR.fullmatch(line[0]):
+            parts.append({})
+            continue
+        try:
+            parts[-1] |= javaproperties.loads(CONTINUATION.sub(r"\1", line[0]))
+        except javaproperties.InvalidUEscapeError:
+            return [{}], text.count("\n", 0, line.start()) + 1
+    return parts, None

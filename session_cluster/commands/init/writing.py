@@ -10,7 +10,10 @@ import click
 
 from roles.app.artifact import Artifact, read_artifact
 from roles.app.built_jars import VERSION, for_any_version
-from roles.app.dependencies import session_starters
+from roles.app.configuration import Configuration
+from roles.app.dependencies import keeps_own_sessions, session_starters
+from roles.app.own_values import can_be_copied, own_settings
+from roles.app.spring import canonical, configured_names
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from roles.engine.steps.failures import can_ask
@@ -39,8 +42,8 @@ from session_cluster.commands.init.checking import check_hosts, conclude
 from session_cluster.commands.init.database import ask_database
 from session_cluster.commands.init.files import NewSite, write_draft, write_files
 from session_cluster.commands.init.hosts import NamedHosts
-from session_cluster.commands.init.own_values import with_own_values
 from session_cluster.shared.cluster.cluster import GROUPS, Cluster, build_cluster
+from session_cluster.shared.comparison.overrides import overrides_of
 
 
 def write_site(
@@ -197,3 +200,25 @@ def _write(site: NewSite, cluster: Cluster, inventory: Path) -> None:
     profile = cluster.settings.session_profile
     effect = "Redis stores the sessions" if profile.in_redis else "each visitor stays on one server"
     click.echo(f'session_profile is "{profile}": {effect}.')
+
+
+def with_own_values(site: NewSite, artifact: Artifact, draft: Cluster) -> NewSite:
+    """Copy the app's own values into the site's settings, where the kit's would override them.
+
+    `draft` is the site's cluster without those values.
+    """
+    uses_spring_session = draft.settings.session_profile.in_redis or keeps_own_sessions(artifact)
+    own = own_settings(Configuration(artifact, draft.settings, {}), uses_spring_session)
+    kept = {
+        name: value
+        for name, value in own.items()
+        if name not in site.more and value != getattr(draft.settings, name)
+    }
+    settings = draft.settings.model_copy(update=kept)
+    given = configured_names([site.spring_properties])
+    copied = {
+        each.name: each.own
+        for each in overrides_of(replace(draft, settings=settings), artifact, {})
+        if can_be_copied(each) and canonical(each.name) not in given
+    }
+    return replace(site, own_values=kept, spring_properties={**site.spring_properties, **copied})

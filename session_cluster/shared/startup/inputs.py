@@ -4,7 +4,9 @@ pyinfra prints a traceback for a file with an unexpected encoding, ignores files
 it doesn't know, and turns texts into numbers. It also reads no defaults outside the current folder.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+import json
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from os.path import isfile
 from pathlib import Path
 from typing import Any
@@ -17,14 +19,18 @@ from pyinfra.context import ctx_inventory, state
 from roles.app.artifact import read_artifact
 from roles.engine.errors import RefusedError
 from roles.engine.folders import KIT
+from roles.engine.pyinfra_data import SSH_FILES, SSH_NAMES, SSH_PASSWORDS
 from roles.engine.pyinfra_internals import (
     add_missing_data,
     after_reading_inventory,
     replace_readers,
     replace_ssh,
 )
+from roles.engine.short_messages import short_refusals
 from roles.engine.ssh.connecting import connect, refuse_other_connectors
 from roles.engine.ssh.route import ssh_alias
+from roles.engine.value_limits import TOO_DEEP
+from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.hosts import cluster_of
 from session_cluster.shared.startup.invocation import deploys_a_jar, needs_ssh
 from session_cluster.shared.startup.local_files import (
@@ -42,11 +48,14 @@ from session_cluster.shared.startup.operator_files import (
     settings_of,
     stray_settings,
 )
-from session_cluster.shared.startup.typed_data import typed_data
 
 # Settings in an inventory file, where they have no effect, with that file.
 _stray: dict[str, tuple[str, Any]] = {}
 DEFAULTS = KIT / "group_data"
+
+# pyinfra would turn `--data NAME=0042` into 42. TEXTS stay texts; NAMES may also be null or a list.
+NAMES = {"spring_profiles", "without", *SSH_FILES, *SSH_NAMES, *SSH_PASSWORDS}
+TEXTS = {name for name, field in Settings.model_fields.items() if field.annotation is str} - NAMES
 
 
 def _folder() -> Path:
@@ -142,3 +151,28 @@ def replace_pyinfra_readers() -> None:
     replace_readers(_groups, _group_data, _command_line_data)
     replace_ssh(connect, ssh_alias)
     after_reading_inventory(_add_defaults)
+
+
+@short_refusals()
+def typed_data(items: Iterable[str]) -> dict[str, Any]:
+    """Return the values of items such as app_port=8081; raises RefusedError."""
+    texts = dict(item.split("=", 1) for item in items)
+    return {name: _value(name, text) for name, text in texts.items()}
+
+
+def _value(name: str, text: str) -> Any:
+    try:
+        value = _parsed(text)
+    except RecursionError:
+        raise RefusedError(f"{name} {TOO_DEEP}: correct its value.") from None
+    is_text = name in TEXTS and not isinstance(value, str)
+    return text if is_text or (name in NAMES and type(value) in (int, float)) else value
+
+
+def _parsed(text: str) -> Any:
+    if text.lower() in ("true", "false"):
+        return text.lower() == "true"
+    for parse in (int, json.loads):
+        with suppress(ValueError):
+            return parse(text)
+    return text

@@ -11,10 +11,10 @@ from hypothesis import strategies as st
 
 from roles.app.artifact import read_artifact
 from roles.app.configuration import Configuration
+from roles.app.documents import read_properties
 from roles.app.environment import packaged_exclusions
 from roles.app.limits import MB, Allowance
 from roles.app.migrations.reading import read_migrations
-from roles.app.properties_file import read_properties
 from roles.app.spring_yaml import read_yaml
 from roles.engine.errors import RefusedError
 from session_cluster.commands.init.app import open_properties
