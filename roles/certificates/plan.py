@@ -2,7 +2,7 @@
 
 from datetime import datetime, timedelta
 
-from roles.agent.health import is_other_certificate
+from roles.agent.health.judging import is_other_certificate
 from roles.certificates.certificate import Certificate, certificate_error, covers, read_certificate
 from roles.certificates.facts import CertificateFacts
 from roles.certificates.pem import public_key

@@ -108,7 +108,7 @@ class Target:
         """If nginx_site inherits or includes its certificate, only nginx knows the path."""
         settings = self.cluster.settings
         handshake = shown_certificate.Handshake(
-            settings.https_port, settings.site_host or "", settings.proxy_protocol
+            str(settings.https_port), settings.site_host or "", settings.proxy_protocol
         )
         facts = parse_facts(self.ask(lb, *call_of(shown_certificate.main, handshake)))
         return (facts.shown_certificate or b"").decode()

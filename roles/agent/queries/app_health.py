@@ -1,4 +1,4 @@
-"""Tests each slot that has visitors, and prints symptoms (roles/agent/symptoms.py)."""
+"""Tests each slot that has visitors, and prints symptoms (roles/agent/health/symptoms.py)."""
 
 from collections.abc import Iterator
 from typing import NamedTuple

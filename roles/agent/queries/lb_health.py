@@ -1,4 +1,4 @@
-"""Requests the site through this load balancer, and prints symptoms (roles/agent/symptoms.py)."""
+"""Requests the site through this load balancer, and prints symptoms (health/symptoms.py)."""
 
 from typing import NamedTuple
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from roles.agent.facts import ReportedFacts, facts_in
-from roles.agent.health import Expected, health_of
+from roles.agent.health.judging import Expected, health_of
 from roles.agent.machine.machine import Machine
 
 # write_metrics.sh passes the facts on this file descriptor.

@@ -15,7 +15,7 @@ SECONDS = 2
 class Handshake(NamedTuple):
     """nginx's port for HTTPS, and the site's name if it has one."""
 
-    shown_at: int
+    shown_at: str
     shown_name: str
     has_proxy_protocol: bool
 
@@ -23,7 +23,7 @@ class Handshake(NamedTuple):
 def main(machine: Machine, handshake: Handshake) -> None:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    address = ("127.0.0.1", handshake.shown_at)
+    address = ("127.0.0.1", int(handshake.shown_at))
     with suppress(OSError), socket.create_connection(address, SECONDS) as plain:
         plain.sendall(PROXY_PROTOCOL if handshake.has_proxy_protocol else b"")
         with context.wrap_socket(plain, server_hostname=handshake.shown_name or None) as secure:

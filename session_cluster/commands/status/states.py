@@ -1,10 +1,10 @@
-"""Decides how urgent the hosts' problems are; roles/agent/health.py finds them."""
+"""Decides how urgent the hosts' problems are; roles/agent/health/judging.py finds them."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 
-from roles.agent.health import Health
+from roles.agent.health.judging import Health
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.lock import FoundLock

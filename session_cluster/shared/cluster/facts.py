@@ -5,8 +5,8 @@ from dataclasses import dataclass
 from urllib.parse import unquote
 
 from roles.agent.facts import ReportedFacts, facts_in
-from roles.agent.health import Expected, Health, health_of
-from roles.agent.symptoms import parse_warning
+from roles.agent.health.judging import Expected, Health, health_of
+from roles.agent.health.symptoms import parse_warning
 from roles.app.facts import AppFacts
 from roles.baseline.facts import BaselineFacts
 from roles.engine.errors import RefusedError

@@ -105,6 +105,6 @@ print_line start_pages "$state/start-pages"
 print_line host_format "$state/format"
 print_sockets
 print_firewall
-# These probes send requests. roles/agent/health.py judges their symptoms together with the other facts.
+# These probes send requests. roles/agent/health/judging.py judges their symptoms together with the other facts.
 for role in $health_of; do "print_${role}_health"; done
 true

@@ -14,10 +14,10 @@ from roles.agent.entrance.start_pages import (
     record_text,
     recorded_pages,
 )
+from roles.agent.health.symptoms import Symptom
 from roles.agent.machine.network import NO_RESPONSE, Response
 from roles.agent.machine.systemd import Systemd
 from roles.agent.queries.lb_health import HealthPage
-from roles.agent.symptoms import Symptom
 from roles.engine.agent import variables_of
 from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after

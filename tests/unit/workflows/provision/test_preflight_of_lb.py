@@ -51,5 +51,5 @@ def test_adopted_site_keeps_a_shown_certificate_for_another_name(tmp_path) -> No
     )
     site, pem = cluster(nginx_site=str(own)), make_certificate("other.example").certificate
     assert reason(site, certificate=pem, shown_certificate=pem, adoption="done") is None
-    for found in ({"shown_certificate": pem}, {"adoption": "done"}):
+    for found in ({"shown_certificate": pem}, {"adoption": "done", "packages": {"python3"}}):
         assert "is for other.example" in reason(site, certificate=pem, **found)

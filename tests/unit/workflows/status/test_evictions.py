@@ -5,7 +5,7 @@ from functools import partial
 
 import pytest
 
-from roles.agent.symptoms import Symptom
+from roles.agent.health.symptoms import Symptom
 from roles.engine.facts import lines_after
 from roles.engine.scripts import script_file
 from session_cluster.commands.check.redis import local_redis

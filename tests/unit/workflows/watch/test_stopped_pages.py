@@ -6,10 +6,10 @@ from types import SimpleNamespace
 import pytest
 
 from roles.agent.entry import call
+from roles.agent.health.symptoms import Symptom
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import machine_of
-from roles.agent.symptoms import Symptom
 from roles.engine.facts import lines_after
 from session_cluster.rollout.watch.comparison import Comparison
 from session_cluster.shared.reports.requests import counts_of, sort_requests

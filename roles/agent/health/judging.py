@@ -9,8 +9,8 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from roles.agent.facts import ReportedFacts
+from roles.agent.health.symptoms import SENTENCES, Symptom
 from roles.agent.hold.backends import backends_in
-from roles.agent.symptoms import SENTENCES, Symptom
 
 REDIS_ROOM_UNIT = "session-cluster-redis-room.service"
 

@@ -1,0 +1,1 @@
+"""The health and drift of a host, for the status, the verification and the metrics."""
