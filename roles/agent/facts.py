@@ -19,7 +19,11 @@ class ReportedFacts:
     """A host's facts as text. `facts[name]` is the first value, or "" if there is none."""
 
     def __init__(self, values: Found) -> None:
-        self._values = values
+        self._values = {name: found for name, found in values.items() if found}
+
+    def __eq__(self, other: object) -> bool:
+        # A run recognizes a host that it couldn't read by comparing its facts with empty ones.
+        return isinstance(other, ReportedFacts) and self._values == other._values
 
     def __getitem__(self, name: str) -> str:
         return next(iter(self.all(name)), "")
