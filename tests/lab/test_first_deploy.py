@@ -26,8 +26,7 @@ for family in -4 -6; do
 done
 ! ip route get 192.0.2.1 2>/dev/null
 """
-FAILING_CHECK = """
-def test_hostname(host):
+FAILING_CHECK = """def test_hostname(host):
     assert host.check_output("hostname") == "app1"
 """
 UNBLOCK = """

@@ -43,7 +43,9 @@ def test_alias_keeps_the_user_of_its_configuration(tmp_path, monkeypatch):
     (tmp_path / "config").write_text(f"Host shop\nHostName {IP}\nUser ubuntu\n")
     options = ssh_route._options
     monkeypatch.setattr(
-        ssh_route, "_options", lambda name, file: options(name, file or f"{tmp_path}/config")
+        ssh_route,
+        "_options",
+        lambda name, file, *login: options(name, file or f"{tmp_path}/config", *login),
     )
     host = read(host="shop").by_name["shop"]
     assert host.has_user and (host.user, host.address) == ("", IP)
