@@ -46,8 +46,10 @@ if "lb" in roles:
     self_signed.make_certificate(run, member)
     nginx.prepare(run, member)
 
-# Redis gets its configuration, and a user for the app (roles/redis/, templates/redis/).
+# A test visitor gets a session before any change of Redis.
 session_check.begin_before_redis(run, member)
+
+# Redis gets its configuration, and a user for the app (roles/redis/, templates/redis/).
 if "redis" in roles:
     redis.apply(run.redis, member)
 
@@ -59,7 +61,7 @@ if "app" in roles:
 # The rollout applies the release and the session profile (session_cluster/rollout/planner.py):
 # 1. It starts the app with templates/app/sticky.env.j2 or clustered.env.j2, and checks its health.
 # 2. It reloads nginx with ip_hash or round robin (templates/nginx/conf.d/upstream.conf.j2).
-# 3. It moves the remaining sessions, and stops the old JVM.
+# 3. It moves the sessions that no request has moved yet, and stops the old JVM.
 hooks.run_command_before_roll(run, member)
 rollout.apply(run, member)
 
