@@ -34,13 +34,13 @@ demo: ## Start a cluster on this machine and verify it
 SET_UP := packages python -- engine lint
 REST_NEEDS := browser jars
 
-test: history ## Tests of the main features: about 15 minutes, including the set-up
+test: history ## Tests of the main features: 15 to 20 minutes, including the set-up
 	@PART=core setup/timed.sh $(SET_UP) core-jars -- core-tests
 
 test-all: history ## All tests except the sweep
 	@PART=core setup/timed.sh $(SET_UP) $(REST_NEEDS) -- all-tests
 
-test-rest: history ## The tests that `make test` leaves out; QUARTER=1 to 4 runs a quarter of them
+test-rest: history ## The tests that `make test` leaves out; SHARE=1 to 6 runs a sixth of them
 	@setup/timed.sh rest-set-up -- rest-tests
 
 # The tests of upgrades run released versions of the kit, back to this commit.
@@ -56,7 +56,7 @@ all-tests:
 	@$(QUEUE) $(TESTS)
 
 rest-tests:
-	@$(QUEUE) --part=rest$(QUARTER:%=/%) $(TESTS)
+	@$(QUEUE) --part=rest$(SHARE:%=/%) $(TESTS)
 
 lint: set-up ## Check style, types, shell scripts and licences
 	@.venv/bin/ruff format --check --quiet
@@ -107,10 +107,10 @@ upgrade: engine core-jars ## Test the upgrade from the last release, with visito
 rest-set-up: engine $(REST_NEEDS)
 
 $(REST_LABS):
-	@LABS_OF=$(@:rest-%=%) $(PYTEST) -q -m "not sweep" --part=rest$(QUARTER:%=/%) --lab=$(@:rest-%=%) $(REPORT) tests/lab
+	@LABS_OF=$(@:rest-%=%) $(PYTEST) -q -m "not sweep" --part=rest$(SHARE:%=/%) --lab=$(@:rest-%=%) $(REPORT) tests/lab
 
 rest-local:
-	@$(PYTEST) -q -n 2 --dist worksteal -m "not sweep" --part=rest$(QUARTER:%=/%) $(REPORT) tests/apps tests/browser tests/unit
+	@$(PYTEST) -q -n 2 --dist worksteal -m "not sweep" --part=rest$(SHARE:%=/%) $(REPORT) tests/apps tests/browser tests/unit
 
 lab-images: set-up engine ## Build the images of the lab's hosts
 	@$(PYTHON) -m lab images

@@ -14,10 +14,10 @@ with chdir(Path(__file__).parents[1]):
 from tests.batches import batches
 from tests.durations import has_hosts
 from tests.lab.sharing import LABS, lab_of
-from tests.parts import QUARTERS, select
+from tests.parts import SHARES, select
 from tests.progress import Progress
 
-PARTS = ["core", "rest", *(f"rest/{quarter}" for quarter in range(1, QUARTERS + 1))]
+PARTS = ["core", "rest", *(f"rest/{share}" for share in range(1, SHARES + 1))]
 BATCH = pytest.StashKey[str]()
 
 
@@ -68,6 +68,6 @@ def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> 
 
 
 def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
-    """Let a quarter have no test of some lab."""
+    """Let a share have no test of some lab."""
     if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and session.config.getoption("--lab"):
         session.exitstatus = pytest.ExitCode.OK

@@ -1,4 +1,4 @@
-"""Which tests `make test` runs, and which it leaves to `make test-all` and, by quarters, to CI."""
+"""Which tests `make test` runs, and which it leaves to `make test-all` and, in shares, to CI."""
 
 from collections import Counter
 from pathlib import Path
@@ -7,7 +7,7 @@ import pytest
 
 from tests.durations import seconds_of
 
-QUARTERS = 4
+SHARES = 6
 
 
 def is_core(item: pytest.Item) -> bool:
@@ -17,12 +17,12 @@ def is_core(item: pytest.Item) -> bool:
     return item.get_closest_marker("thorough") is None
 
 
-def quarters(items: list[pytest.Item]) -> dict[Path, int]:
-    """Return the quarter of each test file, 1 to 4, so that all take about equally long."""
+def shares(items: list[pytest.Item]) -> dict[Path, int]:
+    """Return the share of each test file, from 1, so that all take about equally long."""
     files: Counter[Path] = Counter()
     for item in items:
         files[item.path] += seconds_of(item)
-    seconds, found = dict.fromkeys(range(1, QUARTERS + 1), 0.0), {}
+    seconds, found = dict.fromkeys(range(1, SHARES + 1), 0.0), {}
     for file in sorted(files, key=lambda file: (-files[file], file)):
         found[file] = min(seconds, key=seconds.__getitem__)
         seconds[found[file]] += files[file]
@@ -30,10 +30,10 @@ def quarters(items: list[pytest.Item]) -> dict[Path, int]:
 
 
 def select(items: list[pytest.Item], part: str) -> list[pytest.Item]:
-    """Return the tests of a part: core, rest, or a quarter of the rest such as rest/1."""
-    name, _, quarter = part.partition("/")
+    """Return the tests of a part: core, rest, or a share of the rest such as rest/1."""
+    name, _, share = part.partition("/")
     if name == "core":
         return [item for item in items if is_core(item)]
     rest = [item for item in items if not is_core(item)]
-    quarter_of = quarters(rest)
-    return [item for item in rest if quarter in ("", str(quarter_of[item.path]))]
+    share_of = shares(rest)
+    return [item for item in rest if share in ("", str(share_of[item.path]))]

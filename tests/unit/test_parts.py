@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from tests.parts import QUARTERS, select
+from tests.parts import SHARES, select
 
 ROOT = PurePosixPath("/kit")
 
@@ -31,18 +31,18 @@ def test_core_has_lab_tests_marked_core_and_quick_unit_tests():
     assert select([*REST, *CORE], "rest") == REST
 
 
-def test_remaining_tests_are_in_exactly_one_quarter():
-    quarters = [select([*CORE, *REST], f"rest/{number + 1}") for number in range(QUARTERS)]
-    assert all(quarters)
-    assert sorted(test.path for part in quarters for test in part) == [test.path for test in REST]
+def test_remaining_tests_are_in_exactly_one_share():
+    shares = [select([*CORE, *REST], f"rest/{number + 1}") for number in range(SHARES)]
+    assert all(shares)
+    assert sorted(test.path for part in shares for test in part) == [test.path for test in REST]
 
 
-def test_long_file_has_a_quarter_to_itself():
+def test_long_file_has_a_share_to_itself():
     long = [item("tests/lab/test_a.py") for _ in range(3)]
-    short = [item(f"tests/lab/test_{name}.py") for name in "bcdefghij"]
-    quarters = [select([*long, *short], f"rest/{number + 1}") for number in range(QUARTERS)]
-    assert long in quarters
-    assert [len(quarter) for quarter in quarters] == [3] * QUARTERS
+    short = [item(f"tests/lab/test_{name}.py") for name in range(3 * (SHARES - 1))]
+    shares = [select([*long, *short], f"rest/{number + 1}") for number in range(SHARES)]
+    assert long in shares
+    assert [len(share) for share in shares] == [3] * SHARES
 
 
 @pytest.mark.parametrize("part", ["core", "rest", "rest/1"])
