@@ -52,7 +52,8 @@ def open_socket(route: Route, seconds: float) -> socket.socket:
         errors.seek(0)
         # ssh frames some warnings with @ signs.
         message = " ".join(word for word in errors.read().split() if word.strip("@"))
-        raise ProxyError(message or ("it has ended" if is_ready else "no answer in time"))
+        reason = "the proxy command has ended" if is_ready else "no answer in time"
+        raise ProxyError(message or reason)
 
 
 def prompt_transport(connection: socket.socket, **options: Any) -> Transport:

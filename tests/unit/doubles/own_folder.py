@@ -10,7 +10,7 @@ from tests.unit.doubles.jars import write_jar
 
 # SSH runs this instead of opening a connection.
 NO_CONNECTION = "ProxyCommand false\n"
-UNREACHED = "The ProxyCommand of one failed"
+UNREACHED = "one can't be reached through its ProxyCommand"
 CRONTAB = '#!/bin/sh\nif [ "$1" = -l ]; then cat "$TABLE"; else cat >"$TABLE"; fi\n'
 
 

@@ -33,7 +33,11 @@ def test_proxy_command_gets_every_byte_and_survives_ctrl_c():
 
 @pytest.mark.parametrize(
     ("script", "seconds", "message"),
-    [("echo refused >&2", 20, "refused"), ("true", 20, "it has ended"), ("cat", 0.5, "no answer")],
+    [
+        ("echo refused >&2", 20, "refused"),
+        ("true", 20, "command has ended"),
+        ("cat", 0.5, "no answer"),
+    ],
 )
 def test_failed_proxy_command_is_explained(script, seconds, message):
     with pytest.raises(ProxyError, match=message):
