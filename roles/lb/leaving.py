@@ -37,7 +37,7 @@ DEFINED_NAME = re.compile(
 
 @dataclass(frozen=True)
 class InstalledSite:
-    """The app's nginx_site as a load balancer has it; `files` are all that its nginx reads."""
+    """The app's nginx_site as a load balancer has it; `files` is nginx's whole configuration."""
 
     paths: LbPaths
     files: NginxFiles
@@ -65,12 +65,12 @@ class InstalledSite:
         return [text for path, text in self.files if path not in own]
 
     def _is_apps(self, block: Directive) -> bool:
-        """Return whether a block uses the app's upstream or static files, or is its check."""
+        """Return whether a block uses the app's upstream or files, or has its `check_name`."""
         name = self.paths.app_name.replace("-", "[-_]")
         is_used = re.search(rf"(//|\$\{{?){name}[-_](inner|static)\b", block.written)
         return bool(is_used) or self.paths.check_name in host_names([block])
 
-    # For `retire`.
+    # `retire` deletes nginx_site, so the other sites' part of it moves to a file of its own.
 
     @cached_property
     def kept_text(self) -> str:
@@ -81,14 +81,14 @@ class InstalledSite:
         if not self.other_servers and not defined & used:
             return ""
         rest, _ = edited(self.text, list(map(replacing, self.app_servers)))
-        # The deploy has moved these from nginx_site into the upstream file.
+        # The deploy has moved the hash sizes from nginx_site into the upstream file.
         sizes = parse(dict(self.files).get(self.paths.upstream_file, "")).named(*BEFORE_ALL_MAPS)
         title = f"# The other sites from the nginx_site of {self.paths.app_name}, which is retired."
         return "\n".join([title, *(each.written for each in sizes), rest.partition("\n")[2]])
 
     @property
     def kept_file(self) -> str:
-        """Return a path for `kept_text` that nginx reads; "" if there is none."""
+        """Return the file for the other sites after `retire`; "" if nginx would include none."""
         folders = map(dirname, (self.paths.own_site_link, self.paths.upstream_file))
         choices = (f"{folder}/{self.paths.app_name}.other-sites.conf" for folder in folders)
         patterns = http_includes(self.files)
@@ -119,7 +119,7 @@ class InstalledSite:
             if others := [path for path in others if "acme" not in path]:
                 yield f"{described([server])} also stops serving {', '.join(others)}."
 
-    # For the way back.
+    # The way back undoes an adoption, and restores the nginx files that the adoption has changed.
 
     def revised_originals(self, texts: Mapping[str, tuple[str, str]]) -> dict[str, str]:
         """Return the text to restore for each old file whose original would harm another site.

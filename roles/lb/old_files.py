@@ -39,7 +39,7 @@ def must_exist(path: str, files: NginxFiles) -> bool:
 
 
 def staying_servers(settings: LbSettings, facts: LbFacts) -> list[Directive]:
-    """Return the server blocks of other sites in the adopted files, unless nginx_site has them."""
+    """Return the other sites' server blocks that stay in the files from which the app moves."""
     adopted, files = adopted_files(settings, facts), _files(facts)
     if not adopted or not settings.own_site:
         return []

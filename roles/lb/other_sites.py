@@ -62,7 +62,7 @@ def other_sites(
         return bool(names & other_names) and not _redirect_targets(server) & app_names
 
     rest = [each for each in servers if each not in of_app]
-    # A catch-all block without content serves all sites, so it is the app's only if that is alone.
+    # A block without host names serves all sites. It moves with the app only if no other is there.
     has_others = any(map(is_other, rest))
     return [each for each in rest if is_other(each) or (has_others and not host_names([each]))]
 
@@ -78,7 +78,7 @@ def socket_of(listen: Directive) -> str:
 
 
 def stating_defaults(servers: Sequence[Directive], files: NginxFiles) -> list[Edit]:
-    """Return edits that keep these blocks the default servers when the order of files changes.
+    """Return edits that keep `servers` the default servers when the order of files changes.
 
     Without a `default_server`, the first block of a socket gets the unknown host names.
     """
@@ -98,7 +98,7 @@ def stating_defaults(servers: Sequence[Directive], files: NginxFiles) -> list[Ed
 
 
 def marking_default(servers: Sequence[Directive], sockets: Collection[str]) -> list[Edit]:
-    """Return edits that make the first of these blocks at each socket its default server."""
+    """Return edits that add `default_server` to the first of `servers` on each of `sockets`."""
     listens = [each for server in servers for each in server.named("listen") if not each.file]
     first = {socket_of(each): each for each in reversed(listens) if socket_of(each) in sockets}
     return [Edit(each.end - 1, each.end - 1, " default_server") for each in first.values()]

@@ -15,7 +15,7 @@ from roles.lb.inherited import map_sizes
 from roles.lb.routes import route_by_address, routes_to_redis, routes_to_slots
 from roles.lb.settings import LbSettings
 
-# They make up one file on the host, so that nginx and the hold service never read half a change.
+# These templates form one file, so that nginx and the hold service never read half a change.
 TEMPLATES = (
     "nginx/conf.d/upstream/header.conf.j2",
     "nginx/conf.d/upstream.conf.j2",

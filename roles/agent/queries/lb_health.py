@@ -21,7 +21,7 @@ class SiteFiles(NamedTuple):
 
 
 class HealthPage(NamedTuple):
-    """A page of the app, and how visitors reach it."""
+    """The page that the health probe requests, with nginx's host name, port and protocol."""
 
     site_host: str
     visitor_port: int
@@ -44,7 +44,7 @@ def main(machine: Machine, site: SiteFiles, page: HealthPage) -> None:
 
 
 def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> str:
-    """Return the status if two requests in a row fail, with 000 for no response."""
+    """Return the health page's HTTP status if it fails twice (000: no response); otherwise ""."""
     entrance = Entrance(
         page.site_host, "127.0.0.1", page.visitor_port, page.has_tls, page.has_proxy_protocol
     )

@@ -9,7 +9,7 @@ from roles.agent.machine.machine import Machine
 
 
 class AdoptionFolder(NamedTuple):
-    """The folder with the originals."""
+    """The folder in which the adoption has saved the original nginx files."""
 
     adopted: str
 
@@ -19,6 +19,6 @@ def main(machine: Machine, folder: AdoptionFolder) -> None:
         original = f"{folder.adopted}/nginx{path}"
         if target := machine.files.link_target(original):
             original = join(dirname(path), target)
-        # Latin-1 passes any bytes on unchanged.
+        # nginx's files may have any encoding. Latin-1 carries every byte through JSON unchanged.
         texts = [(machine.files.read(each) or b"").decode("latin-1") for each in (original, path)]
         machine.say(f"old_file {json.dumps([path, *texts])}")
