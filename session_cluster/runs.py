@@ -11,6 +11,7 @@ from roles.engine.ssh.connecting import refuse_other_connectors
 from roles.engine.steps.failures import stop_at_failures
 from session_cluster.shared.hooks.steps import after_deploy
 from session_cluster.shared.reports.steps import write_report
+from session_cluster.shared.run.hosts import refuse_missing_config
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.startup.invocation import refuse_unsafe_inclusion
 
@@ -28,6 +29,7 @@ def begin(command: Command) -> tuple[Run, Member]:
     """Return the run, and the host for which pyinfra is reading the script."""
     # A user's own file may have included the script.
     refuse_unsafe_inclusion()
+    refuse_missing_config()
     refuse_other_connectors(host.inventory)
     run = run_of(host.inventory, command)
     return run, run.cluster.member(host.name)

@@ -22,16 +22,18 @@ from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.run.gathering import FACTS_TIMEOUT, fact_variables, gather_facts
 
 
-def inventory_hosts(inventory: Inventory) -> list[InventoryHost]:
-    """Return the hosts of a pyinfra inventory with their merged data.
-
-    Raises RefusedError if pyinfra has not read the kit's config.py.
-    """
+def refuse_missing_config() -> None:
+    """Raise RefusedError if pyinfra has not read the kit's config.py."""
     if not are_readers_replaced():
         raise RefusedError(
             "This run would miss the kit's defaults and safety checks, because pyinfra was started "
             "outside the kit's folder: run `session-cluster pyinfra` with the same arguments."
         )
+
+
+def inventory_hosts(inventory: Inventory) -> list[InventoryHost]:
+    """Return the hosts of a pyinfra inventory with their merged data; raises RefusedError."""
+    refuse_missing_config()
     return [InventoryHost(host.name, tuple(host.groups), host.data.dict()) for host in inventory]
 
 
