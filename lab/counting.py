@@ -4,13 +4,14 @@ import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from functools import partial
 from http.client import HTTPConnection, HTTPException
 from itertools import count
 from pathlib import Path
-from threading import Event, Thread
 from time import monotonic
 
 from lab.topology import PROJECT
+from lab.visitor_threads import VisitorThreads
 
 # As in the Makefile. `make test` collects the tests without building these JARs.
 BOOT_VERSIONS = {"2.7": "2.7.18", "4": "4.1.2"}
@@ -75,13 +76,13 @@ class User:
 
 
 class Counting:
-    """Users who count until `stop`."""
+    """Users who count in these threads."""
 
-    def __init__(self, address: str) -> None:
+    def __init__(self, address: str, threads: VisitorThreads) -> None:
         self.address, self.users = address, list[User]()
         # Each one's start, end, and error or "".
         self.requests = list[tuple[float, float, str]]()
-        self._threads, self._is_over = list[Thread](), Event()
+        self._threads = threads
 
     def __str__(self) -> str:
         return (
@@ -109,36 +110,30 @@ class Counting:
 
     def join(self, users: int, parallel: int) -> None:
         for number in range(users):
-            self.users.append(User(self.address).log_in())
+            user = User(self.address).log_in()
+            self.users.append(user)
+            pause = partial(_until_next_turn, PAUSE_SECONDS * number / users)
             for _ in range(parallel):
-                offset = PAUSE_SECONDS * number / users
-                self._threads.append(Thread(target=self._stay, args=(self.users[-1], offset)))
-                self._threads[-1].start()
+                self._threads.repeat(partial(self._count_up, user), pause, visits_at_end=True)
 
-    def stop(self) -> None:
-        self._is_over.set()
-        for thread in self._threads:
-            thread.join()
+    def _count_up(self, user: User) -> None:
+        began = monotonic()
+        try:
+            user.count_up()
+        except (OSError, HTTPException) as error:
+            self.requests.append((began, monotonic(), repr(error)))
+        else:
+            self.requests.append((began, monotonic(), ""))
 
-    def _stay(self, user: User, offset: float) -> None:
-        is_last = False
-        while not is_last:
-            # A user's requests begin at the same moment.
-            is_last = self._is_over.wait((offset - monotonic()) % PAUSE_SECONDS)
-            began = monotonic()
-            try:
-                user.count_up()
-            except (OSError, HTTPException) as error:
-                self.requests.append((began, monotonic(), repr(error)))
-            else:
-                self.requests.append((began, monotonic(), ""))
+
+def _until_next_turn(offset: float) -> float:
+    """Return a pause that lets a user's parallel requests begin at the same moment."""
+    return (offset - monotonic()) % PAUSE_SECONDS
 
 
 @contextmanager
 def counting(address: str, users: int, parallel: int = 2) -> Iterator[Counting]:
-    visitors = Counting(address)
-    try:
+    with VisitorThreads() as threads:
+        visitors = Counting(address, threads)
         visitors.join(users, parallel)
         yield visitors
-    finally:
-        visitors.stop()

@@ -1,12 +1,11 @@
 """Sessions move from Tomcat's memory into Redis, with real apps and the kit's Redis user."""
 
 from base64 import b64encode
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import partial
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from itertools import product
-from threading import Event, Thread
+from threading import Thread
 from time import time
 from uuid import uuid4
 
@@ -17,6 +16,7 @@ from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
 from lab.counting import counter_jar
+from lab.visitor_threads import VisitorThreads
 from roles.agent.machine.network import PROBE, TEST_HEADER
 from roles.profile import Profile
 from tests.apps.local_swap import NEW_ID, OLD_ID, SECRET, local_swap
@@ -185,23 +185,19 @@ def test_idle_time_goes_on(swap):
 
 
 def test_no_update_is_lost_while_the_sessions_move(swap):
-    visitors, is_over = [Visitor(swap.old, f"user{number}") for number in range(6)], Event()
+    visitors = [Visitor(swap.old, f"user{number}") for number in range(6)]
+    counts = {visitor: [] for visitor in visitors}
 
     def count(visitor):
-        counts = []
-        while not is_over.is_set():
-            counts.append(int(visitor.ask(swap.old, "/count", "POST").text.split()[0]))
-        return counts
+        counts[visitor].append(int(visitor.ask(swap.old, "/count", "POST").text.split()[0]))
 
-    with ThreadPoolExecutor(len(visitors)) as pool:
-        results = pool.map(count, visitors)
-        try:
-            swap.give("move")
-            eventually(lambda: all(map(swap.is_in_redis, visitors)))
-        finally:
-            is_over.set()
-    for visitor, counts in zip(visitors, results, strict=True):
-        assert visitor.ask(swap.new, "/count", "POST").text.split()[0] == str(len(counts) + 1)
+    with VisitorThreads() as threads:
+        for visitor in visitors:
+            threads.repeat(partial(count, visitor))
+        swap.give("move")
+        eventually(lambda: all(map(swap.is_in_redis, visitors)))
+    for visitor, own in counts.items():
+        assert visitor.ask(swap.new, "/count", "POST").text.split()[0] == str(len(own) + 1)
 
 
 def test_old_slot_that_is_active_again_forwards_only_those_who_have_moved(swap):

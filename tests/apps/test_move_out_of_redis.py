@@ -1,14 +1,15 @@
 """Sessions move from Redis into Tomcat's memory, with real apps and the kit's Redis user."""
 
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from hashlib import sha256
-from threading import Event
 from uuid import UUID
 
 import httpx
 import pytest
 
 from lab.counting import counter_jar
+from lab.visitor_threads import VisitorThreads
 from roles.profile import Profile
 from tests.apps.local_swap import NEW_ID, OLD_ID, local_swap
 from tests.apps.test_move_into_redis import ALL_MOVED, Visitor, both_slots, cookie_in, eventually
@@ -71,23 +72,19 @@ def test_session_that_version_0_4_has_moved_is_found_in_redis_and_in_memory(swap
 
 
 def test_no_update_is_lost_while_the_sessions_move(swap):
-    visitors, is_over = [Visitor(swap.clustered, f"user{n}") for n in range(6)], Event()
+    visitors = [Visitor(swap.clustered, f"user{number}") for number in range(6)]
     counts = dict.fromkeys(visitors, 0)
 
     def count(visitor):
-        while not is_over.is_set():
-            counts[visitor] += 1
-            assert visitor.ask(swap.sticky, "/count", "POST").text == f"{counts[visitor]} first"
+        counts[visitor] += 1
+        assert visitor.ask(swap.sticky, "/count", "POST").text == f"{counts[visitor]} first"
 
-    with ThreadPoolExecutor(len(visitors)) as pool:
-        results = pool.map(count, visitors)
-        try:
-            eventually(lambda: min(counts.values()) > 3)
-            take_all(swap)
-            eventually(lambda: not any(each.is_logged_in(swap.clustered) for each in visitors))
-        finally:
-            is_over.set()
-    list(results)
+    with VisitorThreads() as threads:
+        for visitor in visitors:
+            threads.repeat(partial(count, visitor))
+        eventually(lambda: min(counts.values()) > 3)
+        take_all(swap)
+        eventually(lambda: not any(each.is_logged_in(swap.clustered) for each in visitors))
     for visitor in visitors:
         assert visitor.ask(swap.sticky, "/count", "POST").text == f"{counts[visitor] + 1} first"
 

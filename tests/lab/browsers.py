@@ -3,12 +3,13 @@
 from collections import Counter
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from functools import partial
 from itertools import cycle, islice
-from threading import Event, Thread
 from time import monotonic
 
 import httpx
 
+from lab.visitor_threads import VisitorThreads
 from session_cluster.shared.visits.clients import lb_client
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
@@ -59,22 +60,18 @@ def _fault_of(client, page, is_strict):
     return response.status_code if has_failed else None
 
 
-def _browse(visitor, pages, noted, is_over, number, is_strict):
-    # Spread over a second, and over the pages.
-    is_over.wait(number / VISITORS)
-    for page in islice(cycle(pages), number // 2, None):
-        # In `sticky` without a handover, only new visitors meet a new release.
-        if number % 2 and page == pages[-1]:
-            visitor.client.cookies.clear()
-        began = monotonic()
-        if fault := _fault_of(visitor.client, page, is_strict):
-            noted.faults.append(fault)
-            noted.errors.append(monotonic())
-        elif monotonic() - began > 3:
-            noted.waits.append(monotonic())
-        noted.times.append((began, monotonic(), fault))
-        if is_over.wait(1):
-            return
+def _browse(visitor, pages, last_page, noted, is_strict):
+    """Request the next page. At `last_page`, the visitor comes back as a new one."""
+    page = next(pages)
+    if page == last_page:
+        visitor.client.cookies.clear()
+    began = monotonic()
+    if fault := _fault_of(visitor.client, page, is_strict):
+        noted.faults.append(fault)
+        noted.errors.append(monotonic())
+    elif monotonic() - began > 3:
+        noted.waits.append(monotonic())
+    noted.times.append((began, monotonic(), fault))
 
 
 @contextmanager
@@ -84,7 +81,7 @@ def browsing(target, pages, patience=PATIENCE_SECONDS, count=VISITORS, is_strict
     With `is_strict`, redirects and refusals are faults too.
     """
     settings, lb = target.cluster.settings, target.cluster.lb[0]
-    sources, noted, is_over = cycle(target.visitor_addresses(lb)), Noted(), Event()
+    sources, noted = cycle(target.visitor_addresses(lb)), Noted()
     clients = [
         lb_client(settings, target.visitors_address(lb), next(sources), patience)
         for _ in range(count)
@@ -94,18 +91,15 @@ def browsing(target, pages, patience=PATIENCE_SECONDS, count=VISITORS, is_strict
         visitor.client.headers["Connection"] = "close"
     for visitor in visitors[::2]:
         visitor.arrive()
-    threads = [
-        Thread(target=_browse, args=(visitor, pages, noted, is_over, number, is_strict))
-        for number, visitor in enumerate(visitors)
-    ]
-    for thread in threads:
-        thread.start()
-    try:
+    with VisitorThreads() as threads:
+        for number, visitor in enumerate(visitors):
+            # In `sticky` without a handover, only new visitors meet a new release.
+            last_page = pages[-1] if number % 2 else None
+            # Spread the visitors over the pages, and over a second.
+            own_pages = islice(cycle(pages), number // 2, None)
+            browse = partial(_browse, visitor, own_pages, last_page, noted, is_strict)
+            threads.repeat(browse, pause=1, first_pause=number / VISITORS)
         yield noted
-    finally:
-        is_over.set()
-        for thread in threads:
-            thread.join()
     for visitor in visitors[::2]:
         try:
             visitor.look()

@@ -5,17 +5,16 @@ import pty
 import signal
 import subprocess
 from collections import Counter
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
 from itertools import cycle
-from threading import Event
 
 import httpx
 
 from lab.commands import BIN
 from lab.engine import engine
 from lab.network import visitor_addresses
+from lab.visitor_threads import VisitorThreads
 from tests.lab.by_hand import HOME, NAME
 from tests.lab.installed import InstalledKit, add_lab_settings
 from tests.lab.regulars import regulars
@@ -96,27 +95,18 @@ class Move:
     @contextmanager
     def requesting(self, path):
         """Request a page again and again, without a session; provide the statuses."""
-        statuses, is_over = [], Event()
+        statuses, url = [], f"https://{self.rig.address('app1')}{path}"
+        # The watch doesn't count the errors of one client.
+        sources = cycle(visitor_addresses(engine().networks.get(self.rig.topology.name), "ipv4"))
 
         def request():
-            url = f"https://{self.rig.address('app1')}{path}"
-            # The watch doesn't count the errors of one client.
-            for source in cycle(
-                visitor_addresses(engine().networks.get(self.rig.topology.name), "ipv4")
-            ):
-                if is_over.wait(0.2):
-                    return
-                transport = httpx.HTTPTransport(verify=False, local_address=source)
-                with httpx.Client(transport=transport, timeout=120) as client:
-                    statuses.append(client.get(url, headers={"Host": NAME}).status_code)
+            transport = httpx.HTTPTransport(verify=False, local_address=next(sources))
+            with httpx.Client(transport=transport, timeout=120) as client:
+                statuses.append(client.get(url, headers={"Host": NAME}).status_code)
 
-        with ThreadPoolExecutor(1) as pool:
-            requests = pool.submit(request)
-            try:
-                yield statuses
-            finally:
-                is_over.set()
-            requests.result()
+        with VisitorThreads() as threads:
+            threads.repeat(request, pause=0.2)
+            yield statuses
 
     @contextmanager
     def rereading(self, note):
@@ -124,27 +114,19 @@ class Move:
 
         Parallel connections keep all of nginx's workers busy, also in the moment of a reload.
         """
-        answers, is_over = Counter(), Event()
+        answers, texts = Counter(), []
         url = f"https://{self.rig.address('app1')}/note"
         headers = {"Host": NAME, "Connection": "close"}
         saved = httpx.post(url, content=note, headers=headers, verify=False)
         headers["Cookie"] = saved.headers["Set-Cookie"].partition(";")[0]
-
-        def read():
-            texts = []
-            with httpx.Client(headers=headers, verify=False, timeout=120) as client:
-                while not is_over.is_set():
-                    texts.append(client.get(url).text)
-            return texts
-
-        with ThreadPoolExecutor(READERS) as pool:
-            readers = [pool.submit(read) for _ in range(READERS)]
-            try:
-                yield answers
-            finally:
-                is_over.set()
-            for reader in readers:
-                answers.update(reader.result())
+        with (
+            httpx.Client(headers=headers, verify=False, timeout=120) as client,
+            VisitorThreads() as threads,
+        ):
+            for _ in range(READERS):
+                threads.repeat(lambda: texts.append(client.get(url).text))
+            yield answers
+        answers.update(texts)
 
     def answers(self):
         """Return how the pages answer that are nginx's own business."""

@@ -3,10 +3,10 @@
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
-from threading import Event, Thread
 
 import httpx
 
+from lab.visitor_threads import VisitorThreads
 from session_cluster.shared.visits.clients import trusting
 
 # The hosts share this machine's processors.
@@ -16,23 +16,17 @@ INTERVAL = 0.05
 @contextmanager
 def polling(url: str, host: str = "", headers: dict | None = None) -> Iterator[Counter[str]]:
     """Count the responses by their text; "" stands for failed connections."""
-    responses, over = Counter[str](), Event()
+    responses = Counter[str]()
     headers = (headers or {}) | ({"Host": host} if host else {})
+    # By default, httpx loads the certificate authorities each time, which takes half a CPU.
+    context = trusting(None)
 
-    def request_repeatedly() -> None:
-        # By default, httpx loads the certificate authorities each time, which takes half a CPU.
-        context = trusting(None)
-        while not over.is_set():
-            try:
-                responses[httpx.get(url, headers=headers, timeout=5, verify=context).text] += 1
-            except httpx.TransportError:
-                responses[""] += 1
-            over.wait(INTERVAL)
+    def request() -> None:
+        try:
+            responses[httpx.get(url, headers=headers, timeout=5, verify=context).text] += 1
+        except httpx.TransportError:
+            responses[""] += 1
 
-    thread = Thread(target=request_repeatedly)
-    thread.start()
-    try:
+    with VisitorThreads() as threads:
+        threads.repeat(request, INTERVAL, first_pause=0)
         yield responses
-    finally:
-        over.set()
-        thread.join()

@@ -6,11 +6,9 @@ The containers are real, but Docker Compose is a stand-in: compose.py says what 
 import re
 import shlex
 import shutil
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from contextlib import contextmanager
 from dataclasses import dataclass
 from itertools import pairwise
-from threading import Event
 from time import monotonic
 
 import httpx
@@ -18,6 +16,7 @@ import pytest
 
 from lab.commands import BIN
 from lab.topology import PROJECT, Topology
+from lab.visitor_threads import VisitorThreads
 from tests.lab.by_hand import CERTIFICATE, NAME
 from tests.lab.compose import HOST, Compose, compose_project
 from tests.lab.guides import Reader, blocks, missing_lines
@@ -85,10 +84,8 @@ class Guest:
         token = re.search(r'name="_csrf"[^>]* value="(.+?)"', self.client.get(path).text)[1]
         assert self.client.post(path, data={**fields, "_csrf": token}).status_code == 302
 
-    def stay(self, is_over):
-        with closing(self.client):
-            while not is_over.wait(PAUSE_SECONDS):
-                self.looks.append((self._look(), monotonic()))
+    def look(self):
+        self.looks.append((self._look(), monotonic()))
 
     def _look(self):
         """Return who has shown the entry, or what went wrong."""
@@ -106,15 +103,10 @@ class Guest:
 
 @contextmanager
 def staying(*guests):
-    is_over = Event()
-    with ThreadPoolExecutor(len(guests)) as pool:
-        stays = [pool.submit(guest.stay, is_over) for guest in guests]
-        try:
-            yield guests
-        finally:
-            is_over.set()
-        for stay in stays:
-            stay.result()
+    with VisitorThreads() as threads:
+        for guest in guests:
+            threads.repeat(guest.look, PAUSE_SECONDS)
+        yield guests
 
 
 @contextmanager

@@ -8,7 +8,6 @@ from pathlib import Path
 from secrets import token_hex
 from shutil import copyfile
 from socket import create_connection
-from threading import Event, Thread
 from zipfile import ZipFile, ZipInfo
 
 import httpx
@@ -16,6 +15,7 @@ import pytest
 from tenacity import retry, stop_after_delay, wait_fixed
 
 from lab.topology import PROJECT
+from lab.visitor_threads import VisitorThreads
 from tests.lab.mirror import JAR, SECONDS, SERVERS, TLS, Mirror, mirror
 from tests.lab.settled import Settled
 
@@ -163,21 +163,15 @@ def with_asset(file: Path) -> str:
 
 
 def test_new_asset_is_available_as_soon_as_one_server_has_it(site: Mirror, tmp_path: Path) -> None:
-    statuses, over = list[int](), Event()
+    statuses = list[int]()
 
-    def request_repeatedly() -> None:
-        with site.client() as client:
-            while not over.wait(INTERVAL):
-                with suppress(httpx.TransportError):
-                    statuses.append(client.get(ASSET).status_code)
+    def request() -> None:
+        with suppress(httpx.TransportError):
+            statuses.append(client.get(ASSET).status_code)
 
-    thread = Thread(target=request_repeatedly)
-    thread.start()
-    try:
+    with site.client() as client, VisitorThreads() as threads:
+        threads.repeat(request, INTERVAL)
         site.app.deploy_well(with_asset(tmp_path / "next.jar"))
-    finally:
-        over.set()
-        thread.join()
     first = statuses.index(200)
     # While the releases differed, nginx had to ask the second server after a 404 of the first one.
     assert set(statuses[:first]) == {404} and set(statuses[first:]) == {200}

@@ -1,11 +1,12 @@
 """Visitors of the counter app who send each request to a lab, and to a site that is left alone."""
 
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from functools import partial
 from itertools import count
-from threading import Event
 
 import httpx
+
+from lab.visitor_threads import VisitorThreads
 
 PAUSE_SECONDS = 0.5
 _numbers = count()
@@ -76,18 +77,13 @@ class Twin:
 @contextmanager
 def shopping(twins):
     """Keep these visitors busy. The first also logs in again and again, which changes its ID."""
-    is_over = Event()
 
-    def keep_shopping(twin):
-        while not is_over.wait(PAUSE_SECONDS):
-            if twin is twins[0]:
-                twin.log_in()
-            twin.shop()
+    def shop(twin):
+        if twin is twins[0]:
+            twin.log_in()
+        twin.shop()
 
-    with ThreadPoolExecutor(len(twins)) as pool:
-        results = pool.map(keep_shopping, twins)
-        try:
-            yield
-        finally:
-            is_over.set()
-        list(results)
+    with VisitorThreads() as threads:
+        for twin in twins:
+            threads.repeat(partial(shop, twin), PAUSE_SECONDS)
+        yield
