@@ -3,7 +3,7 @@
 import shlex
 import sys
 from collections.abc import Iterator, Mapping, Sequence
-from os.path import exists, relpath
+from os.path import exists, isfile, relpath
 from pathlib import Path
 from typing import Any
 
@@ -96,6 +96,16 @@ def limit() -> Sequence[str]:
     return tuple(click.get_current_context().params["limit"])
 
 
+def _calls_deploy_site() -> bool:
+    """Return whether the command line names a user's deploy file that calls `deploy_site()`.
+
+    The output must be chosen before pyinfra runs the file, so this searches the file's text.
+    """
+    operations = click.get_current_context().params["operations"]
+    files = (Path(each) for each in operations if each.endswith(".py") and isfile(each))
+    return runs_own_code() and any(b"deploy_site(" in file.read_bytes() for file in files)
+
+
 def is_quiet() -> bool:
     """Return whether the kit's output replaces pyinfra's.
 
@@ -103,14 +113,17 @@ def is_quiet() -> bool:
     """
     parameters = click.get_current_context().params
     requested = {name for name in DETAILS if parameters[name]}
-    return runs_kit_script() and requested <= ({"json_output"} if only_reads() else set())
+    runs_kit = runs_kit_script() or _calls_deploy_site()
+    return runs_kit and requested <= ({"json_output"} if only_reads() else set())
 
 
 def kit_command() -> str:
     """Return the command of this run without its options, which may contain secrets."""
     parameters = click.get_current_context().params
-    script = Path(parameters["operations"][0]).stem
-    return shlex.join(["session-cluster", script, parameters["inventory"]])
+    inventory, files = parameters["inventory"], parameters["operations"]
+    if runs_own_code():
+        return shlex.join(["session-cluster", "pyinfra", inventory, *files])
+    return shlex.join(["session-cluster", Path(files[0]).stem, inventory])
 
 
 def command_for(script: str, *options: str) -> str:
