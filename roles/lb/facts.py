@@ -84,6 +84,7 @@ class LbFacts(SystemFacts, CertificateFacts):
     redirects_to_tls: bool = flag()
     # Sites of the kit's first version have no connection limits and trust every X-Forwarded-For.
     lacks_limits: bool = flag()
+    buffers_responses: bool = flag()
     trusts_any_proxy: bool = flag()
 
     @property

@@ -147,7 +147,7 @@ def _chain(settings: Settings) -> list[str]:
 
 
 def _limits(run: Run) -> list[str]:
-    """Warn of limits that a load balancer from the kit's first version didn't have."""
+    """Warn of changes in nginx's behaviour that come with an upgrade of the kit."""
     settings, all_facts = run.settings, [run.facts(lb) for lb in run.cluster.lb]
     warnings = []
     if any(facts.lacks_limits for facts in all_facts) and settings.connections_per_address:
@@ -159,6 +159,11 @@ def _limits(run: Run) -> list[str]:
         warnings.append(
             "From now on, X-Forwarded-For is ignored, and limits apply to the connecting address: "
             "list your proxies in trusted_proxies."
+        )
+    if any(facts.buffers_responses for facts in all_facts):
+        warnings.append(
+            "From now on, nginx doesn't buffer responses, so a slow visitor can occupy an app "
+            "thread for longer: `session-cluster docs nginx`."
         )
     return warnings
 

@@ -43,6 +43,8 @@ print_nginx() {
             "$upstream_file"
         ! grep -q '^# Maintenance: on' "$site_file" 2>/dev/null || echo "maintenance yes"
         ! grep -qs 'return 308 https://' "$site_file" || echo "redirects_to_tls yes"
+        # Up to version 0.4.0, the site had these buffers only if it buffered responses.
+        ! grep -qs 'proxy_buffers 16 ' "$site_file" || echo "buffers_responses yes"
         # The sites of the kit's first version.
         grep -qs limit_conn "$site_file" || echo "lacks_limits yes"
         ! grep -qs proxy_add_x_forwarded_for "$site_file" || echo "trusts_any_proxy yes"

@@ -77,9 +77,10 @@ def test_new_app_without_a_journey_is_told_what_one_would_add(
 
 
 def test_upgrade_warns_of_new_limits_and_ignored_proxies(hosts: AnsweringHosts) -> None:
-    nginx = ["lacks_limits yes", "trusts_any_proxy yes"]
+    nginx = ["lacks_limits yes", "trusts_any_proxy yes", "buffers_responses yes"]
     hosts.all_facts["192.0.2.1"] = [*FRESH_HOST.splitlines(), *nginx]
     message = " ".join(announced_doubts(hosts.run()))
     assert (
         "(connections_per_address, uploads_per_address)" in message and "trusted_proxies" in message
     )
+    assert "doesn't buffer responses" in message
