@@ -127,28 +127,46 @@ class InstalledSite:
         `texts` has each file's original text, and its current one ("" if the file is gone).
         """
         originals = {path: servers_in(original) for path, (original, _) in texts.items()}
-        every = [each for servers in originals.values() for each in servers]
-        of_app = overlapping(every, self.app_servers)
-        if not of_app:
+        returning = self._returning([each for servers in originals.values() for each in servers])
+        if not returning:
             return {}
-        elsewhere = (each for text in self.other_texts for each in servers_in(text))
-        outdated = {*other_sites(every, of_app, self.files), *overlapping(every, elsewhere)}
-        outdated |= set(overlapping(every, self.other_servers))
-        returning = [each for each in every if each in of_app or each not in outdated]
-        revised, unplaced = {}, list(self.other_servers)
-        with_servers = [path for path in texts if originals[path]]
+        other_blocks, revised = self._other_servers_by_file(originals), {}
         for path, (original, current) in texts.items():
-            carried = (
-                unplaced if path == with_servers[-1] else overlapping(unplaced, originals[path])
-            )
-            unplaced = [each for each in unplaced if each not in carried]
-            blocks = [*(each for each in originals[path] if each in returning), *carried]
-            text = self._with_blocks(self._base(original, current), blocks)
-            if _meaning(parse(text)) != _meaning(parse(original)) or _marks(text) != _marks(
-                original
-            ):
+            own_blocks = [each for each in originals[path] if each in returning]
+            text = self._with_blocks(self._base(original, current), own_blocks + other_blocks[path])
+            has_same_directives = _meaning(parse(text)) == _meaning(parse(original))
+            if not has_same_directives or _marks(text) != _marks(original):
                 revised[path] = text
         return revised
+
+    def _returning(self, originals: Sequence[Directive]) -> list[Directive]:
+        """Return the original server blocks to restore; none if the app's aren't among them.
+
+        The blocks of other sites are left out, because nginx may have newer versions of them.
+        """
+        of_app = overlapping(originals, self.app_servers)
+        if not of_app:
+            return []
+        elsewhere = [each for text in self.other_texts for each in servers_in(text)]
+        outdated = {
+            *other_sites(originals, of_app, self.files),
+            *overlapping(originals, elsewhere + self.other_servers),
+        }
+        return [each for each in originals if each in of_app or each not in outdated]
+
+    def _other_servers_by_file(
+        self, originals: Mapping[str, Sequence[Directive]]
+    ) -> dict[str, list[Directive]]:
+        """Assign other sites' blocks in nginx_site to the old files that they came from.
+
+        Blocks that were added after the adoption go to the last old file with server blocks.
+        """
+        last = [path for path in originals if originals[path]][-1]
+        assigned: dict[str, list[Directive]] = {path: [] for path in originals}
+        for block in self.other_servers:
+            origins = (path for path in originals if overlapping([block], originals[path]))
+            assigned[next(origins, last)].append(block)
+        return assigned
 
     def _base(self, original: str, current: str) -> str:
         """Return a file without the app's blocks: the current one, if other sites use it."""
