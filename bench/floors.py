@@ -2,7 +2,7 @@
 
 import shlex
 
-from bench.measure import measure_together
+from bench.measure import Measured, measure_together
 from bench.site import Site
 from lab.lab import print_app_port
 from roles.engine.member import Member
@@ -77,9 +77,9 @@ def readiness_url(site: Site, server: Member) -> str:
     return f"http://{server.url_address if place.startswith(':') else ''}{place}"
 
 
-def pyinfra_peak_mb(site: Site) -> float:
-    """Return pyinfra's peak memory when it runs `true` on every host."""
-    return site.pyinfra("exec", "--", "true").peak_mb
+def pyinfra_true(site: Site) -> Measured:
+    """Run `true` on every host with pyinfra, which loads the kit's config.py."""
+    return site.pyinfra("exec", "--", "true")
 
 
 def _ssh(site: Site, member: Member, script: str) -> list[str]:

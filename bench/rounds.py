@@ -21,15 +21,14 @@ def first_deploy(site: Site, peer: Site, floor_first: bool) -> tuple[Round, Roun
     before = floors.packages_seconds(peer) if floor_first else None
     deployed, _ = site.deploy()
     floor = floors.packages_seconds(peer) if before is None else before
-    memory = Round(deployed.peak_mb, floors.pyinfra_peak_mb(site))
+    memory = Round(deployed.peak_mb, floors.pyinfra_true(site).peak_mb)
     return Round(deployed.seconds, floor), memory
 
 
 def no_op_deploy(site: Site) -> tuple[Round, Round]:
     """Deploy again without changes; return a round of seconds and one of peak memory."""
-    floor = floors.ssh_seconds(site)
-    deployed = site.deploy_again()
-    return Round(deployed.seconds, floor), Round(deployed.peak_mb, floors.pyinfra_peak_mb(site))
+    floor, deployed = floors.pyinfra_true(site), site.deploy_again()
+    return Round(deployed.seconds, floor.seconds), Round(deployed.peak_mb, floor.peak_mb)
 
 
 def no_op_deploy_of_many_releases(site: Site) -> Round:

@@ -45,8 +45,8 @@ def _rollback(site: Site) -> tuple[Round, Round]:
     site.deploy(*ALONE, "--data=linger=1h", f"--data=release_label=r{uuid4().hex[:6]}")
     floors.wait_for_archives(site)
     times = site.step_times(*ALONE, script="rollback.py")
-    no_op = site.deploy(*ALONE)[0].seconds
-    return Round(times["cutover"], no_op), Round(times["end"], no_op)
+    floor = floors.pyinfra_true(site).seconds
+    return Round(times["cutover"], floor), Round(times["end"], floor)
 
 
 def _hold(site: Site) -> Round:
@@ -87,10 +87,8 @@ def slot_figures(phases: Phases) -> list[Figure]:
         Figure("From the command to the cutover", "s", "java -jar", idle, Aim(1.6, "ratio")),
         Figure("The same with busy processors", "s", "idle ones", busy, Aim(3, "ratio")),
         Figure("Longest wait of a held request", "s", "a stop and start", held, Aim(1.2, "ratio")),
-        Figure("Rollback to a running slot", "s", "a no-op deploy", ended, Aim(2, "ratio")),
-        Figure(
-            "The same until the bad release gets no requests", "s", "a no-op deploy", left, None
-        ),
-        Figure("No-op deploy", "s", floors.SSH, seconds, Aim(4, "ratio")),
+        Figure("Rollback to a running slot", "s", floors.PYINFRA, ended, None),
+        Figure("The same until the bad release gets no requests", "s", floors.PYINFRA, left, None),
+        Figure("No-op deploy", "s", floors.PYINFRA, seconds, Aim(1.5, "ratio")),
         Figure("No-op deploy: peak memory", "MB", floors.PYINFRA, memory, Aim(100, "value")),
     ]

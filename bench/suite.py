@@ -79,7 +79,7 @@ def _deploy_until_idle(site: Site) -> None:
 
 def _no_op_figures(site: Site, phases: Phases) -> list[Figure]:
     deploys = repeat(phases, "Deploy again", NO_OP_DEPLOYS, partial(rounds.no_op_deploy, site))
-    return _deploy_figures("No-op deploy", floors.SSH, Aim(4, "ratio"), deploys)
+    return _deploy_figures("No-op deploy", floors.PYINFRA, Aim(1.5, "ratio"), deploys)
 
 
 def _many_releases_figure(site: Site, phases: Phases) -> Figure:

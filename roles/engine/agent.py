@@ -56,11 +56,21 @@ def _source(name: str) -> str:
     return module_file(name).read_text(encoding="utf-8")
 
 
-def _imported(origin: str, names: str) -> list[str]:
-    """Return the modules that an import needs; one from a package must fit on a line."""
-    if module_file(origin).exists():
-        return [origin]
-    return [f"{origin}.{name}" for name in names.split(", ")]
+@cache
+def _imported(module: str) -> list[str]:
+    """Return the kit's modules that a module imports. An import from a package must be one line."""
+    imported = []
+    for origin, names in IMPORT.findall(_source(module)):
+        if module_file(origin).exists():
+            imported.append(origin)
+        else:
+            imported += [f"{origin}.{name}" for name in names.split(", ")]
+    return imported
+
+
+@cache
+def _fields(module: str) -> list[str]:
+    return FIELD.findall(_source(module))
 
 
 def sources(entries: Iterable[str]) -> dict[str, str]:
@@ -71,14 +81,13 @@ def sources(entries: Iterable[str]) -> dict[str, str]:
         name = wanted.pop()
         if name not in found:
             found[name] = _source(name)
-            for origin, names in IMPORT.findall(found[name]):
-                wanted += _imported(origin, names)
+            wanted += _imported(name)
     return dict(sorted(found.items()))
 
 
 def program(entries: Iterable[str], variables: Mapping[str, str]) -> str:
     """Return a program for `PYTHON FILE ENTRY`. It has only the variables that its fields name."""
     modules = sources(entries)
-    fields = set(FIELD.findall("".join(modules.values())))
+    fields = {field for module in modules for field in _fields(module)}
     used = {name: variables[name] for name in sorted(fields & variables.keys())}
     return render("agent/program.py.j2", sources=modules, variables=ascii(used))

@@ -1,6 +1,6 @@
 """Reads the app's settings from the servers that a run would update."""
 
-from functools import cache
+from functools import cache, partial
 
 from roles.agent.queries import read_settings
 from roles.agent.slots.candidate import decoded_files
@@ -10,6 +10,7 @@ from roles.engine.agent import call_of
 from roles.engine.errors import RefusedError
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
+from roles.engine.steps.once import Once
 from roles.redis.app_environment import redis_defaults
 from session_cluster.shared.comparison.app_changes import AppChange
 from session_cluster.shared.comparison.app_setup import AppSetup, read_setup
@@ -34,15 +35,14 @@ def app_changes(run: Run) -> list[AppChange]:
         if facts.healthy and run.needs_update(server):
             is_edited = facts.fingerprint != facts.healthy
             by_state.setdefault(server if is_edited else facts.revision, server)
-    return [
-        AppChange(
-            _stored(run, server),
-            _desired(run, server),
-            plain_variables(run),
-            run.command.goes_back,
-        )
-        for server in by_state.values()
-    ]
+    return [_change_on(run, server) for server in by_state.values()]
+
+
+def _change_on(run: Run, server: Member) -> AppChange:
+    # A rollback reads both set-ups from the hosts, so the two queries run concurrently.
+    desired = Once(partial(_desired, run, server))
+    running = _stored(run, server)
+    return AppChange(running, desired.get(), plain_variables(run), run.command.goes_back)
 
 
 def _desired(run: Run, server: Member) -> AppSetup:

@@ -6,7 +6,7 @@ keep() { # keep PATH...
     for path in "$@"; do
         printf '%s\n' "$path" >>"$work/kept.paths"
         [ -e "$path" ] || [ -L "$path" ] || continue
-        mkdir -p "$work/kept${path%/*}"
+        [ -d "$work/kept${path%/*}" ] || mkdir -p "$work/kept${path%/*}"
         cp -pP "$path" "$work/kept$path"
     done
 }

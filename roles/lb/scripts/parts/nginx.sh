@@ -34,11 +34,16 @@ is_debians_site() { # is_debians_site LINK
 # A modified default site stays.
 drops_debians_site() { [ -z "$keeps_debians_site" ] && is_debians_site "$default_site_link"; }
 
+# A cutover changes few files, and writing each of the others to disk again would delay it.
+is_installed() { # is_installed PATH MODE BASE64_TEXT
+    [ -f "$1" ] && [ "$(stat -c '0%a %u:%g' "$1")" = "$2 0:0" ] && [ "$(base64 -w 0 "$1")" = "$3" ]
+}
+
 # Writes the files in `file_lines`, enables the site, and adapts the files that all sites share.
 install_site() {
     printf '%s' "$file_lines" | while read -r mode path text; do
         if [ -n "$text" ]; then
-            place_decoded "$path" "$mode" "$text"
+            is_installed "$path" "$mode" "$text" || place_decoded "$path" "$mode" "$text"
         else
             rm -f "$path"
         fi
