@@ -58,7 +58,7 @@ if "app" in roles:
     app.apply(run, member, artifact)
     follow_redis(run.redis, member)
 
-# The rollout applies the release and the session profile (session_cluster/rollout/planner.py):
+# The rollout applies the release and the session profile (session_cluster/rollout/plan/planner.py):
 # 1. It starts the app with templates/app/sticky.env.j2 or clustered.env.j2, and checks its health.
 # 2. It reloads nginx with ip_hash or round robin (templates/nginx/conf.d/upstream.conf.j2).
 # 3. It moves the sessions that no request has moved yet, and stops the old JVM.

@@ -12,7 +12,7 @@ must find that JVM again, or the session must leave it:
 
 The swap. The JAR is the same in each profile; only its environment differs
 (templates/app/PROFILE.env.j2). So a change of `session_profile` is an ordinary rollout
-(session_cluster/rollout/planner.py):
+(session_cluster/rollout/plan/planner.py):
 
 1. Each app server starts the new profile in its second slot, and checks it with a test visitor.
 2. nginx sends new visitors there. It tells the others by their cookie, and keeps them on the old

@@ -4,10 +4,12 @@ It is on trial until its watch has ended. If the run dies, the hosts bring the o
 """
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
+from functools import partial
 from time import monotonic
 from typing import TYPE_CHECKING, TypeVar
 
+from gevent import sleep
 from gevent.pool import Group
 from pyinfra import logger
 
@@ -17,11 +19,14 @@ from roles.engine.member import Member
 from roles.engine.steps.run import PHASE
 from roles.lb.backends import Backend
 from roles.lb.steps import Routing
-from session_cluster.adoption.switch import UNSEEN, OldApps, Switch, lost_by_adoption
-from session_cluster.rollout.model import Plan, Problem, Slot, Step, StepError
+from session_cluster.adoption import state
+from session_cluster.adoption.actions import act
+from session_cluster.adoption.switch import UNSEEN, Switch, lost_by_adoption, old_apps_of
+from session_cluster.rollout.plan.model import Goal, Plan, Problem, Slot, Step, StepError
+from session_cluster.rollout.proof.asking import ask_site
 from session_cluster.rollout.runner import Runner
 from session_cluster.rollout.start_page_check import problems_with
-from session_cluster.shared.cluster.cluster import Cluster
+from session_cluster.shared.run.run import Run
 from session_cluster.shared.startup.invocation import command_for
 
 if TYPE_CHECKING:
@@ -31,19 +36,23 @@ if TYPE_CHECKING:
 Result = TypeVar("Result")
 
 
-@dataclass(eq=False, kw_only=True)
+def runner_of(run: Run, goal: Goal, is_recovery: bool = False) -> Runner:
+    """Return the runner for a goal: an `AdoptingRunner` if this deploy replaces the old site."""
+    if run.command.installs_jar and not is_recovery and state.is_pending(run):
+        return AdoptingRunner(run, goal)
+    return Runner(run, goal, partial(state.backends_with_visitors, run), is_recovery)
+
+
 class AdoptingRunner(Runner):
     """A rollout during which the old site serves, until all servers have passed their checks."""
 
-    switch: Switch
-    read_old_site: Callable[[], OldApps]
-    make_comparisons: Callable[[], list["Comparison"]]
-    _has_cut_over: bool = False
-    _probe: "Visitor | None" = None
-
-    @property
-    def _cluster(self) -> Cluster:
-        return self.switch.cluster
+    def __init__(self, run: Run, goal: Goal) -> None:
+        self._cluster, self.switch = run.cluster, Switch(run)
+        self._has_cut_over = False
+        self._probe: Visitor | None = None
+        super().__init__(run, goal)
+        # The comparison with the old site replaces the check of the start pages.
+        self.start_pages = None
 
     @property
     def _in_memory(self) -> bool:
@@ -55,7 +64,7 @@ class AdoptingRunner(Runner):
         return list(dict.fromkeys([*self._cluster.lb, *self._cluster.app, *with_old_apps]))
 
     def _make_plan(self) -> Plan:
-        self.old_site = self.read_old_site()
+        self.old_site = old_apps_of(self.run)
         plan = super()._make_plan()
         plan.losses |= dict.fromkeys(lost_by_adoption(self._cluster.settings, self.old_site))
         # An interrupted run may have left slots that need no change, and have had no watch.
@@ -77,9 +86,9 @@ class AdoptingRunner(Runner):
     def roll_out(self) -> None:
         """Carry out the rollout on trial, and confirm it; raises StepError."""
         last = self.plan.steps[-1]
-        self._comparisons = self.make_comparisons()
+        self._comparisons = self._new_comparisons()
         try:
-            self.switch.act("begin", self._hosts)
+            act(self.run, "begin", self._hosts)
             self._on_each(lambda comparison: comparison.ask_old_site(), "Ask the old site")
             self._write_probe()
             super().roll_out()
@@ -89,7 +98,7 @@ class AdoptingRunner(Runner):
             raise StepError(replace(last, action="accept"), [Problem(host, reason)]) from None
         if UNSEEN in self.plan.losses:
             self.progress.record.lost_sessions.append(None)
-        Group().map(self.observer.refresh, self._hosts)
+        Group().map(self.run.refresh, self._hosts)
         way_back = command_for("rollback", "--data", f"release={ORIGINAL}")
         logger.info(f"The old site's files are kept. To bring it back: {way_back}")
 
@@ -107,6 +116,18 @@ class AdoptingRunner(Runner):
         if step.is_final and self._comparisons and not problems:
             self._compare()
         return problems or (self._unread_session(step) if step.action == "check" else [])
+
+    def _new_comparisons(self) -> list["Comparison"]:
+        # Imported here, because only one run in a site's life needs these modules.
+        from session_cluster.adoption.comparison import Comparison
+        from session_cluster.adoption.questions import questions_for
+
+        settings, facts, ask = self.run.settings, self.run.facts, partial(ask_site, self.run)
+        addresses = [each.url_address for each in self._cluster.members]
+        return [
+            Comparison(settings, lb, questions_for(settings, facts(lb), addresses), ask, sleep)
+            for lb in self._cluster.lb
+        ]
 
     def _on_each(self, work: Callable[["Comparison"], Result], title: str) -> list[Result]:
         """Work on all load balancers at once; raises RefusedError."""
@@ -150,7 +171,7 @@ class AdoptingRunner(Runner):
             self._has_cut_over = True
             if problems := super()._take(Step("route", backends=held)):
                 return problems
-        self.switch.act("stop_old", members)
+        act(self.run, "stop_old", members)
         if self._in_memory:
             self.progress.record.lost_sessions += [None for _ in members]
         return []

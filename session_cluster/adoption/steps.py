@@ -16,7 +16,7 @@ from session_cluster.adoption.state import (
     name_of,
     running_apps,
 )
-from session_cluster.rollout.advice import stop_draining_command
+from session_cluster.rollout.plan.advice import stop_draining_command
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 

@@ -1,7 +1,7 @@
 """The site that was set up by hand: its state, and the switch between it and the slots."""
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from gevent.pool import Group
@@ -11,12 +11,18 @@ from roles.engine.member import Member
 from roles.lb.backends import Backend
 from roles.lb.old_files import removed_files, rewritten_files, staying_servers
 from roles.lb.other_sites import described
+from roles.lb.steps import load
+from session_cluster.adoption import state
+from session_cluster.adoption.actions import act
+from session_cluster.rollout.load_balancers import Router
 from session_cluster.rollout.observing import START_MB, needed_mb
+from session_cluster.rollout.plan.model import Step
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
 from session_cluster.shared.cluster.old_apps import OldApp
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.output.plan import ToDo
+from session_cluster.shared.run.run import Run
 
 UNSEEN = "in the old app, which adopt_apps doesn't name"
 
@@ -45,9 +51,12 @@ def reason_to_stop_first(settings: Settings, facts: HostFacts) -> str:
     return f"{needed} MB of memory are needed, and {facts.available_mb} MB are available"
 
 
-def stopping_first(cluster: Cluster, facts: FactsOf, apps: Iterable[OldApp]) -> dict[Member, str]:
-    servers = (each.member for each in apps if each.member in cluster.app)
-    return {m: why for m in servers if (why := reason_to_stop_first(cluster.settings, facts(m)))}
+def old_apps_of(run: Run) -> OldApps:
+    apps = {each: state.name_of(run, each) for each in state.running_apps(run)}
+    servers = (each.member for each in apps if each.member in run.cluster.app)
+    reasons = {each: reason_to_stop_first(run.settings, run.facts(each)) for each in servers}
+    stopping = {server: reason for server, reason in reasons.items() if reason}
+    return OldApps(apps, state.backends_with_visitors(run), stopping)
 
 
 def lost_by_adoption(settings: Settings, old: OldApps) -> list[str]:
@@ -106,24 +115,17 @@ def announced_adoption(settings: Settings, old: OldApps) -> Iterator[str]:
     yield "If anything fails, the old site comes back."
 
 
-@dataclass(frozen=True)
 class Switch:
-    """Moves the hosts between the old site and the slots; its methods raise RefusedError.
+    """Moves the hosts between the old site and the slots; its methods raise RefusedError."""
 
-    `act` runs an action of the adoption on hosts. `route` tries to load backends on one load
-    balancer: if that fails, requests fail for a while instead of waiting.
-    """
-
-    cluster: Cluster
-    lock_id: str
-    old_backends: Sequence[Backend]
-    act: Callable[[str, Iterable[Member]], None]
-    route: Callable[[Member, Sequence[Backend]], object]
+    def __init__(self, run: Run) -> None:
+        self.run, self.cluster = run, run.cluster
+        self.old_backends = state.old_backends(run, "active")
 
     def confirm(self, hosts: Sequence[Member]) -> None:
         # The load balancers last: as long as they may go back, the old app must stay.
-        self.act("confirm", [each for each in hosts if each not in self.cluster.lb])
-        self.act("confirm", self.cluster.lb)
+        act(self.run, "confirm", [each for each in hosts if each not in self.cluster.lb])
+        act(self.run, "confirm", self.cluster.lb)
 
     def bring_back(self, hosts: Sequence[Member], crowded: Sequence[Member]) -> None:
         """Start the old apps, restore nginx's files and stop the slots.
@@ -131,15 +133,18 @@ class Switch:
         On `crowded` hosts, the slots stop first.
         """
         if crowded:
-            self._route([replace(each, held_by=self.lock_id) for each in self.old_backends])
-            self.act("stop_slots", crowded)
-        self.act("start_old", hosts)
+            self._route([replace(each, held_by=self.run.lease.id) for each in self.old_backends])
+            act(self.run, "stop_slots", crowded)
+        act(self.run, "start_old", hosts)
         if crowded:
             # This ends the hold.
             self._route(self.old_backends)
-        self.act("restore_nginx", self.cluster.lb)
-        self.act("stop_slots", self.cluster.app)
-        self.act("end", hosts)
+        act(self.run, "restore_nginx", self.cluster.lb)
+        act(self.run, "stop_slots", self.cluster.app)
+        act(self.run, "end", hosts)
 
     def _route(self, backends: Sequence[Backend]) -> None:
-        Group().map(lambda lb: self.route(lb, backends), self.cluster.lb if backends else ())
+        """Try to load backends. If that fails, requests fail for a while instead of waiting."""
+        if backends:
+            routing = Router(self.run).routing(Step("route"), backends)
+            Group().map(lambda lb: load(self.run, lb, routing), self.cluster.lb)

@@ -13,7 +13,7 @@ from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.run import PLAN
 from session_cluster.adoption.actions import revised_files
-from session_cluster.adoption.wiring import switch_of
+from session_cluster.adoption.switch import Switch
 from session_cluster.rollout.observing import RESERVE_MB
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
@@ -62,7 +62,7 @@ def _go_back(state: State, host: Host, run: Run) -> bool:
     in_memory = _in_memory(run.cluster, run.facts)
     hosts, crowded = _adopted_hosts(run.cluster, run.facts), _crowded(run.cluster, run.facts)
     try:
-        switch_of(run).bring_back(hosts, crowded)
+        Switch(run).bring_back(hosts, crowded)
     except RefusedError as error:
         # The slots may have stopped or not.
         record.lost_sessions += [None for count in in_memory if count != 0]

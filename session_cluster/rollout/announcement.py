@@ -1,13 +1,11 @@
 """Puts the planner's output into words."""
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
 
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.jobs import unlocked_jobs
 from roles.app.versions import with_version
-from roles.engine.command import Command
 from session_cluster.rollout.absent_hosts import (
     announced_departures,
     announced_left_behind,
@@ -15,16 +13,14 @@ from session_cluster.rollout.absent_hosts import (
 )
 from session_cluster.rollout.goals import reason_to_stay
 from session_cluster.rollout.load_balancers import longest_linger
-from session_cluster.rollout.migrations.comparison import Changes
+from session_cluster.rollout.migrations.comparison import Changes, changes_of
 from session_cluster.rollout.migrations.wording import names, planned
-from session_cluster.rollout.model import Method, Plan, Site, Slot, keys_of, listed
+from session_cluster.rollout.plan.model import Method, Plan, Site, Slot, keys_of, listed
 from session_cluster.rollout.visitor_plan import sessions, waits
-from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import ddl_warnings
-from session_cluster.shared.cluster.facts import FactsOf
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.output.plan import Section, Topic
-from session_cluster.shared.run.decision import Decision
+from session_cluster.shared.run.run import Run
 
 MOST_NAMES = 3
 METHODS = {"blue-green": "blue-green", "running": "already running", "in place": "in place"}
@@ -75,15 +71,12 @@ def announced_jobs(
     return [f"{which} run in both releases, from the first start until {end}."]
 
 
-@dataclass(frozen=True)
 class Announcer:
     """Describes plans for a cluster as it is now."""
 
-    cluster: Cluster
-    facts: FactsOf
-    decision: Decision
-    command: Command
-    changes: Changes
+    def __init__(self, run: Run) -> None:
+        self.cluster, self.facts, self.decision = run.cluster, run.facts, run.decision
+        self.command, self.changes = run.command, changes_of(run)
 
     def sections(self, site: Site, plan: Plan, other_losses: Sequence[str] = ()) -> list[Section]:
         settings = self.cluster.settings

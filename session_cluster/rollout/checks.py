@@ -2,29 +2,29 @@
 
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import closing, contextmanager
-from dataclasses import dataclass, field
 from math import ceil
 from time import monotonic
-from typing import Protocol
 
 from gevent.pool import Group
 
 from roles.engine.member import Member
 from roles.lb.backends import ADOPTED
-from roles.profile import Profile
-from session_cluster.rollout.model import Plan, Problem, Site, Slot, Step, keys_of
-from session_cluster.rollout.parallel import problems_of
-from session_cluster.rollout.planner import unfit_for_redis
+from session_cluster.rollout.plan.model import Problem, Slot, keys_of, problems_of
+from session_cluster.rollout.plan.planner import unfit_for_redis
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.rehearsal.pages import AppAddress
 from session_cluster.rollout.rehearsal.plan import Verdict
+from session_cluster.rollout.rehearsal.steps import rehearse
+from session_cluster.rollout.returning.visitors import returning_visitors_of
+from session_cluster.rollout.slots import Slots
 from session_cluster.rollout.watch.watching import Watch
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.facts import FactsOf
 from session_cluster.shared.cluster.old_apps import OldApp
+from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.health_checks import SESSIONS, Visits
-from session_cluster.shared.visits.journeys import Journeys
+from session_cluster.shared.visits.in_redis import clear_caches
+from session_cluster.shared.visits.journeys import journeys_of
 from session_cluster.shared.visits.orders import move_session_first
 from session_cluster.shared.visits.returning import MOVED, SHARED, failed_return, get_session
 from session_cluster.shared.visits.visitor import Visitor
@@ -36,30 +36,14 @@ NOT_SHAREABLE = (
 )
 
 
-class SessionFollower(Protocol):
-    """What a rollout tells the returning visitors; returning/visitors.py explains each call."""
-
-    def arrive(self, site: Site, plan: Plan) -> None: ...
-    def follow(self, site: Site, plan: Plan) -> None: ...
-    def excuse_loss_in_redis(self) -> None: ...
-    def before(self, step: Step) -> None: ...
-    def note(self, step: Step) -> None: ...
-    def after(self, step: Step) -> None: ...
-    def finish(self) -> list[Problem]: ...
-
-
-@dataclass
 class Checks:
-    """The checks of one rollout, which rehearses once. `log` reads a slot's last seconds."""
+    """The checks of one rollout. A rollout has at most one rehearsal."""
 
-    cluster: Cluster
-    visitors: "Visitors"
-    returning: SessionFollower
-    rehearse: Callable[[AppAddress, AppAddress | None], Verdict]
-    begin_watch: Callable[[Sequence[Watched], Sequence[Watched], int], Watch]
-    log: Callable[[Slot, int], tuple[str, ...]]
-    progress: Progress
-    _verdict: Verdict | None = None
+    def __init__(self, run: Run) -> None:
+        self.run, self.cluster, self.progress = run, run.cluster, Progress(run)
+        self.visitors, self.returning = Visitors(run), returning_visitors_of(run)
+        self.log = Slots(run).log
+        self._verdict: Verdict | None = None
 
     def check(
         self, slots: Sequence[Slot], held: Collection[str], rehearses: bool, old: Slot | None
@@ -88,7 +72,9 @@ class Checks:
             return failures
         if self._verdict is None:
             began = monotonic()
-            self._verdict = self.rehearse(self._instance(new), self._instance(old) if old else None)
+            self._verdict = rehearse(
+                self.run, self._instance(new), self._instance(old) if old else None
+            )
             self.progress.record.note_check(new.server, "rehearsal", began, not self._verdict.error)
             self.progress.say(new.server, self._verdict.lines)
         if self._verdict.error:
@@ -156,7 +142,7 @@ class Checks:
             if slot.runs and slot.key not in keys_of(slots)
         ]
         cutover = min((slot.unwatched_since for slot in slots if slot.unwatched_since), default=0)
-        watch = self.begin_watch(list(new), [*previous, *map(watched_old_app, old)], cutover)
+        watch = Watch(self.run, list(new), [*previous, *map(watched_old_app, old)], cutover)
         verdict = watch.verdict(self.cluster.settings.watch_seconds)
         suspect = new[watch.suspect]
         self.progress.record.note_check(suspect.server, "watch", began, not verdict)
@@ -168,26 +154,21 @@ class Checks:
         return [Problem(suspect.server, f"watch: {verdict.fault}", lines, stays=verdict.stays)]
 
 
-@dataclass
 class Visitors:
-    """Sends test visitors to slots; `profile` is the desired session profile."""
+    """Sends test visitors to slots."""
 
-    cluster: Cluster
-    facts: FactsOf
-    profile: Profile
-    visits_of: Callable[[Watched], Visits]
-    clear_caches: Callable[[], object]
-    progress: Progress
-    journeys: Journeys
-    _prepared: dict[Slot, Visits] = field(default_factory=dict)
-    # The slots that the visitor of `session_on` has been to.
-    _visited: list[Visits] = field(default_factory=list)
-    _is_broken: bool = False
-    # The revisions that have failed today's journey before a migration.
-    _unfit: set[str] = field(default_factory=set)
+    def __init__(self, run: Run) -> None:
+        self.run, self.cluster, self.facts = run, run.cluster, run.facts
+        self.progress, self.journeys = Progress(run), journeys_of(run)
+        self._prepared: dict[Slot, Visits] = {}
+        # The slots that the visitor of `session_on` has been to.
+        self._visited: list[Visits] = []
+        self._is_broken = False
+        # The revisions that have failed today's journey before a migration.
+        self._unfit = set[str]()
 
     def _visits(self, slot: Slot) -> Visits:
-        return self.visits_of(watched_slot(self.cluster, slot))
+        return watched_slot(self.cluster, slot).visits(self.run)
 
     def prepare(self, slot: Slot) -> None:
         """Get a session from the running release, if the next one must read it."""
@@ -206,7 +187,7 @@ class Visitors:
     def _visit(self, slot: Slot, is_urgent: bool) -> str | None:
         is_new = slot in self._prepared
         visits = self._prepared.pop(slot, None) or self._visits(slot)
-        in_redis = slot.profile.in_redis and self.profile.in_redis
+        in_redis = slot.profile.in_redis and self.run.decision.profile.in_redis
         failure = visits.failed_check(in_redis, warms_up=is_new and not is_urgent)
         self._is_broken |= visits.has_timed_out
         self.progress.say(slot.server, visits.said)
@@ -235,7 +216,7 @@ class Visitors:
         if not self._visits(slot).failed_attempt():
             return None
         # It may have met what the new release has cached.
-        self.clear_caches()
+        clear_caches(self.run)
         return self._visits(slot).failed_attempt()
 
     def try_before_migration(self, slot: Slot, is_breaking: bool) -> None:
@@ -298,7 +279,7 @@ class Visitors:
 
     def session_of_old_app(self, app: OldApp) -> Visitor | None:
         """Return a visitor with a session of an app that was started by hand, if it gives one."""
-        visitor, tried = self.visits_of(watched_old_app(app)).new_session(app.port)
+        visitor, tried = watched_old_app(app).visits(self.run).new_session(app.port)
         if tried.failed:
             said = f"no test session from the old app: {tried.failed}"
             self.progress.say(app.member.name, [said])

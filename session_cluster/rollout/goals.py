@@ -7,13 +7,12 @@ from math import ceil, floor
 from roles.engine.command import Command
 from roles.engine.shares import part_of
 from roles.profile import Profile
-from session_cluster.rollout.migrations.comparison import Changes
-from session_cluster.rollout.model import Goal
+from session_cluster.rollout.migrations.comparison import Changes, changes_of
+from session_cluster.rollout.plan.model import Goal
 from session_cluster.shared.catalog import DRAIN, PATCH
-from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.journey import proves_sessions
 from session_cluster.shared.cluster.settings import Settings
-from session_cluster.shared.run.decision import Decision
+from session_cluster.shared.run.run import Run
 
 WEAK_JOURNEY = "the journey proves too little to tell whether the previous one fits the database"
 
@@ -24,16 +23,15 @@ def batch_and_kept(settings: Settings, servers: int) -> tuple[int, int]:
     return max(1, floor(batch)), ceil(keep)
 
 
-def goal_for(command: Command, cluster: Cluster, decision: Decision, lock_id: str) -> Goal:
-    """Return a command's goal, as far as it doesn't depend on migrations."""
-    settings = cluster.settings
+def goal_of(run: Run) -> Goal:
+    command, cluster, decision, settings = run.command, run.cluster, run.decision, run.settings
     ports = (
         (settings.app_port,)
         if settings.restarts == "in_place"
         else (settings.app_port, settings.second_port)
     )
     batch, keep = batch_and_kept(settings, len(cluster.app))
-    goal = Goal(lock_id, ports, batch=batch, keep=keep, lingers=settings.linger is not None)
+    goal = Goal(run.lease.id, ports, batch=batch, keep=keep, lingers=settings.linger is not None)
     goal = replace(goal, hands_over=settings.handover)
     if command is PATCH:
         return goal
@@ -41,7 +39,8 @@ def goal_for(command: Command, cluster: Cluster, decision: Decision, lock_id: st
         return replace(goal, draining="stop" if settings.allow_session_loss else "move")
     revisions = {each.name: (decision.revision_of(each), decision.profile) for each in cluster.app}
     if command.installs_jar:
-        return replace(goal, revisions=revisions, watches=bool(settings.watch_seconds))
+        watches, migrates = bool(settings.watch_seconds), changes_of(run).method
+        return replace(goal, revisions=revisions, watches=watches, migrates=migrates)
     return replace(goal, revisions=revisions, draining="move")
 
 

@@ -20,13 +20,12 @@ from roles.lb.cookies import CookieNames
 from roles.lb.static_files import bridge_between
 from roles.lb.steps import Routing
 from roles.lb.upstream import ProxiedApp
-from session_cluster.rollout.model import AFTER_LINGER, Plan, Problem, Slot, Step
-from session_cluster.rollout.parallel import problems_of
+from session_cluster.rollout.plan.model import AFTER_LINGER, Plan, Problem, Slot, Step, problems_of
 from session_cluster.rollout.progress import Progress
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.facts import FactsOf
 from session_cluster.shared.cluster.settings import Settings
-from session_cluster.shared.run.decision import Decision
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.run import Run
 
 # In seconds.
 REACH_TIMEOUT = 30
@@ -53,17 +52,15 @@ def longest_linger(settings: Settings, plan: Plan) -> str:
     return f"{seconds}s" if is_longer else settings.linger or settings.session_timeout
 
 
-@dataclass
 class Router:
-    """Makes the routings of one rollout. That of a recovery is never final."""
+    """Builds the routings of one rollout. A recovery's routing is never final."""
 
-    cluster: Cluster
-    facts: FactsOf
-    decision: Decision
-    is_recovery: bool = False
-    # By slot ID, the cookie names of the slots that the run has accepted since it read the facts.
-    accepted_cookies: Mapping[str, str] = field(default_factory=dict)
-    _linger_ends: int = 0
+    def __init__(self, run: Run, is_recovery: bool = False) -> None:
+        self.cluster, self.facts, self.decision = run.cluster, run.facts, run.decision
+        self.is_recovery = is_recovery
+        # By slot ID, the cookie names of the slots that were accepted since the facts were read.
+        self.accepted_cookies = record_of(run).cookies
+        self._linger_ends = 0
 
     def begin_linger(self, route: Step, watches: bool) -> None:
         self._linger_ends = int(time()) + linger_after(route, self.cluster.settings, watches)

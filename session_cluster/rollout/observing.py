@@ -1,7 +1,6 @@
 """Turns the hosts' facts into the planner's view of the site."""
 
-from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Mapping
 from time import time
 
 from gevent.pool import Group
@@ -9,16 +8,14 @@ from gevent.pool import Group
 from roles.agent.slots.names import families_of
 from roles.app.facts import AppFacts, SlotFacts
 from roles.app.heap import heap_mb
-from roles.engine.command import Command
 from roles.engine.member import Member
 from roles.profile import Profile
 from roles.redis.memory import planned_room_kb
-from session_cluster.rollout.model import Server, Site, Slot
-from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.facts import FactsOf, HostFacts
+from session_cluster.rollout.plan.model import Server, Site, Slot
+from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.redis_sessions import count_redis_sessions
 from session_cluster.shared.cluster.settings import Settings
-from session_cluster.shared.run.decision import Decision
+from session_cluster.shared.run.run import Run
 
 # The most that a JVM is assumed to need for its start, until one has been measured.
 START_MB = 400
@@ -27,25 +24,20 @@ RESERVE_MB = 128
 INSIST = 'set restarts = "side_by_side"'
 
 
-@dataclass
 class Observer:
-    """Looks at the site for one rollout; `refresh` reads a host again."""
+    """Provides the state of the site for one rollout."""
 
-    cluster: Cluster
-    facts: FactsOf
-    refresh: Callable[[Member], None]
-    inspect_sessions: Callable[[Iterable[Member], Profile], None]
-    decision: Decision
-    command: Command
-    is_recovery: bool = False
-    _obstacles: dict[str, str] = field(default_factory=dict)
+    def __init__(self, run: Run, is_recovery: bool = False) -> None:
+        self.run, self.is_recovery = run, is_recovery
+        self.cluster, self.facts = run.cluster, run.facts
+        self._obstacles: dict[str, str] = {}
 
     def read_again(self) -> None:
         """Read the hosts that a rollout changes; one that can't be read keeps its last facts."""
-        Group().map(self.refresh, {*self.cluster.app, *self.cluster.lb})
+        Group().map(self.run.refresh, {*self.cluster.app, *self.cluster.lb})
 
     def inspect(self, servers: Iterable[str]) -> None:
-        self.inspect_sessions(map(self.cluster.member, servers), self.decision.profile)
+        self.run.inspect_sessions(map(self.cluster.member, servers), self.run.decision.profile)
 
     def learn(self, obstacles: Mapping[str, str]) -> bool:
         """Replace the expected obstacles by these; return False if `restarts` leaves no choice."""
@@ -80,17 +72,17 @@ class Observer:
         slots = tuple(
             slot_of(member.name, facts, s, self._revision(member, s), time()) for s in facts.slots
         )
-        obstacle, drawback = objections(self.cluster.settings, facts, self.decision.profile)
+        obstacle, drawback = objections(self.cluster.settings, facts, self.run.decision.profile)
         if member.name in self._obstacles:
             obstacle, drawback = self._obstacles[member.name], ""
         return Server(member.name, member.url_address, slots, obstacle, drawback)
 
     def _revision(self, member: Member, found: SlotFacts) -> str:
         """Return a slot's revision; "" if it has the desired one's name, but must restart."""
-        desired = self.decision.revision_of(member)
-        if self.is_recovery or not self.command.revision:
+        desired = self.run.decision.revision_of(member)
+        if self.is_recovery or not self.run.command.revision:
             return found.revision
-        if not self.command.renews_passwords and self.decision.is_desired(member, found):
+        if not self.run.command.renews_passwords and self.run.decision.is_desired(member, found):
             return desired
         return "" if found.revision == desired else found.revision
 
@@ -104,14 +96,14 @@ class Observer:
 
     def previous_revisions(self) -> dict[str, tuple[str, Profile]]:
         """Return the revision and profile that each server had before a deploy updated it."""
-        if not self.command.installs_jar:
+        if not self.run.command.installs_jar:
             return {}
         revisions = {}
         for member in self.cluster.app:
             facts = self.facts(member)
             profiles = {each.name: each.profile for each in facts.revisions}
             # Also if an interrupted run has updated it.
-            is_updated = facts.moved and facts.revision == self.decision.revision
+            is_updated = facts.moved and facts.revision == self.run.decision.revision
             if is_updated and facts.previous and facts.previous in profiles:
                 revisions[member.name] = (facts.previous, profiles[facts.previous])
         return revisions

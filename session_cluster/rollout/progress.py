@@ -1,19 +1,18 @@
 """Tells the user and the report what a rollout does."""
 
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
 from time import time
 
 from pyinfra import logger
-from pyinfra.api import Host
 
 from roles.agent.facts import Found
 from roles.app.facts import SlotFacts
 from roles.engine.steps.run import FAILED, PHASE
 from session_cluster.rollout.migrations.log import outcomes
-from session_cluster.rollout.model import Plan, Slot, Step, listed
-from session_cluster.shared.reports.record import Check, Record
+from session_cluster.rollout.plan.model import Plan, Slot, Step, listed
+from session_cluster.shared.reports.record import Check, Record, record_of
+from session_cluster.shared.run.run import Run
 
 TITLES = {
     "probe": "Check that the others respond",
@@ -93,12 +92,11 @@ def count_moved_sessions(record: Record, action: str, slot: Slot, output: Found)
         record.moved_sessions[place] = kept
 
 
-@dataclass(frozen=True)
 class Progress:
     """Prints a rollout's events, and notes them in the record."""
 
-    record: Record
-    host_named: Callable[[str], Host]
+    def __init__(self, run: Run) -> None:
+        self.record, self.host_named = record_of(run), run.inventory.get_host
 
     def say(self, host: str, lines: Iterable[str]) -> None:
         for line in lines:

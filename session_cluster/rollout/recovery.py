@@ -1,19 +1,20 @@
 """After a failed rollout: returns to a state that serves visitors, and says what is true now."""
 
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import AbstractContextManager, nullcontext
-from dataclasses import dataclass, replace
+from contextlib import nullcontext
+from dataclasses import replace
 
 from session_cluster.rollout.goals import WEAK_JOURNEY, reason_to_stay, recovery_goal
-from session_cluster.rollout.migrations.comparison import Changes
+from session_cluster.rollout.migrations.comparison import changes_of
 from session_cluster.rollout.migrations.log import FAILED, RAN, UNFINISHED
 from session_cluster.rollout.migrations.wording import names
-from session_cluster.rollout.model import Goal, StepError
 from session_cluster.rollout.observing import Observer
+from session_cluster.rollout.plan.model import Goal, StepError
 from session_cluster.rollout.runner import Runner
 from session_cluster.shared.cluster.journey import REFUSED_USER, proves_sessions
-from session_cluster.shared.cluster.settings import Settings
-from session_cluster.shared.reports.record import Record
+from session_cluster.shared.reports.record import record_of
+from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.in_redis import fresh_caches
 
 
 def _migrations(found: Mapping[tuple[str, str], str]) -> Iterator[str]:
@@ -27,16 +28,12 @@ def _migrations(found: Mapping[tuple[str, str], str]) -> Iterator[str]:
         yield "Check the database: its history table or its lock may need a repair."
 
 
-@dataclass(frozen=True)
 class Recovery:
-    """Recovers from a rollout with these changes to the database, and this record."""
+    """Recovers from a failed rollout; `runner_for` returns the runner for a recovery's goal."""
 
-    settings: Settings
-    changes: Changes
-    record: Record
-    observer: Observer
-    runner_for: Callable[[Goal], Runner]
-    fresh_caches: Callable[[], AbstractContextManager[None]]
+    def __init__(self, run: Run, runner_for: Callable[[Goal], Runner]) -> None:
+        self.run, self.settings, self.runner_for = run, run.settings, runner_for
+        self.changes, self.record, self.observer = changes_of(run), record_of(run), Observer(run)
 
     def recover(self, failed: Runner, error: StepError) -> Iterator[str]:
         """Return to a state that serves visitors, and describe it."""
@@ -60,7 +57,9 @@ class Recovery:
         ):
             stays = stays or WEAK_JOURNEY
         try:
-            with self.fresh_caches() if self.record.started or has_had_visitors else nullcontext():
+            with (
+                fresh_caches(self.run) if self.record.started or has_had_visitors else nullcontext()
+            ):
                 yield self._restore(failed, goes_back, stays)
             if self._has_migrated:
                 yield from _migrations(self.record.migrations)

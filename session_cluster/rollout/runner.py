@@ -1,7 +1,7 @@
 """Carries out the planner's steps. If one fails, it looks for another way to the goal."""
 
 from collections.abc import Callable, Collection, Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import cached_property, partial
 from time import time
 from typing import TYPE_CHECKING
@@ -15,33 +15,35 @@ from roles.engine.member import Member
 from roles.lb.backends import Backend
 from roles.lb.steps import Routing
 from roles.profile import Profile
-from session_cluster.rollout.advice import stop_draining_command
-from session_cluster.rollout.id_prefixes import reason_against_routing
+from session_cluster.rollout.goals import rehearses
 from session_cluster.rollout.load_balancers import LoadBalancers, Router
-from session_cluster.rollout.model import (
+from session_cluster.rollout.observing import Observer
+from session_cluster.rollout.out_of_redis import OutOfRedis, list_sessions
+from session_cluster.rollout.plan.advice import stop_draining_command
+from session_cluster.rollout.plan.id_prefixes import reason_against_routing
+from session_cluster.rollout.plan.model import (
     IN_REDIS,
     Goal,
     Plan,
     Problem,
-    SessionList,
     Site,
     Slot,
     Step,
     StepError,
     keys_of,
     listed,
+    problems_of,
 )
-from session_cluster.rollout.observing import Observer
-from session_cluster.rollout.out_of_redis import OutOfRedis
-from session_cluster.rollout.parallel import problems_of
-from session_cluster.rollout.planner import (
+from session_cluster.rollout.plan.planner import (
     RELEASE_FIX_FIRST,
     plan_rollout,
     unfit_for_redis,
 )
 from session_cluster.rollout.progress import Progress
+from session_cluster.rollout.proof.start_pages import start_pages_of
 from session_cluster.rollout.slots import SlotAction, Slots
 from session_cluster.rollout.start_page_check import StartPageCheck
+from session_cluster.shared.run.run import Run
 
 if TYPE_CHECKING:
     from session_cluster.rollout.checks import Checks
@@ -60,35 +62,43 @@ NO_SLOT_IS_FREE = (
 )
 
 
-@dataclass(eq=False, kw_only=True)
 class Runner:
-    """One rollout. It has its plan as soon as it is made."""
+    """One rollout. The constructor makes the plan, and `roll_out` carries it out.
 
-    goal: Goal
-    observer: Observer
-    slots: Slots
-    router: Router
-    lbs: LoadBalancers
-    progress: Progress
-    # Most runs start nothing, and the checks' HTTP client takes long to load.
-    make_checks: Callable[[], "Checks"]
-    list_sessions: Callable[[], SessionList]
-    rehearses: bool = False
-    # Only a deploy is undone if it breaks the start page.
-    start_pages: StartPageCheck | None = None
-    # The apps from before an adoption that still have visitors.
-    read_old_apps: Callable[[], Sequence[Backend]] = list
-    is_recovery: bool = False
+    `read_old_apps` returns the apps from before an adoption that still have visitors.
+    """
 
-    def __post_init__(self) -> None:
+    def __init__(
+        self,
+        run: Run,
+        goal: Goal,
+        read_old_apps: Callable[[], Sequence[Backend]] = list,
+        is_recovery: bool = False,
+    ) -> None:
+        self.run, self.goal = run, goal
+        self.read_old_apps, self.is_recovery = read_old_apps, is_recovery
+        self.rehearses = rehearses(run.settings, run.command) and not is_recovery
+        self.progress = Progress(run)
+        self.observer = Observer(run, is_recovery)
+        self.slots = Slots(run, is_recovery)
+        self.router = Router(run, is_recovery)
+        self.lbs = LoadBalancers(run.cluster, run, self.progress)
+        self._out_of_redis = OutOfRedis(self.slots, partial(list_sessions, run), self.progress)
+        # Only a deploy is undone if it breaks the start page.
+        self.start_pages: StartPageCheck | None = None
+        if run.command.installs_jar and not is_recovery:
+            pages = partial(start_pages_of, run)
+            self.start_pages = StartPageCheck(pages, self.observer, self.progress)
         # The slots that restart although the printed plan didn't say so. They must lose nothing.
         self._unannounced = set[str]()
-        self._out_of_redis = OutOfRedis(self.slots, self.list_sessions, self.progress)
         self.plan = self._make_plan()
 
     @cached_property
     def checks(self) -> "Checks":
-        return self.make_checks()
+        # Most runs start nothing, and the checks' HTTP client takes long to import.
+        from session_cluster.rollout.checks import Checks
+
+        return Checks(self.run)
 
     def roll_out(self) -> None:
         """Reach the goal; raises StepError."""
@@ -373,7 +383,7 @@ class Runner:
             self.site = self.observer.site()
             plan = plan_rollout(self.site, self.goal)
         if plan.moves_out_of_redis:
-            found = self.list_sessions()
+            found = self._out_of_redis.list_sessions()
             reason = found.failure or reason_against_routing(found.ids, len(self.site.servers))
             self.site = replace(self.site, reason_to_stay_in_redis=reason)
             plan = plan_rollout(self.site, self.goal)

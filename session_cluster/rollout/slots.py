@@ -1,8 +1,8 @@
 """Has an app server's agent act on a slot, and interprets its answer."""
 
 import os
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from typing import Literal
 
 from roles.agent.facts import Found, facts_in
@@ -22,27 +22,24 @@ from roles.engine.agent import call_of
 from roles.engine.facts import lines_after
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
+from roles.engine.steps.changes import change
 from roles.profile import Profile
 from roles.redis.app_environment import redis_connection
-from session_cluster.rollout.migrations.locations import DesiredMigrations
+from session_cluster.rollout.migrations.locations import desired_migrations
 from session_cluster.rollout.migrations.log import LINES
 from session_cluster.rollout.migrations.wording import names
-from session_cluster.rollout.model import Problem, Slot
+from session_cluster.rollout.plan.model import Problem, Slot
 from session_cluster.rollout.progress import Progress
-from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.facts import FactsOf
 from session_cluster.shared.cluster.journey import variables as variables_of_journey
 from session_cluster.shared.cluster.redis_sessions import is_configured_redis
 from session_cluster.shared.cluster.secrets import secrets_in_settings
 from session_cluster.shared.cluster.stored_journey import stored_text
-from session_cluster.shared.run.decision import Decision
+from session_cluster.shared.run.run import Run
 
 # A method of `Actions`, which runs on the app server.
 SlotAction = Callable[[Actions], None]
 # How a server's history counts a change of its revision. "restore" undoes a failed deploy.
 How = Literal["deploy", "rollback", "restore"]
-# Runs a script under the deploy lock: the host, the script, its variables and its time limit.
-Change = Callable[[Member, str, Mapping[str, str], int], ScriptResult]
 # If one of these fails, the slots serve as before.
 REFUSABLE = (
     Actions.offer,
@@ -62,18 +59,16 @@ HANDOVER_PHASES: dict[SlotAction, int] = {
 }
 
 
-@dataclass(frozen=True)
 class Slots:
     """The slots of a cluster, for one rollout."""
 
-    cluster: Cluster
-    facts: FactsOf
-    decision: Decision
-    migrations: DesiredMigrations
-    how: How
-    lock_id: str
-    change: Change
-    progress: Progress
+    def __init__(self, run: Run, is_recovery: bool = False) -> None:
+        self.run, self.progress = run, Progress(run)
+        self.cluster, self.facts, self.decision = run.cluster, run.facts, run.decision
+        self.migrations = desired_migrations(run)
+        self.how: How = "deploy" if run.command.installs_jar else "rollback"
+        if is_recovery:
+            self.how = "restore"
 
     def act(
         self, action: SlotAction, slot: Slot, can_drain: bool = False, id_lines: str = ""
@@ -122,7 +117,7 @@ class Slots:
         order = SlotOrder(
             action=action.__name__,
             how=self.how,
-            lock_id=self.lock_id,
+            lock_id=self.run.lease.id,
             name=slot.name,
             desired_state=slot.state,
             revision=slot.revision,
@@ -156,7 +151,7 @@ class Slots:
         timeout += HANDOVER_SECONDS * HANDOVER_PHASES.get(action, 0)
         if action in (Actions.try_move, Actions.move, Actions.move_out) or slot.takes_saved:
             timeout += MOVE_SECONDS
-        return self.change(member, *call, timeout)
+        return change(self.run, self.run.host(member), *call, timeout)
 
     def _facts_of(self, slot: Slot) -> SlotFacts:
         """Return the slot as it was when the run planned."""

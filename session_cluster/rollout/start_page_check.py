@@ -13,8 +13,8 @@ from roles.engine.member import Member
 from roles.lb.previous_site import previous_site
 from roles.lb.steps import Routing
 from session_cluster.rollout.load_balancers import LoadBalancers
-from session_cluster.rollout.model import Problem, Step, StepError
 from session_cluster.rollout.observing import Observer
+from session_cluster.rollout.plan.model import Problem, Step, StepError
 from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.proof.differences import Difference, accepting_advice
 from session_cluster.rollout.proof.start_pages import FailedPage, StartPages

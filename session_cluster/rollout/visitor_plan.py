@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterator, Sequence
 from roles.engine.command import Command
 from session_cluster.rollout.goals import rehearses
 from session_cluster.rollout.load_balancers import longest_linger
-from session_cluster.rollout.model import IN_REDIS, Plan, Site, Slot, keys_of, listed
+from session_cluster.rollout.plan.model import IN_REDIS, Plan, Site, Slot, keys_of, listed
 from session_cluster.rollout.runner import rehearsed_slots
 from session_cluster.shared.catalog import DRAIN
 from session_cluster.shared.cluster.settings import Settings

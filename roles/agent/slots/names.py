@@ -25,5 +25,5 @@ def families_of(ids: Iterable[str]) -> tuple[str, ...]:
 
 
 def merged_prefixes(*prefixes: str) -> str:
-    """Join sets of first characters of session IDs (session_cluster/rollout/id_prefixes.py)."""
+    """Join sets of first characters of session IDs (rollout/plan/id_prefixes.py)."""
     return "".join(sorted(set("".join(prefixes))))

@@ -8,7 +8,7 @@ from roles.engine.steps.changes import Commands, refuse, step
 from roles.lb import static_files
 from roles.lb import steps as lb
 from roles.lb.backends import Backend
-from session_cluster.commands.deploy.wiring import router_of
+from session_cluster.rollout.load_balancers import Router
 from session_cluster.shared.run.run import Run
 
 
@@ -28,7 +28,7 @@ def try_own_site(run: Run, member: Member) -> Commands:
     # The operator's file doesn't depend on the real backends.
     address = f"{run.cluster.app[0].url_address}:{run.settings.app_port}"
     backends = [Backend("0", address, run.decision.profile)]
-    app = router_of(run).proxied_app(is_final=True)
+    app = Router(run).proxied_app(is_final=True)
     routing = lb.Routing(run.cluster.lb, backends, app, static=run.decision.static)
     if lb.has_new_own_site(run, member, routing):
         yield FunctionCommand(_try, (run, member, routing), {})
@@ -38,5 +38,5 @@ def prepare(run: Run, member: Member) -> None:
     """Prepare a load balancer, without changing what it serves."""
     try_own_site(run, member)
     if version := run.decision.static:
-        kept = set(router_of(run).static_by_revision().values())
+        kept = set(Router(run).static_by_revision().values())
         static_files.install(run, member, run.cluster.lb, version, run.decision.static_folder, kept)

@@ -6,7 +6,7 @@ from roles.agent.slots.session_store import SessionStore
 from roles.app.facts import Revision, SlotFacts
 from roles.engine.member import Member
 from roles.profile import Profile
-from session_cluster.rollout.advice import deploy_command, stop_draining_command
+from session_cluster.rollout.plan.advice import deploy_command, stop_draining_command
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
 from session_cluster.shared.cluster.redis_sessions import (

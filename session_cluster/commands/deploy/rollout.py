@@ -19,7 +19,7 @@ from roles.engine.steps.run import PLAN, Failure
 from roles.redis.password_rotation import announced_renewal
 from roles.redis.steps import announced_restart, announced_versions
 from roles.system.steps import mark_format
-from session_cluster.adoption.runner import AdoptingRunner
+from session_cluster.adoption.runner import AdoptingRunner, runner_of
 from session_cluster.adoption.steps import announced_old_apps, lost_with_old_apps
 from session_cluster.adoption.switch import announced_adoption, announced_files
 from session_cluster.commands.deploy.accidents import announced_old_revision, announced_warnings
@@ -30,14 +30,11 @@ from session_cluster.commands.deploy.redis_moves import replaced_at_once
 from session_cluster.commands.deploy.session_check import SESSION_LOST
 from session_cluster.commands.deploy.surroundings import announced_surroundings
 from session_cluster.commands.deploy.warnings import announced_doubts, announced_edits
-from session_cluster.commands.deploy.wiring import (
-    announcer_of,
-    goal_of,
-    recovery_of,
-    runner_of,
-    start_pages_of,
-)
-from session_cluster.rollout.model import StepError
+from session_cluster.rollout.announcement import Announcer
+from session_cluster.rollout.goals import goal_of
+from session_cluster.rollout.plan.model import StepError
+from session_cluster.rollout.proof.start_pages import start_pages_of
+from session_cluster.rollout.recovery import Recovery
 from session_cluster.rollout.runner import Runner
 from session_cluster.rollout.start_page_check import record_start_pages
 from session_cluster.shared.catalog import DRAIN
@@ -112,7 +109,7 @@ def _print_plan(run: Run, runner: Runner, others: Sequence[Section] = ()) -> Non
         old_site = [*files, *announced_adoption(run.settings, runner.old_site)]
     else:
         old_site = list(announced_old_apps(run))
-    sections = announcer_of(run).sections(runner.site, runner.plan, _other_losses(run))
+    sections = Announcer(run).sections(runner.site, runner.plan, _other_losses(run))
     for line in plan_lines([*sections, (Topic.OLD_SITE, old_site), *others]):
         logger.info(f"    {line}", extra={PLAN: True})
 
@@ -140,7 +137,7 @@ def _recover(run: Run, runner: Runner, error: StepError) -> Iterable[str]:
         return runner.recover(error)
     if run.lease.lost_on:
         return [lost_lock(run.lease.lost_on)]
-    return recovery_of(run).recover(runner, error)
+    return Recovery(run, partial(runner_of, run, is_recovery=True)).recover(runner, error)
 
 
 def _what_has_failed(runner: Runner, error: StepError) -> str:

@@ -3,6 +3,8 @@
 In between, the rollout calls the visitors itself (session_cluster/rollout/returning/).
 """
 
+from typing import TYPE_CHECKING
+
 from pyinfra.api import FunctionCommand
 from pyinfra.api.state import StateStage
 
@@ -11,21 +13,31 @@ from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.run import Failure
 from roles.redis.steps import planned_changes
-from session_cluster.commands.deploy.wiring import observer_of, returning_of
-from session_cluster.rollout.model import Plan
+from session_cluster.rollout.observing import Observer
+from session_cluster.rollout.plan.model import Plan
 from session_cluster.shared.run.run import Run
+
+if TYPE_CHECKING:
+    from session_cluster.rollout.returning.visitors import ReturningVisitors
 
 SESSION_LOST = "A returning visitor has lost its session."
 
 
+def _visitors_of(run: Run) -> "ReturningVisitors":
+    # A run with nothing to do needs no HTTP client, which takes long to import.
+    from session_cluster.rollout.returning.visitors import returning_visitors_of
+
+    return returning_visitors_of(run)
+
+
 def get_sessions(run: Run) -> None:
     """Let the visitors arrive before a change that is no part of a rollout."""
-    returning_of(run).arrive(observer_of(run).site(), Plan())
+    _visitors_of(run).arrive(Observer(run).site(), Plan())
 
 
 def require_sessions(run: Run) -> None:
     """Let the visitors return and leave; raises RefusedError if a promised session is lost."""
-    if losses := returning_of(run).finish():
+    if losses := _visitors_of(run).finish():
         run.failure = Failure(losses[0].host, SESSION_LOST, losses[0].reason)
         advice = (
             "Real visitors have probably lost theirs too. The run's changes stay. Read the app's "
@@ -46,7 +58,7 @@ def begin_before_redis(run: Run, member: Member) -> Commands:
         if changes or run.command.renews_passwords:
             get_sessions(run)
         if any(restart and restart.leaves_data for restart in changes):
-            returning_of(run).excuse_loss_in_redis()
+            _visitors_of(run).excuse_loss_in_redis()
     yield from ()
 
 

@@ -16,12 +16,14 @@ from roles.engine.ssh.sudo import reconnect
 from roles.engine.steps.changes import command, required
 from roles.system.steps import FETCH_TIMEOUT
 from roles.virtual_ip.moving import move_address
+from session_cluster.adoption.runner import runner_of
 from session_cluster.commands.deploy.session_check import get_sessions, require_sessions
-from session_cluster.commands.deploy.wiring import goal_of, observer_of, runner_of
 from session_cluster.commands.patch.facts import Updates, read_updates
 from session_cluster.commands.patch.plan import is_primary, restart_error, shares_address
 from session_cluster.commands.status.health import lasting_problems, peers
-from session_cluster.rollout.model import StepError
+from session_cluster.rollout.goals import goal_of
+from session_cluster.rollout.observing import Observer
+from session_cluster.rollout.plan.model import StepError
 from session_cluster.rollout.runner import Runner
 from session_cluster.shared.run.run import Run
 
@@ -79,7 +81,7 @@ class HostPatch:
 
     def _update_and_return(self) -> None:
         run, member, is_resumed = self.run, self.member, self.updates.unfinished
-        observer_of(run).read_again()
+        Observer(run).read_again()
         get_sessions(run)
         command(run, member, f"touch {run.paths.state}/patching")
         self._update(self.updates)
@@ -114,7 +116,7 @@ class HostPatch:
             required(self.run, self.member, "restart_services", {"roles": " ".join(roles)})
 
     def _runner(self, suspends: str = "", resumes: str = "") -> Runner:
-        observer_of(self.run).read_again()
+        Observer(self.run).read_again()
         return runner_of(self.run, replace(goal_of(self.run), suspends=suspends, resumes=resumes))
 
     def _carry_out(self, runner: Runner, otherwise: str) -> None:

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 
 from roles.agent.entrance.requests import Entrance, Patience, Request
 from roles.agent.entrance.start_pages import (
@@ -16,14 +17,18 @@ from roles.agent.entrance.start_pages import (
     status_of,
 )
 from roles.agent.machine.network import Response
+from roles.agent.steps import record_start_pages
+from roles.engine.agent import call_of
 from roles.engine.member import Member
+from roles.engine.steps.changes import required
 from roles.lb.upstream import variable_name
-from session_cluster.rollout.proof.asking import Ask
+from session_cluster.rollout.proof.asking import Ask, ask_site
 from session_cluster.rollout.proof.differences import Difference, described
 from session_cluster.rollout.proof.entrances import LOOPBACK, Entrances
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.comparison.front import desired_front, running_front
+from session_cluster.shared.run.run import Run
 
 MOST_PAGES = 10
 # A new JVM is still cold, so it gets more time.
@@ -163,3 +168,12 @@ class StartPages:
         if is_front_end and response and response.status == 500:
             return max(recorded, NOT_FOUND, key=condition_of)
         return recorded
+
+
+def start_pages_of(run: Run) -> list[StartPages]:
+    def write_record(member: Member, text: str) -> None:
+        record = record_start_pages.StartPageRecord(run.paths.state, text)
+        required(run, member, *call_of(record_start_pages.main, record), seconds=60)
+
+    ask = partial(ask_site, run)
+    return [StartPages(run.settings, lb, run.facts(lb), ask, write_record) for lb in run.cluster.lb]

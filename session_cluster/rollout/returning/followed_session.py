@@ -6,7 +6,7 @@ from time import monotonic
 
 import httpx
 
-from session_cluster.rollout.model import IN_REDIS, Slot, Step, keys_of
+from session_cluster.rollout.plan.model import IN_REDIS, Slot, Step, keys_of
 from session_cluster.rollout.returning.visitor_routes import Routes
 from session_cluster.shared.cluster.journey import REFUSED_USER
 from session_cluster.shared.visits import returning

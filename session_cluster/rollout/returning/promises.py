@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 
-from session_cluster.rollout.model import IN_REDIS, Action, Plan, Site, Slot, Step
+from session_cluster.rollout.plan.model import IN_REDIS, Action, Plan, Site, Slot, Step
 
 # Each continues "Sessions were not checked: …".
 ANNOUNCED = "the run has announced that sessions end, or may end"

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 
 from roles.engine.member import Member
 from roles.lb.backends import Backend
-from session_cluster.rollout.model import Site, Slot, Step
+from session_cluster.rollout.plan.model import Site, Slot, Step
 from session_cluster.rollout.watch.witness import Watched, look_at
 from session_cluster.shared.comparison.front import desired_front, running_front
 from session_cluster.shared.run.run import Run

@@ -14,8 +14,15 @@ from time import monotonic
 from gevent.pool import Group
 
 from roles.engine.steps.interruption import at_interruption
-from session_cluster.rollout.model import Plan, Problem, Site, Slot, Step, StepError
-from session_cluster.rollout.parallel import problems_of
+from session_cluster.rollout.plan.model import (
+    Plan,
+    Problem,
+    Site,
+    Slot,
+    Step,
+    StepError,
+    problems_of,
+)
 from session_cluster.rollout.returning.followed_session import (
     CHECKED_ACTIONS,
     FollowedSession,

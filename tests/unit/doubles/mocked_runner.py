@@ -1,23 +1,32 @@
 """A real runner with mocked parts, whose steps succeed unless a test says otherwise."""
 
-from unittest.mock import Mock
+from unittest.mock import Mock, patch
 
-from session_cluster.rollout.model import SessionList
+from session_cluster.rollout.plan.model import SessionList
 from session_cluster.rollout.runner import Runner
 
 
-def runner_for(goal, read_site, checks=None, **parts):
-    checks = checks or Mock(
+def runner_for(goal, read_site, checks=None, is_recovery=False, **parts):
+    observer = parts.pop("observer", Mock(site=read_site))
+    slots = parts.pop("slots", Mock(**{"act.return_value": None}))
+    progress = parts.pop("progress", Mock(**{"record.moved_sessions": {}}))
+    list_sessions = parts.pop("list_sessions", SessionList)
+    with patch.multiple(
+        "session_cluster.rollout.runner",
+        Observer=lambda *_: observer,
+        Slots=lambda *_: slots,
+        Progress=lambda *_: progress,
+        Router=lambda *_: Mock(timed=lambda slot: slot),
+        LoadBalancers=lambda *_: Mock(**{"load.return_value": [], "unreached.return_value": []}),
+        list_sessions=lambda run: list_sessions(),
+    ):
+        run = Mock(**{"command.installs_jar": False, "settings.rehearsal_sessions": 0})
+        runner = Runner(run, goal, is_recovery=is_recovery)
+    runner.checks = checks or Mock(
         **{f"{name}.return_value": [] for name in ("check", "check_shared_session", "watch")},
         try_handover=lambda giver, receiver, offer: offer(),
         check_moved_session=lambda giver, receivers, try_move: try_move(),
     )
-    mocks = {
-        "observer": Mock(site=read_site),
-        "slots": Mock(**{"act.return_value": None}),
-        "router": Mock(timed=lambda slot: slot),
-        "lbs": Mock(**{"load.return_value": [], "unreached.return_value": []}),
-        "list_sessions": SessionList,
-        "progress": Mock(**{"record.moved_sessions": {}}),
-    }
-    return Runner(goal=goal, make_checks=lambda: checks, **mocks | parts)
+    for name, part in parts.items():
+        setattr(runner, name, part)
+    return runner

@@ -25,14 +25,14 @@ from roles.virtual_ip.moving import move_address
 from session_cluster.adoption import actions as adoption
 from session_cluster.commands.deploy import nginx
 from session_cluster.commands.deploy.hosts import metrics_script
-from session_cluster.commands.deploy.redis_listing import list_sessions
-from session_cluster.commands.deploy.wiring import slots_of
 from session_cluster.commands.patch import host_patch
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.commands.patch.host_patch import find_updates
-from session_cluster.rollout.model import Slot
+from session_cluster.rollout.out_of_redis import list_sessions
+from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.rehearsal import copies
 from session_cluster.rollout.rehearsal.pages import AppAddress, Pages
+from session_cluster.rollout.slots import Slots
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.comparison import reading
 from session_cluster.shared.comparison.steps import record_site
@@ -78,7 +78,7 @@ def start_a_slot(hosts: AnsweringHosts) -> None:
     for step in (mark_format, install_slots, restore_tcp_timeout):
         (command,) = step._inner(run, server)
         command.function(run.inventory.state, run.host(server), *command.args)
-    slots_of(run).act(Actions.start, Slot(server.name, "blue"))
+    Slots(run).act(Actions.start, Slot(server.name, "blue"))
     run._inspect(server, run.facts(server), Profile.STICKY)
     reading._stored(run, server)
     pyinfra_internals._inventory_files[run.inventory] = INVENTORY

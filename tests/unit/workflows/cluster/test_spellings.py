@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from roles.engine.errors import RefusedError
 from session_cluster.rollout.goals import batch_and_kept
 from session_cluster.rollout.load_balancers import linger_after, longest_linger
-from session_cluster.rollout.model import Plan, Step
+from session_cluster.rollout.plan.model import Plan, Step
 from session_cluster.shared.cluster.path_settings import FILES, PATHS
 from session_cluster.shared.cluster.setting_errors import setting_sentence
 from session_cluster.shared.cluster.settings import Settings

@@ -11,8 +11,10 @@ from roles.engine.errors import RefusedError
 from roles.engine.scripts import script_text
 from roles.lb.steps import installed_files
 from roles.profile import Profile
-from session_cluster.commands.deploy.wiring import announcer_of, goal_of, runner_of
+from session_cluster.adoption.runner import runner_of
 from session_cluster.rollout import announcement
+from session_cluster.rollout.announcement import Announcer
+from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.migrations.comparison import changes_of
 from session_cluster.rollout.migrations.locations import desired_migrations
 from session_cluster.rollout.migrations.stored import render_list
@@ -110,7 +112,7 @@ def test_plan_warns_of_a_release_that_drops_its_tables(run_with):
     run = run_with(CREATE, CREATE, "spring.jpa.hibernate.ddl-auto: create-drop")
     runner = runner_of(run, goal_of(run))
     assert "Hibernate drops the app's tables" in " ".join(
-        plan_lines(announcer_of(run).sections(runner.site, runner.plan))
+        plan_lines(Announcer(run).sections(runner.site, runner.plan))
     )
 
 

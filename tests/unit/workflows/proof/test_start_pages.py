@@ -27,7 +27,7 @@ from roles.lb.steps import Routing
 from roles.lb.upstream import ProxiedApp
 from roles.profile import Profile
 from session_cluster.rollout import start_page_check as checking
-from session_cluster.rollout.model import Goal, Step, StepError
+from session_cluster.rollout.plan.model import Goal, Step, StepError
 from session_cluster.rollout.proof.asking import ask_site
 from session_cluster.rollout.proof.start_pages import StartPages, start_pages
 from session_cluster.rollout.start_page_check import StartPageCheck

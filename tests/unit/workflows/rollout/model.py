@@ -6,10 +6,10 @@ from dataclasses import replace
 from roles.agent.limits import LATEST_RESTART
 from roles.profile import Profile
 from session_cluster.rollout.goals import recovery_goal
-from session_cluster.rollout.model import AFTER_LINGER, Goal, Server, SessionList, Site
 from session_cluster.rollout.observing import slot_of
 from session_cluster.rollout.out_of_redis import id_lines
-from session_cluster.rollout.planner import plan_rollout
+from session_cluster.rollout.plan.model import AFTER_LINGER, Goal, Server, SessionList, Site
+from session_cluster.rollout.plan.planner import plan_rollout
 from session_cluster.rollout.runner import may_decline
 from tests.unit.doubles.running_site import RunningSite
 from tests.unit.doubles.tomcat import App

@@ -6,9 +6,10 @@ import pytest
 
 from roles.engine.errors import RefusedError
 from session_cluster.adoption import way_back
+from session_cluster.adoption.runner import runner_of
 from session_cluster.adoption.state import adoption_errors, is_pending
 from session_cluster.adoption.switch import Switch, announced_adoption
-from session_cluster.commands.deploy.wiring import goal_of, runner_of
+from session_cluster.rollout.goals import goal_of
 from session_cluster.shared.reports.record import record_of
 from tests.advice import settings_in
 from tests.unit.doubles.examples import RUNNING
@@ -59,6 +60,13 @@ def test_plan_says_what_visitors_notice_without_memory_for_both(adoption):
     assert "503 MB of memory are needed, and 200 MB are available. Requests wait" in said
     assert runner.plan.losses == {"in shop.service on app1": None, "in shop.service on app2": None}
     assert adopted(runner) == []
+
+
+def test_plan_says_where_one_jvm_replaces_two(adoption):
+    second = ["available_mb 9000", "old_app 8001 300 shop2.service"]
+    run = adoption(server=second, adopt_apps=[*OLD, "192.0.2.11:8001"])
+    said = " ".join(announced_adoption(run.settings, runner_of(run, goal_of(run)).old_site))
+    assert "One JVM replaces the 2 on app1." in said and said.count("One JVM") == 1
 
 
 def test_sessions_of_an_app_that_the_kit_cannot_see_are_not_promised(adoption):

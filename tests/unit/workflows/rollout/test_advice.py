@@ -9,10 +9,11 @@ from roles.agent.slots.session_store import SessionStore
 from roles.agent.steps.slot import Actions
 from roles.app.revisions import revision_to_stay_with
 from roles.profile import Profile
-from session_cluster.commands.deploy.wiring import observer_of, slots_of
-from session_cluster.rollout.goals import goal_for
-from session_cluster.rollout.model import Goal, Problem, Slot, StepError
-from session_cluster.rollout.planner import plan_rollout
+from session_cluster.rollout.goals import goal_of
+from session_cluster.rollout.observing import Observer
+from session_cluster.rollout.plan.model import Goal, Problem, Slot, StepError
+from session_cluster.rollout.plan.planner import plan_rollout
+from session_cluster.rollout.slots import Slots
 from session_cluster.shared.catalog import DRAIN
 from tests.advice import command_in, settings_in
 from tests.unit.doubles.examples import RUNNING, cluster
@@ -60,7 +61,8 @@ def test_run_succeeds_once_the_draining_slot_has_stopped(profile, problem, waits
     else:
         advised = cluster(**advised_settings(refusal, "drain", session_profile=profile))
         revision_to_stay_with(site.facts, advised.settings.session_profile)
-        assert site.run(draining=goal_for(DRAIN, advised, Mock(), "run").draining)
+        run = Mock(command=DRAIN, cluster=advised, settings=advised.settings)
+        assert site.run(draining=goal_of(run).draining)
     assert len(jvms(site)) == 1
     assert site.deploy(profile) == site.history[-1][0]
     assert others and site.visitors.keys() == others
@@ -109,7 +111,7 @@ def test_higher_memory_limit_counts_before_redis_has_it(hosts):
     hosts.all_facts["redis1"] = [*FRESH_HOST.splitlines(), *lines]
 
     def refusal(percent):
-        room = observer_of(hosts.run(redis_memory_percent=percent)).site().redis_room_kb
+        room = Observer(hosts.run(redis_memory_percent=percent)).site().redis_room_kb
         site = replace(found, servers=(server,), redis_room_kb=room)
         return plan_rollout(site, Goal("run", PORTS, {"app1": ("new", Profile.CLUSTERED)})).refusal
 
@@ -123,6 +125,6 @@ def test_failed_sticky_deploy_restores_a_revision_with_its_own_redis(hosts, old_
     kept = f"session_store_of 0ld.1 {store.text()}"
     hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *RUNNING, kept]
     run = hosts.run(session_profile="sticky", redis_key_prefixes=["cache:"])
-    slots_of(run, is_recovery=True).act(Actions.start, Slot("app1", "blue", "active", "0ld.1"))
+    Slots(run, is_recovery=True).act(Actions.start, Slot("app1", "blue", "active", "0ld.1"))
     order = hosts.given["slot"]
     assert bool(order["redis_place"]) == bool(order["redis_password"]) == is_adapted

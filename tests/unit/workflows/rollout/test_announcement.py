@@ -5,8 +5,10 @@ import re
 import pytest
 
 from roles.app.jobs import Job
-from session_cluster.commands.deploy.wiring import announcer_of, goal_of, runner_of
+from session_cluster.adoption.runner import runner_of
 from session_cluster.rollout import announcement
+from session_cluster.rollout.announcement import Announcer
+from session_cluster.rollout.goals import goal_of
 from session_cluster.shared.output.plan import plan_lines
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
@@ -38,7 +40,7 @@ def plan(hosts, tmp_path, monkeypatch):
         jar = write_app(tmp_path / "app.jar")
         run = hosts.run(app_jar=str(jar), session_profile=after, **data)
         runner = runner_of(run, goal_of(run))
-        return "\n".join(plan_lines(announcer_of(run).sections(runner.site, runner.plan)))
+        return "\n".join(plan_lines(Announcer(run).sections(runner.site, runner.plan)))
 
     return text
 

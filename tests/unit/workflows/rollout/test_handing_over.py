@@ -2,7 +2,7 @@
 
 import pytest
 
-from session_cluster.rollout.model import Goal
+from session_cluster.rollout.plan.model import Goal
 from tests.unit.workflows.rollout.model import LINGER, PORTS
 from tests.unit.workflows.rollout.test_planner import plan, site_after
 

@@ -7,7 +7,7 @@ import pytest
 
 from roles.app.facts import SlotFacts
 from roles.profile import Profile
-from session_cluster.rollout.model import Slot
+from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.progress import Progress, count_lost_sessions
 from session_cluster.shared.reports.record import Record
 
@@ -42,6 +42,6 @@ def test_start_in_a_slot_that_the_run_has_freed_loses_nothing():
 @pytest.mark.parametrize(("counts", "lines"), [("0 0", 0), ("3 0", 1), ("0 3", 1)])
 def test_stop_reports_sessions_only_if_the_slot_had_any(counts, lines):
     host, output = Mock(), defaultdict(list, sessions=[counts])
-    progress = Progress(Record(), lambda name: host)
+    progress = Progress(Mock(**{"inventory.get_host.return_value": host}))
     progress.action_succeeded("stop", Slot("app1", "blue"), SlotFacts(), output)
     assert len(host.method_calls) == lines

@@ -4,7 +4,7 @@ import pytest
 
 from roles.profile import Profile
 from session_cluster.rollout.goals import batch_and_kept
-from session_cluster.rollout.model import Goal
+from session_cluster.rollout.plan.model import Goal
 from session_cluster.rollout.progress import phase_title
 from tests.unit.doubles.examples import cluster
 from tests.unit.workflows.rollout.model import LINGER, Model

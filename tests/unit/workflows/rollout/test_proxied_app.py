@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 from roles.lb.steps import Routing, installed_files
-from session_cluster.commands.deploy.wiring import router_of
+from session_cluster.rollout.load_balancers import Router
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
@@ -18,7 +18,7 @@ SHOP = {"server.servlet.context-path": "/shop"}
 
 def blocked(run: Run, is_final: bool = False) -> set[str]:
     """Return the Actuator paths that nginx blocks, of those in these tests."""
-    app = router_of(run).proxied_app(is_final)
+    app = Router(run).proxied_app(is_final)
     routing = Routing(run.cluster.lb, backends(), app, is_final=is_final)
     _, site, *_ = installed_files(run, run.cluster.lb[0], routing)
     patterns = re.findall(r'location ~ "(.*)"', site.text)
@@ -50,7 +50,7 @@ def test_revision_that_the_run_deletes_does_not_count_as_a_swap(hosts, tmp_path)
     hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *kept]
     for keep, has_swapped in ((2, False), (3, True)):
         run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")), keep_releases=keep)
-        assert router_of(run).proxied_app(is_final=True).has_swapped == has_swapped
+        assert Router(run).proxied_app(is_final=True).has_swapped == has_swapped
 
 
 def test_cookie_names_come_from_the_hosts_and_from_the_slots_that_the_run_accepts(hosts, tmp_path):
@@ -58,7 +58,7 @@ def test_cookie_names_come_from_the_hosts_and_from_the_slots_that_the_run_accept
     names = ["cookie_of a.1 OLDER", "cookie_of b.1 NEWER", "blue_id 1", "blue_cookie BEFORE"]
     hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *kept, *names]
     run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")))
-    router = router_of(run)
+    router = Router(run)
     assert router.proxied_app(True).cookies.of_profiles == {"clustered": "NEWER"}
     assert router.proxied_app(True).cookies.of_slots["1"] == "BEFORE"
     record_of(run).cookies["1"] = "AFTER"

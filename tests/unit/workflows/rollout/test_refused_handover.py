@@ -7,7 +7,16 @@ import pytest
 
 from roles.agent.steps.slot import HAVE_OPEN_REQUESTS, Actions
 from roles.profile import Profile
-from session_cluster.rollout.model import Goal, Plan, Problem, Server, Site, Slot, Step, StepError
+from session_cluster.rollout.plan.model import (
+    Goal,
+    Plan,
+    Problem,
+    Server,
+    Site,
+    Slot,
+    Step,
+    StepError,
+)
 from tests.unit.doubles.mocked_runner import runner_for
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import site_after

@@ -11,8 +11,8 @@ import pytest
 from roles.agent.machine.network import TEST_HEADER
 from roles.lb.backends import Backend
 from roles.profile import Profile
-from session_cluster.commands.deploy.wiring import checks_of, slots_of
-from session_cluster.rollout.model import Goal, Problem, Server, Site, Slot, StepError
+from session_cluster.rollout.checks import Checks
+from session_cluster.rollout.plan.model import Goal, Problem, Server, Site, Slot, StepError
 from session_cluster.rollout.returning import followed_session, visitor_routes
 from session_cluster.shared.cluster.journey import read_journey
 from session_cluster.shared.comparison.front import desired_front
@@ -116,7 +116,7 @@ class Rollout:
         self.hosts.all_facts["app1"] = [*lines, f"blue_cookie {self.app.cookie}"]
         timeouts = dict.fromkeys(("smoke_timeout", "session_gate_timeout", "readiness_timeout"), 1)
         self.run = self.hosts.run(**{"journey": LOGIN, "session_profile": new, **timeouts, **data})
-        self.checks = checks_of(self.run, slots_of(self.run))
+        self.checks = Checks(self.run)
         self.checks.log, self.checks.watch = lambda *_: (), Mock(return_value=[])
         self.run.command = command_for(work)
         members = self.run.cluster.app[:servers]

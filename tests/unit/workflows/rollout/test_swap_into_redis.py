@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from roles.profile import Profile
-from session_cluster.rollout.model import Goal
-from session_cluster.rollout.planner import plan_rollout
+from session_cluster.rollout.plan.model import Goal
+from session_cluster.rollout.plan.planner import plan_rollout
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import plan, site_after
 

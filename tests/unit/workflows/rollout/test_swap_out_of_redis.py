@@ -15,8 +15,8 @@ from roles.agent.steps.slot import Actions
 from roles.lb.cookies import CookieNames, SessionCookies
 from roles.lb.routes import routes_to_slots
 from roles.profile import Profile
-from session_cluster.rollout.id_prefixes import ALL_PREFIXES, owner_of, reason_against_routing
-from session_cluster.rollout.model import Goal, SessionList
+from session_cluster.rollout.plan.id_prefixes import ALL_PREFIXES, owner_of, reason_against_routing
+from session_cluster.rollout.plan.model import Goal, SessionList
 from tests.unit.doubles.mocked_runner import runner_for
 from tests.unit.workflows.rollout.model import LINGER, PORTS, Model
 from tests.unit.workflows.rollout.test_planner import plan, site_after

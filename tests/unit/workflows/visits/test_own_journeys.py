@@ -9,9 +9,9 @@ from pyinfra.api.host import Host
 
 from roles.agent.machine.network import TEST_HEADER
 from roles.profile import Profile
-from session_cluster.commands.deploy.wiring import checks_of, slots_of
-from session_cluster.rollout.model import Goal, Plan, Slot, Step
-from session_cluster.rollout.model import Site as Servers
+from session_cluster.rollout.checks import Checks
+from session_cluster.rollout.plan.model import Goal, Plan, Slot, Step
+from session_cluster.rollout.plan.model import Site as Servers
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.journey import read_journey
 from session_cluster.shared.cluster.stored_journey import stored_text
@@ -72,7 +72,7 @@ class Site:
         stored = [f"journey {stored_text(read_journey(own)).strip()}"] if own else []
         self.hosts.answers["read_journey"] = stored
         self.run = self.hosts.run(journey=today, smoke_timeout=1, session_gate_timeout=1)
-        self.checks = checks_of(self.run, slots_of(self.run))
+        self.checks = Checks(self.run)
         self.run.command = command_for(work)
         return self.checks.visitors
 

@@ -6,7 +6,7 @@ import pytest
 
 from roles.engine.scripts import script_part, script_text
 from session_cluster.commands.check.redis import local_redis
-from session_cluster.commands.deploy.redis_listing import list_sessions
+from session_cluster.rollout.out_of_redis import list_sessions
 from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.sessions import session_keys
 from tests.unit.doubles.examples import cluster

@@ -17,9 +17,9 @@ from roles.agent.hold.backends import STANDBY
 from roles.agent.slots.names import FAMILY_LENGTH, State, families_of, merged_prefixes, other_slot
 from roles.lb.backends import ID_LENGTH, Backend
 from roles.profile import Profile
-from session_cluster.rollout.advice import deploy_command
-from session_cluster.rollout.id_prefixes import share_out
-from session_cluster.rollout.model import (
+from session_cluster.rollout.plan.advice import deploy_command
+from session_cluster.rollout.plan.id_prefixes import share_out
+from session_cluster.rollout.plan.model import (
     AFTER_LINGER,
     IN_REDIS,
     Action,

@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 from roles.agent.slots.names import merged_prefixes
 from roles.lb.cookies import PLAIN_UUID
-from session_cluster.rollout.model import Slot
+from session_cluster.rollout.plan.model import Slot
 
 ALL_PREFIXES = "0123456789abcdef"
 TOMCAT_ID = r"[0-9A-F]{16,}\.[0-9a-f]{8,10}"

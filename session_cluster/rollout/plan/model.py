@@ -1,9 +1,11 @@
 """A rollout's terms: the slots as they are, the goal, the steps to it, and their failures."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import dropwhile
-from typing import Literal
+from typing import Literal, TypeVar
+
+from gevent.pool import Group
 
 from roles.agent.slots.names import State
 from roles.lb.backends import Backend
@@ -21,6 +23,8 @@ Action = Literal[
 Method = Literal["blue-green", "in place", "running", "first"]
 # Among the places where a plan loses sessions.
 IN_REDIS = "in Redis"
+
+Item = TypeVar("Item")
 
 
 @dataclass(frozen=True)
@@ -283,3 +287,8 @@ class StepError(Exception):
 
     def __init__(self, step: Step, problems: list[Problem]) -> None:
         self.step, self.problems = step, problems
+
+
+def problems_of(work: Callable[[Item], Problem | None], items: Iterable[Item]) -> list[Problem]:
+    """Work on all items at the same time."""
+    return [problem for problem in Group().map(work, items) if problem]

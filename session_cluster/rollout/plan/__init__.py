@@ -1,0 +1,1 @@
+"""A rollout's plan: the data model, and the pure functions that decide the steps."""
