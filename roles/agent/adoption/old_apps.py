@@ -1,4 +1,6 @@
-"""Finds the app that was started by hand. The folder `adopted` has:
+"""Finds, stops and starts the app that was started by hand. Its own files never change.
+
+The folder `adopted` has:
 
 state            `trial RUN` while that run may still go back to the old site, and then `done`
 nginx/           its nginx files, under their full paths
@@ -7,9 +9,33 @@ PORT/draining    it keeps its visitors, until they have left
 PORT/stopped     the kit has stopped it
 """
 
+import re
+import signal
+from typing import NamedTuple
+
+from roles.agent.adoption.own_unit import unit_of
 from roles.agent.earlier_formats.single_unit import PORT_OPTION
+from roles.agent.limits import OLD_STOP_SECONDS
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
+
+# Runs in the app's folder, and reads the variables from there, so that no process list shows them.
+# They are the user's, and could have LD_PRELOAD: no program may get them while it is root.
+LAUNCHER = """import os, pwd, signal
+for each in signal.SIGPIPE, signal.SIGXFSZ: signal.signal(each, signal.SIG_DFL)
+def read(name): return open(name, "rb").read()
+command, (user, group) = read("cmdline").split(bytes(1))[:-1], map(int, read("ids").split())
+lines = read("environ").split(bytes(1))
+variables = dict(each.split(b"=", 1) for each in lines if each.find(b"=") > 0)
+folder = read("cwd")[:-1]
+if os.path.exists("umask"): os.umask(int(read("umask"), 8))
+os.chdir(folder)
+os.initgroups(pwd.getpwuid(user).pw_name, group)
+os.setgid(group)
+os.setuid(user)
+if os.getcwdb() != folder: os.chdir(folder)
+os.execvpe(command[0], command, variables)
+"""
 
 
 def recorded_ports(files: Files, adopted: str) -> list[int]:
@@ -25,3 +51,90 @@ def process_at(machine: Machine, port: int) -> int | None:
         if may_run_jar and not any(each.startswith(PORT_OPTION) for each in arguments):
             return process
     return None
+
+
+class OldApp(NamedTuple):
+    """The app at a port."""
+
+    machine: Machine
+    adopted: str
+    port: int
+
+    def path(self, name: str) -> str:
+        return f"{self.adopted}/{self.port}/{name}"
+
+    def has(self, mark: str) -> bool:
+        return self.machine.files.exists(self.path(mark))
+
+    @property
+    def unit(self) -> str:
+        return self.machine.files.line(self.path("unit"))
+
+    def listens(self) -> bool:
+        return process_at(self.machine, self.port) is not None
+
+    def record(self) -> None:
+        """Note how to start it again, if it runs."""
+        machine, files = self.machine, self.machine.files
+        if not (process := process_at(machine, self.port)):
+            return
+        unit = unit_of(machine, process)
+        texts = {"mb": f"{machine.processes.megabytes(process)}\n", "unit": unit and f"{unit}\n"}
+        if not unit:
+            texts |= {
+                name: files.text(f"/proc/{process}/{name}") for name in ("cmdline", "environ")
+            }
+            texts["cwd"] = files.link_target(f"/proc/{process}/cwd") + "\n"
+            status = files.text(f"/proc/{process}/status")
+            texts["ids"] = "\n".join([*re.findall(r"^[UG]id:\s*(\d+)", status, re.MULTILINE), ""])
+            texts["umask"] = machine.processes.status(process, "Umask") or "0022"
+        elif machine.systemd.is_enabled(unit):
+            texts["enabled"] = ""
+        new, folder = f"{self.adopted}/.new", f"{self.adopted}/{self.port}"
+        files.remove(new)
+        for name, text in texts.items():
+            files.write(f"{new}/{name}", text)
+        files.remove(folder)
+        files.move(new, folder)
+
+    def drain(self) -> None:
+        self._disable()
+        if not self.has("stopped"):
+            self.machine.files.write(self.path("draining"), "")
+
+    def stop(self) -> None:
+        if self.has("stopped"):
+            return
+        machine = self.machine
+        self._disable()
+        if self.unit:
+            machine.systemd.stop(self.unit)
+        # A unit's own way to stop may miss the JVM.
+        if process := process_at(machine, self.port):
+            machine.processes.send(process, signal.SIGTERM)
+            if not machine.clock.wait_for(
+                lambda: machine.processes.has_ended(process), OLD_STOP_SECONDS
+            ):
+                machine.processes.send(process, signal.SIGKILL)
+        machine.files.write(self.path("stopped"), "")
+        machine.files.remove(self.path("draining"))
+
+    def start(self, app_name: str) -> None:
+        if self.has("enabled"):
+            self.machine.systemd.enable(self.unit)
+        self.machine.files.remove(self.path("draining"), self.path("stopped"))
+        if self.listens():
+            return
+        if self.unit:
+            self.machine.systemd.require_start(self.unit)
+            return
+        self.machine.commands.require(
+            *("systemd-run", "--quiet", "--collect", "--property=SuccessExitStatus=143"),
+            f"--unit=session-cluster-{app_name}-old-{self.port}",
+            f"--working-directory={self.path('')}",
+            *("/usr/bin/python3", "-I", "-S", "-c", LAUNCHER),
+        )
+
+    def _disable(self) -> None:
+        if self.has("enabled"):
+            self.machine.systemd.disable(self.unit)

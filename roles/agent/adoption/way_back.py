@@ -4,8 +4,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from roles.agent.adoption.nginx_files import NginxPaths, put_back
-from roles.agent.adoption.old_apps import recorded_ports
-from roles.agent.adoption.old_changes import OldApp
+from roles.agent.adoption.old_apps import OldApp, recorded_ports
 from roles.agent.deploy_lock import changing_nginx
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from roles.agent.hold.choosing import Question
-from roles.agent.hold.queues import Queues
+from roles.agent.hold.probes import Queues
 from roles.agent.limits import HOLD_LOOK_SECONDS, HOLD_REST_SECONDS, RELEASED_AT_ONCE
 from roles.agent.machine.clock import Clock
 

@@ -1,8 +1,8 @@
-"""Finds out who listens at the host's ports, and sends requests to them."""
+"""Finds out who listens at the host's ports and which requests wait, and sends requests."""
 
 import re
-from collections.abc import Sequence
-from typing import NamedTuple
+from collections.abc import Iterable, Sequence
+from typing import Literal, NamedTuple
 from urllib.parse import urljoin
 
 from roles.agent.machine.commands import Commands
@@ -31,6 +31,7 @@ HEADER = re.compile(r"^([\w-]+):[ \t]*([^\r\n]*)", re.MULTILINE)
 BEHIND_TLS = ("-H", "X-Forwarded-Proto: https")
 # Without it, Spring Security would create a session to continue the request after a login.
 NO_SESSION = ("-H", "X-Requested-With: XMLHttpRequest")
+Side = Literal["server", "client"]
 
 
 class Response(NamedTuple):
@@ -114,3 +115,27 @@ class Network:
 
 def _from_loopback(url: str) -> tuple[str, ...]:
     return "--interface", "::1" if url.startswith("http://[") else "127.0.0.1", *NO_SESSION
+
+
+def waiting_requests(commands: Commands, side: Side, ports: Iterable[int]) -> list[float]:
+    """Return for how many seconds each connection to the server's ports has waited."""
+    end = "sport" if side == "server" else "dport"
+    # On a server, also those whose client has given up.
+    states = ("state", "established", "state", "close-wait")
+    matches = " or ".join(f"{end} = :{port}" for port in ports)
+    return _waits_in(commands.output("ss", "-HOtin", *states, f"( {matches} )"), side)
+
+
+def _waits_in(sockets: str, side: Side) -> list[float]:
+    waits = []
+    for line in sockets.splitlines():
+        # ss leaves out what is 0.
+        found = {name: int(value) for name, value in re.findall(r" (\w+):(\d+)\b", line)}
+        received = found.get("data_segs_in", 0), found.get("lastrcv", 0)
+        sent = found.get("data_segs_out", 0), found.get("lastsnd", 0)
+        (requests, asked), (responses, answered) = (
+            (received, sent) if side == "server" else (sent, received)
+        )
+        if requests and (not responses or answered > asked):
+            waits.append(asked / 1000)
+    return waits

@@ -1,6 +1,7 @@
 """Prints what an app server runs, and the revisions that it has kept (roles/app/facts.py)."""
 
 import re
+from collections.abc import Iterator
 from os.path import basename
 from typing import NamedTuple
 
@@ -22,16 +23,27 @@ from roles.agent.slots.environment import (
     profile_in,
     redis_places,
     session_store_in,
+    uses_own_redis,
     value_in,
 )
 from roles.agent.slots.fingerprint import app_fingerprint, shared_sum, sum_of
 from roles.agent.slots.handover import is_shared, staying
 from roles.agent.slots.installing import has_its_app_files
 from roles.agent.slots.into_redis import can_take
-from roles.agent.slots.kept_facts import Facts, release_facts, revision_facts
 from roles.agent.slots.layout import Layout
+from roles.agent.slots.outdated import missing_java, other_access
 from roles.agent.slots.readiness import readiness_of
+from roles.agent.slots.revisions import (
+    healthy_revision,
+    is_whole,
+    jar_sums,
+    read_list,
+    visible_names,
+)
 from roles.agent.slots.slot import Slot, is_suspended, read_slots, user_in
+
+# Names and values. None and False aren't printed.
+Facts = Iterator[tuple[str, object]]
 
 
 class AppQuestion(NamedTuple):
@@ -47,8 +59,8 @@ class AppQuestion(NamedTuple):
 
 def main(machine: Machine, layout: Layout, asked: AppQuestion) -> None:
     kept = (
-        *revision_facts(machine.files, layout),
-        *release_facts(machine, layout, asked.desired_release),
+        *_revision_facts(machine.files, layout),
+        *_release_facts(machine, layout, asked.desired_release),
     )
     for name, value in (*_slots(machine, layout, asked), *kept):
         if value is not None and value is not False:
@@ -174,3 +186,57 @@ def _settings(environment: str) -> Facts:
     yield "profile", profile_in(environment)
     yield "actuator", comment_in(environment, "Actuator")
     yield "sets_up_redis", bool(places) and value_in(environment, CONFIGURE_ACTIONS[0]) != "none"
+
+
+def _revision_facts(files: Files, layout: Layout) -> Facts:
+    yield "healthy", files.line(f"{layout.healthy}/fingerprint")
+    yield "revision", healthy_revision(files, layout)
+    # In version 0.1.0, it is a folder.
+    previous = f"{layout.state}/previous"
+    yield "previous", None if files.names(previous) else files.line(previous)
+    if moved := files.status(f"{layout.state}/moved"):
+        yield from (("moved", True), ("moved_at", int(moved.modified)))
+        before = files.text(f"{layout.revisions}/{files.line(previous)}/migrations")
+        yield "has_migrated", before != files.text(f"{layout.healthy}/migrations")
+    for list_name in ("history", "rolled-back"):
+        yield from ((list_name, name) for name in read_list(files, layout, list_name))
+    yield from (
+        ("location", each) for each in files.text(f"{layout.healthy}/locations").splitlines()
+    )
+    running = files.text(f"{layout.healthy}/environment")
+    for name in visible_names(files, layout.revisions):
+        folder = f"{layout.revisions}/{name}"
+        if not (fingerprint := files.line(f"{folder}/fingerprint")):
+            continue
+        release, environment = files.line(f"{folder}/release"), files.text(f"{folder}/environment")
+        profile, actuator = profile_in(environment), comment_in(environment, "Actuator")
+        yield "kept", f"{name} {release} {fingerprint} {profile} {actuator}"
+        if store := session_store_in(environment):
+            yield "session_store_of", f"{name} {store.text()}"
+        if uses_own_redis(environment, layout.app_name):
+            yield "with_own_redis", name
+        if static := comment_in(environment, "Static files"):
+            yield "static_of", f"{name} {static}"
+        if cookie := files.line(f"{folder}/cookie"):
+            yield "cookie_of", f"{name} {cookie}"
+        if files.exists(f"{folder}/migrations"):
+            yield "with_migrations", name
+        if java := missing_java(files, files.text(f"{folder}/unit")):
+            yield "missing_java", f"{name} {java}"
+        if names := other_access(environment, running):
+            yield "other_access", f"{name} {' '.join(names)}"
+
+
+def _release_facts(machine: Machine, layout: Layout, desired: str) -> Facts:
+    files, running = machine.files, basename(machine.files.link_target(layout.current))
+    names = visible_names(files, layout.releases)
+    installed = [name for name in names if files.exists(f"{layout.releases}/{name}/SHA256SUMS")]
+    for name in installed:
+        yield "installed", name
+        if version := files.line(f"{layout.releases}/{name}/version"):
+            yield "versions", f"{name} {version}"
+        if name in (running, desired) and is_whole(machine, f"{layout.releases}/{name}"):
+            yield "whole", name
+    if desired not in installed:
+        sums = jar_sums(files, layout.current).items()
+        yield from (("library", checksum) for path, checksum in sums if path.endswith(".jar"))

@@ -3,7 +3,7 @@
 from typing import NamedTuple
 
 from roles.agent.machine.machine import Machine
-from roles.agent.machine.waiting import waiting_requests
+from roles.agent.machine.network import waiting_requests
 
 PID_FILE = "/run/nginx.pid"
 

@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from roles.agent.adoption.old_changes import OldApp
+from roles.agent.adoption.old_apps import OldApp
 from roles.agent.adoption.way_back import (
     Adoption,
     old_apps,

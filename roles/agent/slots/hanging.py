@@ -4,7 +4,7 @@ from signal import SIGCONT, SIGQUIT
 from typing import NamedTuple
 
 from roles.agent.deploy_lock import between_steps, has_live_run
-from roles.agent.machine.waiting import waiting_requests
+from roles.agent.machine.network import waiting_requests
 from roles.agent.slots import handover
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.counts import count_sessions, numbers_in, read_report

@@ -10,6 +10,8 @@ rolled-back      the revisions that were rolled back
 previous         the revision before the last change
 before/          copies of these lists from before the last change, to undo it
 moved            exists until the run that made that change has ended
+
+An unpacked release has a file SHA256SUMS, which release.sh writes last.
 """
 
 from collections.abc import Iterable
@@ -21,7 +23,6 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots.fingerprint import write_fingerprint
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.names import SLOTS
-from roles.agent.slots.releases import matches_its_sums
 from roles.agent.slots.slot import Slot
 
 LISTS = ("history", "rolled-back", "previous")
@@ -43,6 +44,25 @@ def read_list(files: Files, layout: Layout, name: str) -> list[str]:
 
 def write_list(files: Files, layout: Layout, name: str, lines: Iterable[str]) -> None:
     files.write(f"{layout.state}/{name}", "".join(f"{line}\n" for line in lines), 0o644)
+
+
+def jar_sums(files: Files, folder: str) -> dict[str, str]:
+    """Return the checksums of a release's JARs and WARs, by their relative paths."""
+    lines = (line.partition("  ") for line in files.text(f"{folder}/SHA256SUMS").splitlines())
+    return {path: checksum for checksum, _, path in lines}
+
+
+def matches_its_sums(machine: Machine, folder: str) -> bool:
+    return machine.commands.succeeds(
+        "env", "-C", folder, "sha256sum", "--status", "-c", "SHA256SUMS"
+    )
+
+
+def is_whole(machine: Machine, folder: str) -> bool:
+    """Checksums take CPU time from the site, so only missing or touched files make it compare."""
+    untouched = ("-name", "*.[jw]ar", "!", "-newercc", f"{folder}/SHA256SUMS", "-printf", r"./%P\n")
+    found = set(machine.commands.output("find", folder, *untouched).splitlines())
+    return found == set(jar_sums(machine.files, folder)) or matches_its_sums(machine, folder)
 
 
 def has_whole(machine: Machine, layout: Layout, revision: str) -> bool:

@@ -6,7 +6,7 @@ import pytest
 
 from roles.agent.machine.clock import Clock
 from roles.agent.machine.commands import Commands
-from roles.agent.machine.waiting import waiting_requests
+from roles.agent.machine.network import waiting_requests
 from roles.agent.slots.hanging import PROBES_IF_BUSY, Silence, cause_of
 
 

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from roles.agent.adoption.old_changes import LAUNCHER
+from roles.agent.adoption.old_apps import LAUNCHER
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")

@@ -9,8 +9,8 @@ import pytest
 from roles.agent.hold.backends import Backend, backends_in
 from roles.agent.hold.choosing import ANY, Question, address_for
 from roles.agent.hold.holds import Moment, held, next_holds
+from roles.agent.hold.probes import Queues
 from roles.agent.hold.questions import Questions, listen
-from roles.agent.hold.queues import Queues
 from roles.agent.limits import QUEUE_SECONDS, RELEASED_AT_ONCE, STOP_SECONDS
 from roles.lb import backends as written
 from roles.profile import Profile
