@@ -16,7 +16,6 @@ from typing import NamedTuple
 from roles.agent.adoption.own_unit import unit_of
 from roles.agent.earlier_formats.single_unit import PORT_OPTION
 from roles.agent.limits import OLD_STOP_SECONDS
-from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 
 # Runs in the app's folder, and reads the variables from there, so that no process list shows them.
@@ -36,10 +35,6 @@ os.setuid(user)
 if os.getcwdb() != folder: os.chdir(folder)
 os.execvpe(command[0], command, variables)
 """
-
-
-def recorded_ports(files: Files, adopted: str) -> list[int]:
-    return [int(name) for name in files.names(adopted) if name.isdecimal()]
 
 
 def process_at(machine: Machine, port: int) -> int | None:

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from roles.agent.adoption.nginx_files import NginxPaths, put_back
-from roles.agent.adoption.old_apps import OldApp, recorded_ports
+from roles.agent.adoption.old_apps import OldApp
 from roles.agent.deploy_lock import changing_nginx
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.machine import Machine
@@ -39,7 +39,7 @@ class Adoption(NamedTuple):
 
 
 def old_apps(machine: Machine, adoption: Adoption) -> list[OldApp]:
-    ports = recorded_ports(machine.files, adoption.adopted)
+    ports = [int(name) for name in machine.files.names(adoption.adopted) if name.isdecimal()]
     return [OldApp(machine, adoption.adopted, port) for port in ports]
 
 

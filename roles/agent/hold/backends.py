@@ -1,7 +1,6 @@
 """Reads the backends from nginx's upstream file; roles/lb/backends.py describes their fields."""
 
 import re
-from collections.abc import Callable
 from typing import NamedTuple
 
 from roles.profile import Profile
@@ -9,8 +8,6 @@ from roles.profile import Profile
 LINE = re.compile(r"^# Backend: ([^\s+]+)(\S*) (\S+) (\S+) (\S+) (\d+) ?(\S*)$", re.MULTILINE)
 # The state of a slot that shares the active one's sessions, and gets its requests if that is down.
 STANDBY = "standby"
-# Tells whether an address accepts connections.
-IsOpen = Callable[[str], bool]
 
 
 class Backend(NamedTuple):

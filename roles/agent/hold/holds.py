@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable, Mapping
 from typing import NamedTuple
 
-from roles.agent.hold.backends import Backend, IsOpen
+from roles.agent.hold.backends import Backend
 from roles.agent.limits import STOP_SECONDS
 
 
@@ -19,7 +19,8 @@ class Moment(NamedTuple):
     """What a load balancer can find out; `is_alive` takes the ID of a run."""
 
     now: int
-    is_open: IsOpen
+    # Tells whether an address accepts connections.
+    is_open: Callable[[str], bool]
     is_alive: Callable[[str], bool]
 
 

@@ -123,10 +123,7 @@ def waiting_requests(commands: Commands, side: Side, ports: Iterable[int]) -> li
     # On a server, also those whose client has given up.
     states = ("state", "established", "state", "close-wait")
     matches = " or ".join(f"{end} = :{port}" for port in ports)
-    return _waits_in(commands.output("ss", "-HOtin", *states, f"( {matches} )"), side)
-
-
-def _waits_in(sockets: str, side: Side) -> list[float]:
+    sockets = commands.output("ss", "-HOtin", *states, f"( {matches} )")
     waits = []
     for line in sockets.splitlines():
         # ss leaves out what is 0.

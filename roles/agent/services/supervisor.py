@@ -17,28 +17,21 @@ from roles.agent.slots.supervising import Supervisor
 LOOK_SECONDS = 1
 
 
-class Sessions(NamedTuple):
-    """How long a session lives without a request, and the unit that follows a failover of Redis."""
+class SupervisorSettings(NamedTuple):
+    """A session lives `session_seconds` without a request; the unit follows a failover of Redis."""
 
     session_seconds: int
     follower_unit_file: str
-
-
-class Hangs(NamedTuple):
-    """The setting of that name."""
-
     restart_hung_jvm: bool
 
 
-def main(
-    machine: Machine, layout: Layout, checks: Readiness, sessions: Sessions, hangs: Hangs
-) -> None:
-    connections = RedisConnections(machine, layout, sessions.follower_unit_file)
+def main(machine: Machine, layout: Layout, checks: Readiness, settings: SupervisorSettings) -> None:
+    connections = RedisConnections(machine, layout, settings.follower_unit_file)
     # A restart of a slot keeps the loop below busy.
     Thread(target=_watch_connections, args=(machine, connections), daemon=True).start()
     # The kit's own requests come from loopback.
     traffic = Traffic(machine.clock, counts_loopback=False)
-    supervisor = Supervisor(machine, checks, sessions.session_seconds, traffic.idle_seconds)
+    supervisor = Supervisor(machine, checks, settings.session_seconds, traffic.idle_seconds)
     watchdog, has_work = Watchdog(supervisor, layout), True
     # A JVM examines its threads for as long as an earlier watchdog's question stays.
     machine.files.remove(*(slot.runtime(".suspect") for slot in read_slots(machine.files, layout)))
@@ -46,7 +39,7 @@ def main(
         has_work = look_at_slots(supervisor, layout, has_work)
         if not has_work:
             traffic.stop()
-        if hangs.restart_hung_jvm:
+        if settings.restart_hung_jvm:
             watchdog.look()
         machine.clock.sleep(LOOK_SECONDS)
 

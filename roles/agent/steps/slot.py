@@ -121,7 +121,7 @@ class Actions:
         machine, slot, order = self._machine, self._slot, self._order
         if order.desired_state == "draining" and order.profile.in_redis and order.can_drain:
             self._require_release_for_redis()
-        folder = self._write_revision(self._new, self._redis)
+        folder = self._write_revision()
         # Before a breaking migration, the run has stopped it already.
         if machine.files.line(slot.path("suspended")) != order.lock_id:
             self.suspend()
@@ -274,7 +274,7 @@ class Actions:
             self._machine.say(f"staying {left.sessions}")
             raise FailedError(f"failure {left.reason or HAVE_OPEN_REQUESTS}")
 
-    def _write_revision(self, new: NewRevision, redis: RedisToday) -> str:
+    def _write_revision(self) -> str:
         """Return a folder with the next revision. The slot still runs, so nobody waits for this."""
         files, slot, revision = self._machine.files, self._slot, self._order.revision
         folder = slot.path(".next")
@@ -282,11 +282,11 @@ class Actions:
         if self._order.desired_state == "draining":
             changes.copy_active_revision(files, slot, folder)
         elif self._order.how == "deploy":
-            write_new_revision(files, folder, new)
-            remove_unused_releases(files, slot.layout, new.release)
+            write_new_revision(files, folder, self._new)
+            remove_unused_releases(files, slot.layout, self._new.release)
         elif has_whole(self._machine, slot.layout, revision):
             address = self._checks.url_address.strip("[]")
-            copy_kept_revision(files, slot.layout, revision, folder, redis, address)
+            copy_kept_revision(files, slot.layout, revision, folder, self._redis, address)
         else:
             self._fail(f"start: revision {revision} is missing or incomplete on this server")
         return folder
