@@ -1,21 +1,32 @@
-"""Runs the parts of a check in their order."""
+"""Runs the parts of a check in their order, beginning with what the JAR and the settings show."""
 
+import re
+import subprocess
+from collections.abc import Iterator
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from time import monotonic
 
 import click
 
-from roles.app.artifact import read_artifact
+from roles.app.artifact import Artifact, read_artifact
+from roles.app.dependencies import keeps_own_sessions, own_session_store, session_starters
+from roles.engine.errors import RefusedError
 from roles.profile import Profile
-from session_cluster.commands.check import preflight
+from session_cluster.commands.check.databases import configuration_of
 from session_cluster.commands.check.previous import try_previous
+from session_cluster.commands.check.processes import PROGRAMS, program
 from session_cluster.commands.check.redis import local_redis
-from session_cluster.commands.check.report import Report
+from session_cluster.commands.check.report import Finding, Report
 from session_cluster.commands.check.scratch import scratch_password
 from session_cluster.commands.check.stages import Stages
 from session_cluster.commands.init.app import description
+from session_cluster.commands.init.database import LOCK_ADVICE, job_sentences
+from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.database_urls import address, database_name, password_in
+from session_cluster.shared.cluster.jar_checks import refuse_packaged_contradictions
+from session_cluster.shared.cluster.journey import proves_sessions
+from session_cluster.shared.cluster.redis_use import cache_changes, factory_changes
 from session_cluster.shared.cluster.secrets import app_secrets, journey_secrets, secrets_in_settings
 from session_cluster.shared.cluster.settings import Settings
 
@@ -30,12 +41,12 @@ def check_app(settings: Settings, servers: int, previous: Settings | None) -> Re
     for each in filter(None, (settings, previous)):
         found = app_secrets(each)
         secrets += [*map(found.__getitem__, each.app_secrets), *secrets_in_settings(each)]
-        preflight.refuse_unsafe_start(read_artifact(each.jar), each)
+        _refuse_unsafe_start(read_artifact(each.jar), each)
     if url := settings.scratch_database_url:
         secrets += [scratch_password(settings), password_in(url)]
         click.echo(f"Using the scratch database {database_name(url)} at {address(url)}.", err=True)
     report = Report(description(artifact), secrets)
-    report.add(preflight.findings(artifact, settings, servers))
+    report.add(_findings_before_start(artifact, settings, servers))
     with TemporaryDirectory(prefix="session-cluster-check-") as name:
         folder = Path(name).resolve()
         with local_redis(settings, folder, artifact.sets_up_redis) as redis:
@@ -47,3 +58,47 @@ def check_app(settings: Settings, servers: int, previous: Settings | None) -> Re
             report.add(redis.refusals())
     report.seconds = round(monotonic() - began, 1)
     return report
+
+
+def _refuse_unsafe_start(artifact: Artifact, settings: Settings) -> None:
+    """Raise RefusedError if the app can't run here, or would use another Redis."""
+    clustered = settings.model_copy(update={"session_profile": Profile.CLUSTERED})
+    refuse_packaged_contradictions(artifact, clustered)
+    java = {name: program(name) for name in PROGRAMS}["java"]
+    printed = subprocess.run([java, "-version"], capture_output=True, text=True, check=False)
+    version = re.search(r'version "(?:1\.)?(\d+)', printed.stderr)
+    if version and int(version[1]) < (artifact.java or 0):
+        raise RefusedError(
+            f"{artifact.path.name} is built for Java {artifact.java}, but {java} is Java "
+            f"{version[1]}: set JAVA_HOME to a newer JDK."
+        )
+
+
+def _findings_before_start(
+    artifact: Artifact, settings: Settings, servers: int
+) -> Iterator[Finding]:
+    """Yield the findings for a site with so many app servers; 0 is an unknown number."""
+    for problem in job_sentences(artifact, configuration_of(settings), servers):
+        yield Finding("job", problem, LOCK_ADVICE, severity="warning")
+    for warning in ddl_warnings(artifact, settings):
+        problem, _, fix = warning.partition(". ")
+        yield Finding("database", f"{problem}.", fix, severity="warning")
+    if keeps_own_sessions(artifact):
+        problem = f"The app stores its sessions with {own_session_store(artifact)}, not in Redis."
+        yield Finding("redis", problem, "Deploy it in sticky.", severity="warning")
+    elif starters := session_starters(artifact):
+        problem = "The app has no Spring Session, so it can't run in clustered."
+        yield Finding("redis", problem, f"Add {' and '.join(starters)} to its build.")
+    if not keeps_own_sessions(artifact):
+        # A factory may be for another profile. If it is used, the journey fails too.
+        for change in factory_changes(artifact, settings):
+            yield Finding("redis", change.problem, change.fix, severity="warning")
+        for change in cache_changes(artifact, settings):
+            yield Finding("redis", change.problem, change.fix)
+    if not proves_sessions(settings.journey):
+        yield Finding(
+            "journey",
+            "The journey checks nothing that a visitor has entered, so most problems stay hidden.",
+            "Set `journey` to a login and the steps that change the session: docs/journey.md.",
+            severity="warning",
+        )

@@ -1,4 +1,7 @@
-"""Lets the new release migrate the scratch database while the previous one runs on it."""
+"""Lets the new release migrate the scratch database while the previous one runs on it.
+
+Reports whether the previous release survives that, and the plan of a deploy.
+"""
 
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
@@ -7,18 +10,21 @@ import click
 
 from roles.app.artifact import read_artifact
 from roles.app.dependencies import session_starters
+from roles.app.migrations.reading import read_migrations
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
 from session_cluster.commands.check.browser import Browser
+from session_cluster.commands.check.databases import configuration_of
 from session_cluster.commands.check.history import applied
 from session_cluster.commands.check.instance import AppError, LocalApp
 from session_cluster.commands.check.nginx import load_balancer
-from session_cluster.commands.check.report import Finding
+from session_cluster.commands.check.report import Finding, Previous
 from session_cluster.commands.check.settings import local_cluster
 from session_cluster.commands.check.stages import Stages
-from session_cluster.commands.check.survival import answer, changes_between, failure_finding
 from session_cluster.commands.check.unpacking import unpack_with_probe
-from session_cluster.rollout.migrations.wording import names
+from session_cluster.rollout.migrations.comparison import Changes, compare, for_new_release
+from session_cluster.rollout.migrations.stored import StoredMigrations
+from session_cluster.rollout.migrations.wording import names, planned
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database_urls import EMBEDDED_DATABASE
 from session_cluster.shared.cluster.settings import Settings
@@ -26,6 +32,11 @@ from session_cluster.shared.visits.walk import StepFailedError
 
 RECREATE = "create the scratch database again, empty or as a copy of the site's"
 UNFIT = f"If an earlier check has changed the schema, {RECREATE}."
+
+OVERRIDE = (
+    " If nothing outside the journey uses what changes either, deploy with --data "
+    "migrations=compatible."
+)
 
 
 def try_previous(previous: Settings, stages: Stages) -> bool:
@@ -40,7 +51,7 @@ def try_previous(previous: Settings, stages: Stages) -> bool:
             "--previous needs a database server that both releases can use: set "
             "scratch_database_url (docs/check.md)."
         )
-    changes = changes_between(previous, settings)
+    changes = _changes_between(previous, settings)
     new = [each.migration for each in changes.new if not each.migration.repeats]
     if done := applied(new, settings, stages.arguments):
         raise RefusedError(
@@ -51,18 +62,18 @@ def try_previous(previous: Settings, stages: Stages) -> bool:
         trial = Trial(stages, stack)
         if error := trial.start_previous(previous):
             report.add([Finding("migration", f"Before any new migration, {jar} {error}", UNFIT)])
-            report.previous = answer(jar, None, changes)
+            report.previous = _answer(jar, None, changes)
             return False
         has_started = trial.start_new()
         # Even a release that doesn't start may have migrated.
         failure = trial.visit_again()
     is_migrated = has_started and (not new or bool(applied(new, settings, stages.arguments)))
     if failure:
-        report.add([failure_finding(jar, failure, changes)])
+        report.add([_failure_finding(jar, failure, changes)])
     elif has_started and not is_migrated:
         problem = f"The new release has started, but the scratch database lacks {names(new)}."
         report.add([Finding("migration", problem, "Check that the app migrates when it starts.")])
-    report.previous = answer(jar, False if failure else is_migrated or None, changes)
+    report.previous = _answer(jar, False if failure else is_migrated or None, changes)
     return has_started
 
 
@@ -128,3 +139,39 @@ class Trial:
             logged = self._old.last_error()
             return f"{error}." if logged == earlier else f"{error}. The app logged {logged}"
         return ""
+
+
+def _changes_between(previous: Settings, settings: Settings) -> Changes:
+    old, new = (
+        read_migrations(read_artifact(each.jar), configuration_of(each))
+        for each in (previous, settings)
+    )
+    changes = compare(new, [StoredMigrations(old)])
+    return for_new_release(changes, configuration_of(settings), settings.migrations)
+
+
+def _answer(jar: str, survives: bool | None, changes: Changes) -> Previous:
+    migrations = [
+        {"name": each.migration.name, "risk": each.risk, "reason": each.reason}
+        for each in changes.new
+    ]
+    plan = list(planned(changes, introduction="A deploy: "))
+    if changes.method == "breaking":
+        plan.append(f"Visitors wait once.{OVERRIDE}" if survives else "Visitors wait once.")
+    return Previous(jar, survives, migrations, changes.method, plan)
+
+
+def _failure_finding(jar: str, failure: str, changes: Changes) -> Finding:
+    """Return what it means that the previous release fails after the migrations."""
+    problem = f"After the new release has started, {jar} fails: {failure}"
+    if changes.method == "breaking":
+        fix = (
+            "A deploy stops it in time, but no rollback to it is possible. To avoid that and the "
+            "wait, migrate in two steps: docs/database.md."
+        )
+        return Finding("migration", problem, fix, severity="warning")
+    fix = (
+        "A deploy would let it serve visitors meanwhile. Deploy with --data migrations=breaking, "
+        "or migrate in two steps: docs/database.md."
+    )
+    return Finding("migration", problem, fix)
