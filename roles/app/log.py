@@ -1,11 +1,12 @@
-"""Finds the cause of a failure in an app's log."""
+"""Finds the cause of a failure in an app's log, and names the setting that helps against it."""
 
 import re
 from collections.abc import Iterable
+from posixpath import dirname, splitext
 from urllib.parse import quote
 
-from roles.app.causes import advice
 from roles.app.passwords import without_url_passwords
+from roles.app.redis_needs import KEEP_REDIS
 
 LOG_LINES, LINE_LENGTH = 12, 400
 # Spring Boot's analysis of a failed start; an exception, or an error of the JVM itself; and an
@@ -19,6 +20,48 @@ CAUSE = re.compile(
 )
 # Test visitors request this on purpose, so its exception is no cause.
 MISSING_PAGE = "session-cluster-no-such-page"
+
+# A missing path counts too: File.mkdirs() fails silently, and the error comes with the first file.
+CLOSED_PATH = re.compile(
+    r"file\.(?:AccessDenied|NoSuchFile)Exception: (/[^\s:]*)"
+    r"|(/[^\s:(),]*):? \(?(?:Read-only file system|Permission denied|No such file or directory)"
+)
+# These name the path only in the lines after the exception.
+LOGGING = re.compile(r"Logback configuration error|Could not initialize Log")
+NO_CONNECTION = re.compile(
+    r"ConnectException|NoRouteToHost|UnknownHost|SocketTimeout|Connection to \S+ refused"
+    r"|Communications link failure|Unknown database|database \S+ does not exist"
+    r"|No suitable driver|claims to not accept"
+)
+NO_LOGIN = re.compile(
+    r"password authentication failed|Access denied for user|Login failed for user|ORA-01017"
+    r"|no password was provided|role \S+ does not exist"
+)
+NO_DATABASE = re.compile(r"Failed to configure a (DataSource|ConnectionFactory)")
+PLACEHOLDER = re.compile(r"Could not resolve placeholder '([^']+)'")
+MISSING_BEAN = r"(?:required a|No qualifying|No) bean (?:of type|named) '"
+NO_SESSION_REPOSITORY = re.compile(
+    MISSING_BEAN + r"org\.springframework\.session\.[\w.]*SessionRepository"
+)
+NO_REDIS_BEAN = re.compile(
+    MISSING_BEAN + r"(org\.springframework\.data\.redis\.|(stringR|r)edisTemplate')"
+    r"|No cache manager could be auto-configured.*REDIS"
+)
+NO_REDIS_ADDRESS = re.compile(
+    MISSING_BEAN + r"org\.springframework\.boot\.[\w.]*Redis(Properties|ConnectionDetails)"
+    r"|resolve placeholder 'spring\.(data\.)?redis\.(host|port|username|password|database)'"
+)
+SESSION_CONFIGURATION = re.compile(r"Redis(Indexed)?(Http|Web)SessionConfiguration")
+DATASOURCE = "SPRING_DATASOURCE_URL"
+# What in a log shows who has tried to connect, and the variable with the URL that it uses.
+CLIENTS = {
+    r"io\.r2dbc\.": "SPRING_R2DBC_URL",
+    r"com\.alibaba\.druid\.": f"{DATASOURCE} (or the variable for Druid's own URL)",
+    r"com\.zaxxer\.hikari\.": DATASOURCE,
+    r"org\.flywaydb\.": "SPRING_FLYWAY_URL",
+    r"\bliquibase\.": "SPRING_LIQUIBASE_URL",
+    r"SQL\w*Exception|SQLServerException|CommunicationsException": DATASOURCE,
+}
 
 
 def root_cause(log: str) -> str:
@@ -44,9 +87,62 @@ def log_summary(lines: Iterable[str], secrets: Iterable[str]) -> list[str]:
     log = masked("\n".join(lines), secrets)
     cause = root_cause(log)[:LINE_LENGTH]
     # On the same line, because the watch shows only that.
-    cause += f" ({hint})" if (hint := advice(cause, log)) else ""
+    cause += f" ({hint})" if (hint := _advice(cause, log)) else ""
     return [
         "the last lines of its log:",
         *(line[:LINE_LENGTH] for line in log.splitlines()[-LOG_LINES:] if line),
         f"root cause: {cause}" if cause else "its log has no exception",
     ]
+
+
+def _advice(cause: str, log: str) -> str:
+    """Return what to do about the root cause in a log; "" if the kit doesn't know."""
+    if closed := CLOSED_PATH.search(log if LOGGING.search(cause) else cause):
+        path = closed[1] or closed[2]
+        folder = dirname(path) if splitext(path)[1] else path
+        return f'if the app writes there, set app_folders = ["{folder}"]: docs/apps.md'
+    if "Read-only file system" in cause:
+        return "if the app writes there, add the folder to app_folders: docs/apps.md"
+    if without_redis := _redis_advice(cause, log):
+        return without_redis
+    if missing := PLACEHOLDER.search(cause):
+        where = "app_environment or app_secrets" if missing[1].isupper() else "spring_properties"
+        return f"set {missing[1]} in {where}"
+    if unset := NO_DATABASE.search(cause):
+        variable = DATASOURCE if unset[1] == "DataSource" else "SPRING_R2DBC_URL"
+        return f"set {variable} in app_environment"
+    return _database_advice(cause, log)
+
+
+def _redis_advice(cause: str, log: str) -> str:
+    if NO_SESSION_REPOSITORY.search(cause):
+        return (
+            "only clustered has a session repository, and an indexed one only with "
+            "repository-type=indexed: inject it as an ObjectProvider, and handle its absence: "
+            "docs/apps.md"
+        )
+    if NO_REDIS_ADDRESS.search(cause):
+        return (
+            "without clustered, the app gets no Redis: delete its own connection factory and the "
+            f"fields for it, or, if it has its own data in Redis, {KEEP_REDIS}"
+        )
+    if not NO_REDIS_BEAN.search(cause):
+        return ""
+    if SESSION_CONFIGURATION.search(log):
+        return (
+            "an annotation such as @EnableRedisHttpSession needs Redis in every profile: delete "
+            "it, because Spring Boot sets Spring Session up in clustered: docs/apps.md"
+        )
+    return f"without clustered, the app gets no Redis: if it has its own data there, {KEEP_REDIS}"
+
+
+def _database_advice(cause: str, log: str) -> str:
+    variable = next((name for sign, name in CLIENTS.items() if re.search(sign, log)), "")
+    if variable and NO_LOGIN.search(cause):
+        return (
+            "check the database's user in app_environment, and the password in the variable that "
+            "app_secrets names"
+        )
+    if variable and NO_CONNECTION.search(cause):
+        return f"check that this server reaches the database, and {variable} in app_environment"
+    return ""

@@ -5,8 +5,13 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 
 from roles.app.migrations.migration import Migration
-from roles.app.migrations.schemas import DEFAULT_SCHEMA, UNKNOWN_SCHEMA, statements_and_switches
-from roles.app.migrations.statements import is_mysql, split_list
+from roles.app.migrations.statements import (
+    DEFAULT_SCHEMA,
+    UNKNOWN_SCHEMA,
+    is_mysql,
+    split_list,
+    statements_and_switches,
+)
 from roles.app.migrations.syntax import NAME, PART, plain
 from roles.app.migrations.values import placeholders_as_names
 

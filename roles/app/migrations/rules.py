@@ -10,8 +10,13 @@ from roles.app.migrations.batch import Batch
 from roles.app.migrations.migration import Migration, Risk
 from roles.app.migrations.queries import ROWS, apply_query
 from roles.app.migrations.redefining import is_wider_view
-from roles.app.migrations.schemas import DEFAULT_SCHEMA, UNKNOWN_SCHEMA, statements_and_switches
-from roles.app.migrations.statements import is_mysql, split_list
+from roles.app.migrations.statements import (
+    DEFAULT_SCHEMA,
+    UNKNOWN_SCHEMA,
+    is_mysql,
+    split_list,
+    statements_and_switches,
+)
 from roles.app.migrations.syntax import NAME, plain
 from roles.app.migrations.tables import alter_table
 from roles.app.migrations.values import PLACEHOLDER, placeholders_as_names
