@@ -4,7 +4,6 @@ Messages name a line, and never show its text.
 """
 
 import re
-from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import PurePath
 
@@ -45,12 +44,7 @@ class EnvFile:
 
 def parse_env_file(path: str, content: bytes) -> EnvFile:
     """Raises RefusedError for the first line that it doesn't understand."""
-    found = EnvFile()
-    for name, value, doubt in _Reader(path, with_undecoded_bytes(content)).assignments():
-        found.variables[name] = value
-        if doubt:
-            found.doubts[name] = doubt
-    return found
+    return _Reader(path, with_undecoded_bytes(content)).read()
 
 
 class _Reader:
@@ -60,12 +54,15 @@ class _Reader:
         self._looks_adopted = bool(ADOPTED_TEXT.fullmatch(text))
         self._doubt = ""
 
-    def assignments(self) -> Iterator[tuple[str, str, str]]:
+    def read(self) -> EnvFile:
+        found = EnvFile()
         while self._take(SKIPPED) and self._position < len(self._text):
             self._first_line, self._doubt = self._line, ""
             name, value = self._name(), self._decoded(self._value())
-            doubt = f"{self._place}: {name} {self._doubt}." if self._doubt else ""
-            yield name, value, doubt
+            found.variables[name] = value
+            if self._doubt:
+                found.doubts[name] = f"{self._place}: {name} {self._doubt}."
+        return found
 
     @property
     def _place(self) -> str:

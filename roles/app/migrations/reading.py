@@ -7,6 +7,7 @@ from dataclasses import replace
 from roles.app.archive import UNREADABLE, open_archive
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
+from roles.app.dependencies import has_library
 from roles.app.migrations.class_path import ClassPath
 from roles.app.migrations.flyway import flyway_migrations
 from roles.app.migrations.migration import Migration, opaque
@@ -91,14 +92,12 @@ def schema_mode(configuration: Configuration) -> str:
 
 
 def _runs(tool: str, artifact: Artifact, configuration: Configuration, is_reported: bool) -> bool:
-    def has(prefix: str) -> bool:
-        return any(library.startswith(prefix) for library in artifact.libraries)
-
     is_enabled = configuration.value(f"spring.{tool}.enabled").strip().lower() != "false"
-    has_module = has(f"spring-boot-{tool}-") or not any(map(MODULAR_BOOT.match, artifact.libraries))
+    is_modular = any(map(MODULAR_BOOT.match, artifact.libraries))
+    has_module = has_library(artifact, f"spring-boot-{tool}-") or not is_modular
     # An app that runs the tool itself needs neither Spring Boot's switch nor its module.
     runs_it_itself = is_reported or tool in artifact.own_migration_tools
-    return has(f"{tool}-core") and (runs_it_itself or (is_enabled and has_module))
+    return has_library(artifact, f"{tool}-core") and (runs_it_itself or (is_enabled and has_module))
 
 
 def _url(tool: str, configuration: Configuration) -> str:
@@ -118,13 +117,7 @@ def _vendor(artifact: Artifact, url: str) -> str:
     """Return the database's name from its URL, or else from the only driver; "" if in doubt."""
     if found := re.match(r"jdbc:(?:[\w-]+:)*?(postgresql|mysql|mariadb|h2)[:+_]", url):
         return found[1]
-    if OTHER_URL.match(url) or any(
-        library.startswith(OTHER_DRIVERS) for library in artifact.libraries
-    ):
+    if OTHER_URL.match(url) or has_library(artifact, *OTHER_DRIVERS):
         return ""
-    vendors = {
-        vendor
-        for prefix, vendor in DRIVERS.items()
-        if any(library.startswith(prefix) for library in artifact.libraries)
-    }
+    vendors = {vendor for prefix, vendor in DRIVERS.items() if has_library(artifact, prefix)}
     return vendors.pop() if len(vendors) == 1 else ""
