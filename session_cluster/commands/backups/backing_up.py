@@ -1,10 +1,10 @@
 """Backs up a snapshot of the sessions, and the certificates, to a file on this machine.
 
-This needs neither the deploy lock nor the app servers.
+It also removes old backups. This needs neither the deploy lock nor the app servers.
 """
 
 from base64 import b64decode
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from datetime import UTC, datetime
 from functools import partial
@@ -29,7 +29,6 @@ from session_cluster.commands.backups.archive import (
     write_archive,
 )
 from session_cluster.commands.backups.encryption import ENCRYPTED, NO_AGE, written
-from session_cluster.commands.backups.retention import remove_old
 from session_cluster.commands.backups.stored import (
     Stored,
     backed_up,
@@ -38,10 +37,13 @@ from session_cluster.commands.backups.stored import (
 )
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts
+from session_cluster.shared.cluster.settings import Settings
 
 SCRIPT_TIMEOUT = 30
 # So many sessions may all end between the count and the snapshot.
 MAY_EXPIRE = 5
+# The time in a backup's name; another app's name may begin with this one's.
+TAKEN = f"{'[0-9]' * 8}T{'[0-9]' * 6}Z"
 
 
 def _certificates(stored: Stored, lb: Member) -> bytes:
@@ -173,3 +175,43 @@ def _write(stored: Stored) -> tuple[Path, datetime, Snapshot | None]:
         with written(file, part, public_key) as output:
             write_archive(output, manifest, sessions, certificates)
     return file, moment, snapshot
+
+
+def _files_of_app(settings: Settings) -> list[Path]:
+    return sorted(Path(settings.backup_folder).glob(f"{settings.app_name}-{TAKEN}.tar*"))
+
+
+def backup_files(settings: Settings, all_facts: Iterable[object]) -> list[Path]:
+    """Return the backups that a site's hosts know of, the oldest first.
+
+    Another site of the same app, such as staging, may use the same folder and file names.
+    """
+    names = {name for each in all_facts if isinstance(each, HostFacts) for name in each.backups}
+    return [file for file in _files_of_app(settings) if file.name in names]
+
+
+def remove_old(settings: Settings, all_facts: Iterable[object], new: Path) -> Iterator[str]:
+    """Apply keep_backups, and yield what it did; raises RefusedError if an old backup stays."""
+    if not settings.keep_backups:
+        return
+    own = [*(each for each in backup_files(settings, all_facts) if each != new), new]
+    old, reasons = own[: -settings.keep_backups], dict[Path, str | None]()
+    for each in old:
+        try:
+            each.unlink()
+        except OSError as error:
+            reasons[each] = error.strerror
+    left = _files_of_app(settings)
+    if stuck := [each for each in old if each in left]:
+        raise RefusedError(
+            f"But keep_backups can't remove {len(stuck)} of {len(old)} old backups, such as "
+            f"{stuck[0]} ({reasons.get(stuck[0])}): delete them yourself."
+        )
+    if old:
+        yield f"Old backups removed: {len(old)}."
+    if unknown := [each for each in left if each not in own]:
+        yield (
+            f"Other backups that stay: {len(unknown)}, the oldest {unknown[0].name}. The hosts "
+            "don't know them, so they are another site's, or from before a host was replaced: "
+            "delete those that you don't need."
+        )

@@ -7,8 +7,8 @@ from roles.engine.errors import RefusedError
 from roles.engine.steps.changes import command, required
 from roles.redis.sentinel_files import failover_timeout_ms
 from roles.virtual_ip.plan import holders
+from session_cluster.commands.backups.backing_up import backup_files
 from session_cluster.commands.backups.restoring import COPY_TIMEOUT, read_backup, upload_sessions
-from session_cluster.commands.backups.retention import backup_files
 from session_cluster.commands.status.health import lasting_problems
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.visitor import Visitor

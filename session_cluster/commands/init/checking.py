@@ -1,18 +1,31 @@
-"""Checks the hosts of a site whose files are written, and says what is left to do."""
+"""Finds the addresses of a new site's hosts, checks the hosts, and says what is left to do."""
 
+import os
+from collections import Counter
+from collections.abc import Collection, Mapping
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 from pathlib import Path
 from shlex import quote
 
 import click
 
+from roles.agent.facts import facts_in
 from roles.app.artifact import Artifact
 from roles.engine.errors import RefusedError
-from session_cluster.commands.init.addresses import find_addresses
+from roles.engine.facts import number, read_facts
+from roles.engine.inventory_file import read_inventory
+from roles.engine.scripts import script_text
+from roles.engine.ssh.login import SshLogin
+from roles.engine.ssh.prompts import ssh_folder
+from roles.system.addresses import candidates
+from roles.system.facts import SystemFacts
 from session_cluster.commands.init.files import NewSite, write_files
 from session_cluster.commands.init.other_sites import apart_from_others
 from session_cluster.commands.init.readiness import deploy_error, host_errors
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.verify.host_keys import compare
+from session_cluster.verify.target import connect_all, write_logins
 
 CHECKED = (
     "Checked: the settings, the JAR's libraries, and each host's SSH, sudo, Java, ports and space. "
@@ -68,3 +81,50 @@ def _with_addresses(site: NewSite, inventory: Path, adds_keys: bool) -> NewSite:
         roles = ", ".join(group for group, names in site.groups.items() if name in names)
         click.echo(f"{name} ({roles}) has the address {address}.")
     return site
+
+
+@dataclass(frozen=True)
+class LoginFacts(SystemFacts):
+    """A host's addresses, and its port for SSH, which is the most likely one to be open."""
+
+    ssh_port: int = number(22)
+
+
+def choose_addresses(found: Mapping[str, SystemFacts], blocked: Collection[str]) -> dict[str, str]:
+    """Return each host's best address that no other one has too, and that the others reach."""
+    options = {name: candidates(facts) for name, facts in found.items()}
+    owners = Counter(address for addresses in options.values() for address in addresses)
+    return {
+        name: min(addresses, key=lambda address: (owners[address] > 1, address in blocked))
+        for name, addresses in options.items()
+        if addresses
+    }
+
+
+def find_addresses(inventory: Path) -> dict[str, str]:
+    """Return the hosts' addresses by name; raises RefusedError if a login fails."""
+    with ssh_folder() as folder:
+        logins = write_logins(read_inventory(str(inventory)), Path(folder), os.environ)
+        try:
+            if errors := connect_all(logins):
+                raise RefusedError("\n".join(errors))
+            script = script_text("addresses", {})
+            found = {
+                name: read_facts(LoginFacts, facts_in(login.output(script)))
+                for name, login in logins.items()
+            }
+            return choose_addresses(found, _blocked(logins, found))
+        finally:
+            for login in logins.values():
+                login.hang_up()
+
+
+def _blocked(logins: Mapping[str, SshLogin], found: Mapping[str, LoginFacts]) -> set[str]:
+    """Return the addresses that one of the hosts can't connect to."""
+    endpoints = [
+        f"{each}/{facts.ssh_port}" for facts in found.values() for each in candidates(facts)
+    ]
+    script = script_text("connections", {"endpoints": " ".join(endpoints)})
+    with ThreadPoolExecutor(len(logins)) as pool:
+        outputs = pool.map(lambda login: facts_in(login.output(script)), logins.values())
+        return {each.partition("/")[0] for output in outputs for each in output.get("blocked", ())}

@@ -2,7 +2,7 @@
 
 import pytest
 
-from session_cluster.commands.init.addresses import choose_addresses
+from session_cluster.commands.init.checking import choose_addresses
 from tests.unit.doubles.examples import cluster, facts, preflight_error
 from tests.unit.roles.system.test_addresses import host
 
