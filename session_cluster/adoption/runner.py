@@ -21,7 +21,7 @@ from roles.lb.backends import Backend
 from roles.lb.steps import Routing
 from session_cluster.adoption import state
 from session_cluster.adoption.actions import act
-from session_cluster.adoption.switch import UNSEEN, Switch, lost_by_adoption, old_apps_of
+from session_cluster.adoption.switch import UNSEEN, bring_back, lost_by_adoption, old_apps_of
 from session_cluster.rollout.plan.model import Goal, Plan, Problem, Slot, Step, StepError
 from session_cluster.rollout.proof.asking import ask_site
 from session_cluster.rollout.runner import Runner
@@ -47,7 +47,7 @@ class AdoptingRunner(Runner):
     """A rollout during which the old site serves, until all servers have passed their checks."""
 
     def __init__(self, run: Run, goal: Goal) -> None:
-        self._cluster, self.switch = run.cluster, Switch(run)
+        self._cluster = run.cluster
         self._has_cut_over = False
         self._probe: Visitor | None = None
         super().__init__(run, goal)
@@ -92,7 +92,9 @@ class AdoptingRunner(Runner):
             self._on_each(lambda comparison: comparison.ask_old_site(), "Ask the old site")
             self._write_probe()
             super().roll_out()
-            self.switch.confirm(self._hosts)
+            # The load balancers last: as long as they may go back, the old app must stay.
+            act(self.run, "confirm", [each for each in self._hosts if each not in self._cluster.lb])
+            act(self.run, "confirm", self._cluster.lb)
         except RefusedError as error:
             host, _, reason = str(error).partition(": ")
             raise StepError(replace(last, action="accept"), [Problem(host, reason)]) from None
@@ -202,7 +204,7 @@ class AdoptingRunner(Runner):
         self.observer.read_again()
         crowded = [m for m in self.old_site.stopping if self.observer.facts(m).old_stopped]
         try:
-            self.switch.bring_back(self._hosts, crowded)
+            bring_back(self.run, self._hosts, crowded)
         except RefusedError as again:
             yield f"The old site is not back yet ({again}). The hosts go on trying by themselves."
             return

@@ -11,7 +11,6 @@ from session_cluster.adoption.actions import call_for
 from session_cluster.adoption.state import (
     ends_draining,
     is_done,
-    is_pending,
     keeps_visitors,
     name_of,
     running_apps,
@@ -37,7 +36,7 @@ def end_old_app(run: Run, member: Member) -> Commands:
 
 def _outliving(run: Run) -> str:
     """Return the names of the old apps that have outlived their adoption."""
-    if not run.settings.adopt_apps or is_pending(run) or not is_done(run):
+    if not run.settings.adopt_apps or not is_done(run):
         return ""
     return " and ".join(name_of(run, each) for each in running_apps(run))
 

@@ -115,36 +115,26 @@ def announced_adoption(settings: Settings, old: OldApps) -> Iterator[str]:
     yield "If anything fails, the old site comes back."
 
 
-class Switch:
-    """Moves the hosts between the old site and the slots; its methods raise RefusedError."""
+def bring_back(run: Run, hosts: Sequence[Member], crowded: Sequence[Member]) -> None:
+    """Start the old apps, restore nginx's files and stop the slots; raises RefusedError.
 
-    def __init__(self, run: Run) -> None:
-        self.run, self.cluster = run, run.cluster
-        self.old_backends = state.old_backends(run, "active")
+    On `crowded` hosts, the slots stop first.
+    """
+    old_backends = state.old_backends(run, "active")
+    if crowded:
+        _route(run, [replace(each, held_by=run.lease.id) for each in old_backends])
+        act(run, "stop_slots", crowded)
+    act(run, "start_old", hosts)
+    if crowded:
+        # This ends the hold.
+        _route(run, old_backends)
+    act(run, "restore_nginx", run.cluster.lb)
+    act(run, "stop_slots", run.cluster.app)
+    act(run, "end", hosts)
 
-    def confirm(self, hosts: Sequence[Member]) -> None:
-        # The load balancers last: as long as they may go back, the old app must stay.
-        act(self.run, "confirm", [each for each in hosts if each not in self.cluster.lb])
-        act(self.run, "confirm", self.cluster.lb)
 
-    def bring_back(self, hosts: Sequence[Member], crowded: Sequence[Member]) -> None:
-        """Start the old apps, restore nginx's files and stop the slots.
-
-        On `crowded` hosts, the slots stop first.
-        """
-        if crowded:
-            self._route([replace(each, held_by=self.run.lease.id) for each in self.old_backends])
-            act(self.run, "stop_slots", crowded)
-        act(self.run, "start_old", hosts)
-        if crowded:
-            # This ends the hold.
-            self._route(self.old_backends)
-        act(self.run, "restore_nginx", self.cluster.lb)
-        act(self.run, "stop_slots", self.cluster.app)
-        act(self.run, "end", hosts)
-
-    def _route(self, backends: Sequence[Backend]) -> None:
-        """Try to load backends. If that fails, requests fail for a while instead of waiting."""
-        if backends:
-            routing = Router(self.run).routing(Step("route"), backends)
-            Group().map(lambda lb: load(self.run, lb, routing), self.cluster.lb)
+def _route(run: Run, backends: Sequence[Backend]) -> None:
+    """Try to load backends. If that fails, requests fail for a while instead of waiting."""
+    if backends:
+        routing = Router(run).routing(Step("route"), backends)
+        Group().map(lambda lb: load(run, lb, routing), run.cluster.lb)

@@ -13,40 +13,39 @@ from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, step
 from roles.engine.steps.run import PLAN
 from session_cluster.adoption.actions import revised_files
-from session_cluster.adoption.switch import Switch
+from session_cluster.adoption.switch import bring_back
 from session_cluster.rollout.observing import RESERVE_MB
-from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.facts import FactsOf, HostFacts
+from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.comparison.guards import destruction_error
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
 
-def _crowded(cluster: Cluster, facts_of: FactsOf) -> list[Member]:
+def _crowded(run: Run) -> list[Member]:
     def has_room(facts: HostFacts) -> bool:
         is_enough = facts.available_mb >= sum(facts.old_stopped.values()) + RESERVE_MB
-        return not facts.old_stopped or (is_enough and cluster.settings.restarts != "in_place")
+        return not facts.old_stopped or (is_enough and run.settings.restarts != "in_place")
 
-    return [member for member in cluster.app if not has_room(facts_of(member))]
-
-
-def _adopted_hosts(cluster: Cluster, facts: FactsOf) -> list[Member]:
-    return [member for member in cluster.members if facts(member).adoption]
+    return [member for member in run.cluster.app if not has_room(run.facts(member))]
 
 
-def _in_memory(cluster: Cluster, facts: FactsOf) -> list[int | None]:
+def _adopted_hosts(run: Run) -> list[Member]:
+    return [member for member in run.cluster.members if run.facts(member).adoption]
+
+
+def _in_memory(run: Run) -> list[int | None]:
     """Return the sessions of each slot that keeps them in memory; None is unknown."""
-    slots = (slot for member in cluster.app for slot in facts(member).slots)
+    slots = (slot for member in run.cluster.app for slot in run.facts(member).slots)
     return [slot.sessions for slot in slots if slot.profile.saves_sessions]
 
 
-def _sentences(cluster: Cluster, facts: FactsOf) -> Iterator[str]:
-    settings = cluster.settings
+def _sentences(run: Run) -> Iterator[str]:
+    settings = run.settings
     yield f"Brings back the old app and its nginx files, and stops {settings.app_name}."
-    if crowded := _crowded(cluster, facts):
+    if crowded := _crowded(run):
         names = " and ".join(member.name for member in crowded)
         yield f"Requests wait for its start, because only one app can run on {names}."
-    counts = _in_memory(cluster, facts)
+    counts = _in_memory(run)
     if any(count != 0 for count in counts):
         total = "all" if None in counts else sum(filter(None, counts))
         yield f"Sessions that end in the memory of {settings.app_name}: {total}."
@@ -59,10 +58,10 @@ def _go_back(state: State, host: Host, run: Run) -> bool:
     record = record_of(run)
     record.has_visitors = True
     record.changed.update((member.name, slot) for member in run.cluster.app for slot in SLOTS)
-    in_memory = _in_memory(run.cluster, run.facts)
-    hosts, crowded = _adopted_hosts(run.cluster, run.facts), _crowded(run.cluster, run.facts)
+    in_memory = _in_memory(run)
+    hosts, crowded = _adopted_hosts(run), _crowded(run)
     try:
-        Switch(run).bring_back(hosts, crowded)
+        bring_back(run, hosts, crowded)
     except RefusedError as error:
         # The slots may have stopped or not.
         record.lost_sessions += [None for count in in_memory if count != 0]
@@ -87,7 +86,7 @@ def apply(run: Run, member: Member) -> None:
 
     Raises RefusedError if there is none, or if the site is another inventory's.
     """
-    if not _adopted_hosts(run.cluster, run.facts) or not run.settings.adopt_nginx:
+    if not _adopted_hosts(run) or not run.settings.adopt_nginx:
         raise RefusedError(
             f'release is "{ORIGINAL}", which is the site from before `init --adopt`, but the hosts '
             "have none that the kit has replaced, or adopt_nginx is no longer set."
@@ -101,5 +100,5 @@ def apply(run: Run, member: Member) -> None:
             for lb in run.cluster.lb
             for path in revised_files(run, lb)
         )
-        for sentence in (*_sentences(run.cluster, run.facts), *revised):
+        for sentence in (*_sentences(run), *revised):
             logger.info(f"    {sentence}", extra={PLAN: True})

@@ -23,7 +23,6 @@ from roles.redis.run import primary_of
 from session_cluster.commands.backups.archive import Manifest, give_sessions, read_archive
 from session_cluster.commands.backups.encryption import ENCRYPTED
 from session_cluster.commands.backups.stored import Stored, certificate_paths, second_redis
-from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.cluster.settings import Settings
 
 # receive_sessions.sh prints them before and after it receives the snapshot.
@@ -68,13 +67,14 @@ def _file(setting: str, path: str) -> Path:
     return file
 
 
-def send_sessions(host: Host, paths: Paths, folder: str, backup: Backup) -> None:
-    """Upload the snapshot to a folder on the host; raises RefusedError if that fails."""
+def upload_sessions(host: Host, settings: Settings, backup: Backup) -> dict[str, str]:
+    """Upload the snapshot, and return the variables of restore_sessions.sh; raises RefusedError."""
     sessions = backup.manifest.sessions
     assert sessions is not None
+    for_redis = second_redis(settings, "restore")
     variables = {
-        **paths.variables,
-        "folder": folder,
+        **settings.paths.variables,
+        "folder": for_redis["folder"],
         "format": sessions.format,
         "version": sessions.redis,
         "bytes": str(sessions.bytes),
@@ -94,6 +94,11 @@ def send_sessions(host: Host, paths: Paths, folder: str, backup: Backup) -> None
         raise RefusedError(f"The connection to {host.name} was lost: {error}") from None
     if answer != WHOLE:
         raise RefusedError(f"Can't restore the sessions: {answer}.")
+    return {
+        **for_redis,
+        "taken": str(int(sessions.taken.timestamp())),
+        "move": script_file("move_sessions.lua").read_text(encoding="utf-8"),
+    }
 
 
 @once
@@ -157,19 +162,6 @@ def restore_sessions(stored: Stored, member: Member) -> Commands:
     backup = _backup_of(stored)
     if member in stored.cluster.redis and member == _redis(stored, backup):
         yield FunctionCommand(_restore_sessions, (stored, backup), {})
-
-
-def upload_sessions(host: Host, settings: Settings, backup: Backup) -> dict[str, str]:
-    """Upload the snapshot, and return the variables of restore_sessions.sh; raises RefusedError."""
-    sessions = backup.manifest.sessions
-    assert sessions is not None
-    variables = second_redis(settings, "restore")
-    send_sessions(host, settings.paths, variables["folder"], backup)
-    return {
-        **variables,
-        "taken": str(int(sessions.taken.timestamp())),
-        "move": script_file("move_sessions.lua").read_text(encoding="utf-8"),
-    }
 
 
 def _restore_sessions(state: State, host: Host, stored: Stored, backup: Backup) -> bool:

@@ -1,6 +1,5 @@
-"""Finds on the hosts what a backup contains, and when the last one was made."""
+"""Finds on the hosts what a backup contains."""
 
-from datetime import datetime
 from functools import cache
 
 from pyinfra.api import Inventory
@@ -80,12 +79,3 @@ def backed_up(cluster: Cluster) -> list[Member]:
     """Return the hosts with data that belongs in a backup."""
     redis = cluster.redis if cluster.settings.session_profile.in_redis else ()
     return list(dict.fromkeys([*redis, *(cluster.lb if cluster.settings.uses_tls else ())]))
-
-
-def backup_problem(settings: Settings, facts: HostFacts, now: datetime) -> str | None:
-    if facts.backup_error:
-        return f"the last backup failed: {facts.backup_error}"
-    hours = (now.timestamp() - facts.backup_time) / 3600
-    if not settings.backup_max_hours or hours <= settings.backup_max_hours:
-        return "the last backup was not restored as a test" if facts.backup_untested else None
-    return f"the last backup is {hours:.0f} hours old" if facts.backup_time else "no backup yet"

@@ -4,7 +4,6 @@ import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
-from ipaddress import ip_address
 from os.path import abspath
 from pathlib import Path
 from posixpath import basename
@@ -87,6 +86,7 @@ def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool
         name=name,
         jar=jar,
         domains=(),
+        public_endpoints=PUBLIC_ENDPOINTS,
         spring_properties=carried.properties,
         journey=ask_journey(answers, carried.properties),
         more={
@@ -103,7 +103,6 @@ def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool
     notes += [
         f"{each} runs neither nginx nor the app, and stays out of the inventory." for each in unused
     ]
-    site = replace(site, public_endpoints=PUBLIC_ENDPOINTS)
     notes += [*actuator_difference(artifact, PUBLIC_ENDPOINTS), FORWARDED_HEADERS]
     return Adopted(site, files, notes, [*carried.to_do, *old.nginx_to_do()])
 
@@ -139,11 +138,9 @@ def _ask_free_name(answers: Answers, artifact: Artifact, hosts: list[OldHost], o
 
 def _with_roles(site: NewSite, old: OldSite) -> NewSite:
     """Assign the hosts to groups by what runs there, with the addresses from the nginx file."""
-    lbs, apps = (
-        [front.host.name for front in old.routes],
-        [each.host.name for each in old.instances],
-    )
+    lbs = [front.host.name for front in old.routes]
+    apps = [each.host.name for each in old.instances]
     groups = dict(zip(GROUPS, (lbs, list(dict.fromkeys(apps)), []), strict=True))
     hosts = {name: host for name, host in site.hosts.items() if name in lbs + apps}
-    known = {e.host.name: e.address for e in old.instances if not ip_address(e.address).is_loopback}
+    known = {e.host.name: e.address for e in old.instances if not e.is_local}
     return replace(site, hosts=hosts, groups=groups, known_addresses=known)

@@ -105,20 +105,16 @@ def _several(jars: Iterable[Path]) -> str:
 
 def ask_name(answers: Answers, default: str, check: Callable[[str], None] = lambda _: None) -> str:
     def valid(name: str) -> None:
-        _valid_name(name)
+        accepts = Settings.model_fields["app_name"].description
+        _check(
+            AppName,
+            name,
+            f"The name can't be {name!r}: expected {accepts}, and no name of another "
+            "service, user or folder.",
+        )
         check(name)
 
     return answers.ask("name", "A short name for its service, user and folders", default, valid)
-
-
-def _valid_name(name: str) -> None:
-    accepts = Settings.model_fields["app_name"].description
-    _check(
-        AppName,
-        name,
-        f"The name can't be {name!r}: expected {accepts}, and no name of another "
-        "service, user or folder.",
-    )
 
 
 def ask_domains(answers: Answers) -> list[str]:

@@ -47,7 +47,7 @@ from session_cluster.shared.comparison.overrides import overrides_of
 
 
 def write_site(
-    inventory: Path, supplied: Mapping[str, str | None], adds_keys: bool, adopts: bool = False
+    inventory: Path, supplied: Mapping[str, str | None], adds_keys: bool, adopts: bool
 ) -> bool:
     """Write the files of a new site, and return whether it can be deployed.
 

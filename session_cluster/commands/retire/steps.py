@@ -85,25 +85,6 @@ class Look:
         return " ".join([removal, *self.site.retiring_sentences()])
 
 
-def read_look(paths: Paths, lines: Sequence[str], foreign: Mapping[str, Sequence[str]]) -> Look:
-    """Parse the output of retire.sh with action=look."""
-    return Look(
-        user=next(iter(lines_after(USER, lines)), "unknown"),
-        serves=tuple(lines_after(SERVES, lines)),
-        deletes=tuple(lines_after(DELETE, lines)),
-        was_here=KNOWS in lines,
-        others=tuple(lines_after(OTHER, lines)),
-        foreign=foreign,
-        site=installed_site(paths, b64decode("".join(facts_in(lines)["nginx_files"]))),
-    )
-
-
-def summary(look: Look, lines: Sequence[str], app_name: str, audit_log: str) -> str:
-    """Report what was removed and what is left."""
-    left = ["the packages", f"the user {app_name}", audit_log, *lines_after(LEFT, lines)]
-    return f"Removed {', '.join(look.deletes)}. Left: {', '.join(left)}.{look.spared}"
-
-
 class RetireAction(StrEnum):
     """The actions of retire.sh: print what it would remove, or remove it."""
 
@@ -145,8 +126,16 @@ def _look(host: Host, paths: Paths) -> Look:
     entries = read_entries(facts_in(_lines(host, listed)))
     found = {"lb": list(foreign_to_lb(paths, entries)), "app": list(foreign_files(paths, entries))}
     foreign = {role: files for role, files in found.items() if files}
-    result = _run(host, paths, RetireAction.LOOK, new_id(), foreign)
-    return read_look(paths, _lines(host, result), foreign)
+    lines = _lines(host, _run(host, paths, RetireAction.LOOK, new_id(), foreign))
+    return Look(
+        user=next(iter(lines_after(USER, lines)), "unknown"),
+        serves=tuple(lines_after(SERVES, lines)),
+        deletes=tuple(lines_after(DELETE, lines)),
+        was_here=KNOWS in lines,
+        others=tuple(lines_after(OTHER, lines)),
+        foreign=foreign,
+        site=installed_site(paths, b64decode("".join(facts_in(lines)["nginx_files"]))),
+    )
 
 
 def _take(state: State, host: Host, paths: Paths, look: Look) -> bool:
@@ -158,7 +147,9 @@ def _take(state: State, host: Host, paths: Paths, look: Look) -> bool:
     )
     if not result.succeeded:
         return show(host, result)
-    host.log(summary(look, result.lines, paths.app_name, paths.audit_log))
+    left = ["the packages", f"the user {paths.app_name}", paths.audit_log]
+    left += lines_after(LEFT, result.lines)
+    host.log(f"Removed {', '.join(look.deletes)}. Left: {', '.join(left)}.{look.spared}")
     return True
 
 

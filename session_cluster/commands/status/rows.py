@@ -1,9 +1,8 @@
 """Builds the rows of the status from the facts of all hosts."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
-from functools import partial
 
 from roles.app.facts import SlotFacts
 from roles.app.revisions import ORIGINAL
@@ -17,6 +16,8 @@ from roles.redis.tls_plan import found_redis_certificate, redis_certificate_warn
 from roles.virtual_ip.plan import has_virtual_ip, holders
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts, role_health
+
+Found = Mapping[str, HostFacts | RefusedError]
 
 
 @dataclass(frozen=True)
@@ -79,30 +80,34 @@ class StatusRow:
     versions: Mapping[str, str] = field(default_factory=dict)
 
 
-def status_rows(cluster: Cluster, found: Mapping[str, HostFacts | RefusedError]) -> list[StatusRow]:
+def status_rows(cluster: Cluster, found: Found) -> list[StatusRow]:
     """Return a row for each role of each host, by group.
 
     `found` has each host's facts, or the reason why there is none.
     """
     all_facts = [found[lb.name] for lb in cluster.lb]
     lbs = [facts for facts in all_facts if isinstance(facts, HostFacts)]
-    app_row = partial(_app_row, lbs=lbs)
-    now = datetime.now(UTC)
-    lb_row = partial(_lb_row, cluster=cluster, ip_drift=_virtual_ip_drift(cluster, found), now=now)
-    redis_row = partial(_redis_row, now=now)
-    return [
-        *(_row(cluster, "lb", member, found[member.name], lb_row) for member in cluster.lb),
-        *(_row(cluster, "app", member, found[member.name], app_row) for member in cluster.app),
-        *(
-            _row(cluster, "redis", member, found[member.name], redis_row)
-            for member in cluster.redis
-        ),
-    ]
+    now, ip_drift = datetime.now(UTC), _virtual_ip_drift(cluster, found)
+
+    def row_of(member: Member, role: str) -> StatusRow:
+        facts = found[member.name]
+        if not isinstance(facts, HostFacts):
+            health = "unreachable" if isinstance(facts, UnreachableError) else "can't be read"
+            return StatusRow(member.name, role, health=health)
+        if role == "lb":
+            row = _lb_row(member, facts, cluster, ip_drift, now)
+        elif role == "app":
+            row = _app_row(member, facts, lbs)
+        else:
+            row = _redis_row(member, facts, now)
+        drift = role_health(cluster, member, role, facts).drift
+        return replace(row, drift=[*(row.drift or ()), *drift], kit_version=facts.kit_version)
+
+    groups = {"lb": cluster.lb, "app": cluster.app, "redis": cluster.redis}
+    return [row_of(member, role) for role, members in groups.items() for member in members]
 
 
-def _virtual_ip_drift(
-    cluster: Cluster, found: Mapping[str, HostFacts | RefusedError]
-) -> str | None:
+def _virtual_ip_drift(cluster: Cluster, found: Found) -> str | None:
     """Report that no load balancer, or more than one, has the virtual IP.
 
     A load balancer that can't be read, or is excluded by `without`, may have it.
@@ -116,20 +121,6 @@ def _virtual_ip_drift(
     if address and not owners and len(read) == len(cluster.every_lb):
         return f"no load balancer has {address}"
     return None
-
-
-def _row(
-    cluster: Cluster,
-    role: str,
-    member: Member,
-    found: HostFacts | RefusedError,
-    row_of: Callable[[Member, HostFacts], StatusRow],
-) -> StatusRow:
-    if isinstance(found, HostFacts):
-        row, drift = row_of(member, found), role_health(cluster, member, role, found).drift
-        return replace(row, drift=[*(row.drift or ()), *drift], kit_version=found.kit_version)
-    health = "unreachable" if isinstance(found, UnreachableError) else "can't be read"
-    return StatusRow(member.name, role, health=health)
 
 
 def _lb_row(

@@ -19,13 +19,8 @@ from roles.engine.version import VERSION
 from session_cluster.commands.backups.backing_up import back_up, plan
 from session_cluster.commands.backups.stored import Stored
 from session_cluster.commands.deploy.network import closed_to_this_machine
-from session_cluster.commands.status.rows import StatusRow, status_rows
-from session_cluster.commands.status.states import (
-    Found,
-    backup_warning,
-    health_of_row,
-    with_states,
-)
+from session_cluster.commands.status.rows import Found, StatusRow, status_rows
+from session_cluster.commands.status.states import backup_warning, health_of_row, with_states
 from session_cluster.commands.status.table import status_table
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.run.run import Run

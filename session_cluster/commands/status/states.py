@@ -1,6 +1,6 @@
 """Decides how urgent the hosts' problems are; roles/agent/health/judging.py finds them."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 
@@ -8,12 +8,10 @@ from roles.agent.health.judging import Health
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.steps.lock import FoundLock
-from session_cluster.commands.backups.stored import backed_up, backup_problem
-from session_cluster.commands.status.rows import StatusRow
+from session_cluster.commands.backups.stored import backed_up
+from session_cluster.commands.status.rows import Found, StatusRow
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts, role_health
-
-Found = Mapping[str, HostFacts | RefusedError]
 
 
 def health_of_row(cluster: Cluster, row: StatusRow, found: Found) -> Health:
@@ -37,7 +35,14 @@ def backup_warning(cluster: Cluster, found: Found) -> str | None:
     all_facts = [found[member.name] for member in backed_up(cluster)]
     read = [each for each in all_facts if isinstance(each, HostFacts)]
     newest = max(read, key=lambda each: each.backup_time, default=None)
-    return backup_problem(cluster.settings, newest, datetime.now(UTC)) if newest else None
+    if not newest:
+        return None
+    if newest.backup_error:
+        return f"the last backup failed: {newest.backup_error}"
+    hours = (datetime.now(UTC).timestamp() - newest.backup_time) / 3600
+    if not cluster.settings.backup_max_hours or hours <= cluster.settings.backup_max_hours:
+        return "the last backup was not restored as a test" if newest.backup_untested else None
+    return f"the last backup is {hours:.0f} hours old" if newest.backup_time else "no backup yet"
 
 
 def _is_down(cluster: Cluster, role: str, rows: Sequence[StatusRow], found: Found) -> bool:

@@ -8,7 +8,7 @@ from roles.engine.errors import RefusedError
 from session_cluster.adoption import way_back
 from session_cluster.adoption.runner import runner_of
 from session_cluster.adoption.state import adoption_errors, is_pending
-from session_cluster.adoption.switch import Switch, announced_adoption
+from session_cluster.adoption.switch import announced_adoption
 from session_cluster.rollout.goals import goal_of
 from session_cluster.shared.reports.record import record_of
 from tests.advice import settings_in
@@ -98,7 +98,7 @@ def test_way_back_counts_lost_sessions_only_if_it_succeeds(adoption, monkeypatch
         if fails:
             raise RefusedError("shop.service doesn't start")
 
-    monkeypatch.setattr(Switch, "bring_back", bring_back)
+    monkeypatch.setattr(way_back, "bring_back", bring_back)
     monkeypatch.setattr(way_back, "refuse", lambda *_: False)
     run = adoption(DRAINING, RUNNING)
     assert way_back._go_back(None, None, run) != fails
