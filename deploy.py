@@ -7,12 +7,12 @@ from functools import partial
 
 from roles.app import steps as app
 from roles.baseline import steps as baseline
-from roles.certificates import acme, self_signed
+from roles.certificates import steps as certificates
 from roles.engine.steps import locking
 from roles.monitoring import steps as monitoring
 from roles.redis import steps as redis
 from roles.redis.sentinel_steps import follow_redis
-from roles.system import needrestart
+from roles.system import steps as system
 from roles.virtual_ip import steps as virtual_ip
 from session_cluster.adoption import steps as adoption
 from session_cluster.commands.deploy import firewall, hosts, network, nginx, rollout, session_check
@@ -34,7 +34,7 @@ rollout.print_new_plan(run, member)
 
 # Every host gets the packages of its roles: nginx, Redis or Java (roles/system/).
 hosts.check(run, member)
-needrestart.exclude_services(run, member, unit_patterns(cluster, member))
+system.exclude_from_needrestart(run, member, unit_patterns(cluster, member))
 hosts.install_packages(run, member)
 firewall.let_in(run, member)
 network.check_connections(run, member)
@@ -42,8 +42,8 @@ network.check_connections(run, member)
 # nginx gets its certificate and the static files (roles/lb/). Its configuration names the app's
 # JVMs, so the rollout below installs it.
 if "lb" in roles:
-    acme.forget(run, member)
-    self_signed.make_certificate(run, member)
+    certificates.stop_renewing(run, member)
+    certificates.make_self_signed(run, member)
     nginx.prepare(run, member)
 
 # A test visitor gets a session before any change of Redis.
@@ -76,7 +76,7 @@ if "redis" in roles:
     redis.leave(run.redis, member)
 if "lb" in roles:
     virtual_ip.apply(run, member, cluster.every_lb, partial(unanswered, run))
-    acme.request(run, member)
+    certificates.request_from_ca(run, member)
 firewall.shut_out(run, member)
 baseline.apply(run, member)
 monitoring.apply(run, member, hosts.metrics_script(run, member))

@@ -9,7 +9,7 @@ from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
 from roles.engine.member import Member
 from roles.lb.files import lb_paths
 from roles.profile import Profile
-from roles.redis.cache_eviction import eviction_files
+from roles.redis.files import eviction_files
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.packages import packages
 from session_cluster.shared.cluster.paths import Paths

@@ -5,7 +5,7 @@ from functools import cache
 from hashlib import sha256
 from secrets import token_bytes
 
-from roles.certificates.self_signed import CertificateRun
+from roles.certificates.steps import CertificateRun
 from roles.engine.member import Member
 
 # The key's name, an HMAC key and an AES-256 key (nginx's ssl_session_ticket_key).

@@ -1,10 +1,11 @@
-"""Redis's configuration files, and the rights of an app's Redis user."""
+"""Redis's configuration files and services, and the rights of an app's Redis user."""
 
 from math import ceil
 
 from roles.engine.member import Member
 from roles.engine.templates import render
 from roles.redis.group import RedisGroup
+from roles.redis.paths import RedisPaths
 from roles.redis.primary import PRIORITY
 from roles.redis.settings import SEPARATOR, RedisSettings
 
@@ -90,3 +91,39 @@ def render_redis_unit_options(group: RedisGroup) -> str:
         replicates=group.replicates,
         restart_seconds=ceil(2 * group.settings.redis_down_after_ms / 1000),
     )
+
+
+def render_redis_tls(group: RedisGroup) -> str:
+    variables = group.settings.paths.variables
+    return render("redis/tls.conf.j2", **variables, port=group.settings.redis_tls_port)
+
+
+def render_renewal(group: RedisGroup, member: Member) -> dict[str, str]:
+    """Return the files that create and renew Redis's certificate, by path.
+
+    The operator's own certificate has none: the operator renews it.
+    """
+    if not group.settings.renews_redis_tls:
+        return {}
+    paths = group.settings.paths
+    service = render(
+        "redis/systemd/system/certificate.service.j2",
+        **paths.variables,
+        address=member.address,
+        port=group.settings.redis_tls_port,
+    )
+    return {
+        paths.redis_renewal_script: render("redis/renew-certificate.sh", **paths.variables),
+        paths.redis_renewal_service: service,
+        paths.redis_renewal_timer: render("redis/systemd/system/certificate.timer.j2"),
+    }
+
+
+def eviction_files(paths: RedisPaths) -> dict[str, str]:
+    """Return the files of the service that deletes cache entries before Redis is full."""
+    templates = {
+        paths.redis_room_script: "redis/keep-room.sh",
+        paths.redis_room_command: "redis/keep-room.lua",
+        paths.redis_room_unit_file: "redis/systemd/system/keep-room.service.j2",
+    }
+    return {path: render(template, **paths.variables) for path, template in templates.items()}

@@ -11,11 +11,12 @@ from pyinfra.operations import files
 
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.errors import RefusedError
+from roles.engine.installed_files import checksum, encoded
 from roles.engine.member import Member
 from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import Commands, refuse, run_step, script_step, step, under_lock
 from roles.redis import tls_steps as redis_tls
-from roles.redis.cache_eviction import keep_room
+from roles.redis.files import eviction_files
 from roles.redis.password_rotation import forget_passwords, renew_passwords
 from roles.redis.primary import announced_mixture
 from roles.redis.restart import RedisRestart, read_restart, restart_sentences, several_restart
@@ -112,6 +113,14 @@ def configure(redis: RedisRun, member: Member, position: int) -> Commands:
         return
     if _is_due(redis, member, order[:position].count(member.name)):
         yield FunctionCommand(_configure, (redis, member), {})
+
+
+@step("Install the service that evicts cache entries from Redis")
+def keep_room(redis: RedisRun, member: Member) -> Commands:
+    texts = eviction_files(redis.paths)
+    # As hosts compute it (redis/scripts/parts/facts.sh).
+    if redis.facts(member).redis_room != checksum(*texts.values()):
+        yield script_step(redis.run, "redis_room", {"texts": encoded(texts)})
 
 
 def apply(redis: RedisRun, member: Member) -> None:

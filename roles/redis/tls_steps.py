@@ -10,8 +10,8 @@ from roles.engine.errors import RefusedError
 from roles.engine.installed_files import checksum, encoded
 from roles.engine.member import Member
 from roles.engine.steps.changes import Commands, refuse, run_step
+from roles.redis.files import render_redis_tls, render_renewal
 from roles.redis.run import RedisRun
-from roles.redis.tls_files import render_redis_tls, render_renewal
 from roles.redis.tls_plan import (
     ALL,
     is_tls_current,

@@ -12,7 +12,9 @@ from roles.redis.files import (
     redis_rights,
     render_redis,
     render_redis_seed,
+    render_redis_tls,
     render_redis_unit_options,
+    render_renewal,
 )
 from roles.redis.memory import redis_share_mb
 from roles.redis.preflight import foreign_settings
@@ -20,7 +22,6 @@ from roles.redis.primary import failover_priority
 from roles.redis.run import RedisRun
 from roles.redis.sentinel_files import sentinel_texts, sentinel_variables
 from roles.redis.sentinel_steps import NO_SECRETS
-from roles.redis.tls_files import render_redis_tls, render_renewal
 
 # The checksum of a password in Redis's ACL file.
 PASSWORD_SUM = re.compile(r"#[0-9a-f]{64}\b")

@@ -1,19 +1,22 @@
-"""Steps for every host: its packages, and the format of its state."""
+"""Steps for every host: its packages, needrestart's exceptions, and the format of its state."""
 
 from collections.abc import Collection, Sequence
 from functools import partial
+from io import StringIO
 
 from pyinfra import logger
 from pyinfra.api import FunctionCommand, Host, State
-from pyinfra.operations import apt
+from pyinfra.operations import apt, files
 
 from roles.agent.limits import BUSY_TIMEOUT
 from roles.engine.facts import lines_after
+from roles.engine.installed_files import checksum
 from roles.engine.member import Member
 from roles.engine.pyinfra_internals import commands_of
 from roles.engine.scripts import ScriptResult
-from roles.engine.steps.changes import Commands, change, script_step, step, steps
+from roles.engine.steps.changes import Commands, change, script_step, step, steps, under_lock
 from roles.engine.steps.run import RoleRun
+from roles.engine.templates import render
 from roles.engine.version import HOST_FORMAT
 from roles.system.facts import SystemFacts
 from roles.system.settings import SystemSettings
@@ -22,6 +25,23 @@ HELD = "held "
 # Limit for refreshing the package lists, without the wait for other processes, in seconds.
 FETCH_TIMEOUT = 600
 SystemRun = RoleRun[SystemSettings, SystemFacts]
+
+
+def exclude_from_needrestart(run: SystemRun, member: Member, services: Sequence[str]) -> None:
+    """Keep needrestart from restarting the site's services, as it does on Ubuntu after each update.
+
+    Install the file even without needrestart, which may be installed later.
+    """
+    text = render("needrestart/conf.d/session-cluster.conf.j2", services=services)
+    under_lock(
+        name="Keep needrestart from restarting the site's services",
+        run=run,
+        is_due=lambda: run.facts(member).needrestart != checksum(text),
+        prepare=files.put,
+        src=StringIO(text),
+        dest=run.settings.paths.needrestart_file,
+        mode="644",
+    )
 
 
 def _fetch(host: Host, run: SystemRun, lock_timeout: int) -> tuple[ScriptResult, str | None]:

@@ -10,8 +10,7 @@ from pyinfra.context import ctx_host
 from roles.agent.steps.slot import Actions
 from roles.app import copying
 from roles.app.steps import install_slots, restore_tcp_timeout, share_old_folders
-from roles.certificates import acme
-from roles.certificates import self_signed as certificates
+from roles.certificates import steps as certificates
 from roles.engine import pyinfra_internals
 from roles.engine.errors import RefusedError
 from roles.engine.steps import changes as trial
@@ -47,9 +46,9 @@ def get_certificates(hosts: AnsweringHosts, jar: str) -> None:
     """Create a self-signed certificate, get one from a CA, and stop its renewal."""
     asking = hosts.run(app_jar=jar, server_names=["shop.example"], tls="acme")
     lb = asking.cluster.lb[0]
-    steps = [(certificates.make_certificate, asking), (acme.request, asking)]
+    steps = [(certificates.make_self_signed, asking), (certificates.request_from_ca, asking)]
     hosts.all_facts[lb.name] = [*FRESH_HOST.splitlines(), "acme_directory https://acme.example"]
-    steps.append((acme.forget, hosts.run(app_jar=jar)))
+    steps.append((certificates.stop_renewing, hosts.run(app_jar=jar)))
     for operation, run in steps:
         host = run.host(lb)
         with ctx_host.use(host):

@@ -5,11 +5,10 @@ from datetime import UTC, datetime
 
 import pytest
 
-from roles.certificates import acme
-from roles.certificates.acme import hook_sum
 from roles.certificates.facts import CertificateFacts
 from roles.certificates.paths import CertificatePaths
 from roles.certificates.settings import LETS_ENCRYPT, CertificateSettings
+from roles.certificates.steps import hook_sum, request_from_ca, stop_renewing
 from roles.engine.member import Member
 from tests.unit.doubles.certificates import make_certificate
 from tests.unit.doubles.executed_steps import executed
@@ -34,7 +33,7 @@ def scripts(tls: str, *lines: str) -> dict[str, dict[str, str]]:
     """Return the variables of the certificate scripts that a deploy runs with these facts."""
     settings = role_settings(CertificateSettings, app_name="site", server_names=[NAME], tls=tls)
     run = OneRole(settings, {LB: role_facts(CertificateFacts, *lines)})
-    return executed(run, acme.forget, acme.request)
+    return executed(run, stop_renewing, request_from_ca)
 
 
 @pytest.mark.parametrize("tls", ["off", "self_signed"])

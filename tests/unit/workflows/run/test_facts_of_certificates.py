@@ -2,11 +2,11 @@
 
 import trustme
 
-from roles.certificates.acme import hook_sum, render_renewal_hook, render_renewal_retry
 from roles.certificates.certificate import read_certificate
 from roles.certificates.facts import FoundAcme
 from roles.certificates.plan import shown_or_found, shows_another
 from roles.certificates.settings import LETS_ENCRYPT
+from roles.certificates.steps import hook_sum, render_renewal_hook, render_renewal_retry
 from session_cluster.commands.check.processes import unused_port
 from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.certificates import make_certificate

@@ -21,9 +21,9 @@ from roles.firewall import steps as firewall
 from roles.lb import steps as lb
 from roles.lb.access_log import AccessLog
 from roles.lb.upstream import ProxiedApp
-from roles.redis import cache_eviction
 from roles.redis import steps as redis
 from roles.redis import tls_steps as redis_tls
+from roles.redis.steps import keep_room
 from roles.system import steps as package_lists
 from session_cluster.commands.deploy import differences
 from session_cluster.commands.deploy.surroundings import surroundings_error
@@ -148,8 +148,8 @@ def passed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Mapping
         list(redis.configure._inner(run.redis, redis_host, position=0))
         (set_protocols,) = redis_tls.set_protocols._inner(encrypted.redis, redis_host, is_last=True)
         set_protocols.execute(host.state, host, {})
-        (keep_room,) = cache_eviction.keep_room._inner(run.redis, redis_host)
-        keep_room.execute(host.state, host, {})
+        (eviction,) = keep_room._inner(run.redis, redis_host)
+        eviction.execute(host.state, host, {})
     return hosts.given
 
 

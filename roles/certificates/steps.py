@@ -1,19 +1,23 @@
-"""Certificates from a CA such as Let's Encrypt: each load balancer requests its own.
+"""Each load balancer signs its own certificate, or requests one from a CA such as Let's Encrypt.
 
 The CA may send its challenge to any load balancer, so nginx must run already: it forwards
 challenges that it can't answer to the others. Until then it uses a self-signed certificate.
 """
 
+from collections.abc import Iterable
 from datetime import UTC, datetime
+from ipaddress import ip_address
 
 from roles.agent.limits import BUSY_TIMEOUT
+from roles.certificates.facts import CertificateFacts
 from roles.certificates.paths import CertificatePaths
-from roles.certificates.plan import is_renewed, needs_acme_certificate
-from roles.certificates.self_signed import CertificateRun
+from roles.certificates.plan import is_renewed, needs_acme_certificate, needs_self_signed
+from roles.certificates.settings import CertificateSettings
 from roles.engine.installed_files import checksum, in_base64
 from roles.engine.member import Member
 from roles.engine.scripts import script_file
 from roles.engine.steps.changes import Commands, script_step, step
+from roles.engine.steps.run import RoleRun
 from roles.engine.templates import render
 
 # How long the hook waits for a deploy that is changing nginx's files, in seconds.
@@ -21,6 +25,34 @@ HOOK_BUSY_TIMEOUT = 300
 # Time limits for the CA, and for checking one name, in seconds.
 ASK_TIMEOUT = 300
 NAME_TIMEOUT = 60
+# The longest lifetime that browsers accept (CA/Browser Forum's rule until March 2026, which some of
+# them apply to self-signed certificates too).
+SELF_SIGNED_DAYS = 397
+SELF_SIGNED_TIMEOUT = 60
+CertificateRun = RoleRun[CertificateSettings, CertificateFacts]
+
+
+def alternatives(names: Iterable[str]) -> str:
+    """Return names in OpenSSL's notation for subject alternative names."""
+    return ",".join(f"{'IP' if _is_address(name) else 'DNS'}:{name}" for name in names)
+
+
+def _is_address(name: str) -> bool:
+    try:
+        ip_address(name)
+    except ValueError:
+        return False
+    return True
+
+
+@step("Create a self-signed certificate")
+def make_self_signed(run: CertificateRun, member: Member) -> Commands:
+    if needs_self_signed(run.settings, run.facts(member), datetime.now(UTC)):
+        variables = {
+            "alternatives": alternatives(run.settings.server_names),
+            "days": str(SELF_SIGNED_DAYS),
+        }
+        yield script_step(run, "certificates", variables, SELF_SIGNED_TIMEOUT)
 
 
 def render_renewal_hook(paths: CertificatePaths) -> str:
@@ -45,7 +77,7 @@ def hook_sum(paths: CertificatePaths) -> str:
 
 
 @step("Request the site's certificate from the CA")
-def request(run: CertificateRun, member: Member) -> Commands:
+def request_from_ca(run: CertificateRun, member: Member) -> Commands:
     """Request a load balancer's certificate and enable its renewal, if necessary."""
     settings, paths = run.settings, run.settings.paths
     if settings.tls != "acme":
@@ -70,7 +102,7 @@ def request(run: CertificateRun, member: Member) -> Commands:
 
 
 @step("Stop renewing the CA's certificate")
-def forget(run: CertificateRun, member: Member) -> Commands:
+def stop_renewing(run: CertificateRun, member: Member) -> Commands:
     """Stop renewing a certificate that is no longer configured."""
     if run.settings.tls != "acme" and run.facts(member).acme:
         yield script_step(run, "acme_leave", {}, BUSY_TIMEOUT)
