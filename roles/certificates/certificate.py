@@ -6,9 +6,9 @@ from datetime import UTC, datetime, timedelta
 from itertools import pairwise
 
 from cryptography import x509
-from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+from cryptography.hazmat.primitives.serialization import Encoding
 
-from roles.certificates.pem import has_issued
+from roles.certificates.pem import certified_key, has_issued
 
 # A run refuses certificates that expire within this time.
 ABOUT_TO_END = timedelta(days=3)
@@ -46,7 +46,7 @@ def read_certificate(pem: bytes) -> Certificate | None:
         tuple(_names(leaf)),
         leaf.not_valid_before_utc,
         leaf.not_valid_after_utc,
-        leaf.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo),
+        certified_key(leaf),
         leaf.issuer == leaf.subject,
         not all(has_issued(issuer, issued) for issued, issuer in pairwise(chain)),
     )

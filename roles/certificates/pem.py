@@ -56,7 +56,7 @@ def chain_in(content: bytes, key: bytes) -> bytes:
     except ValueError:
         return b"".join(blocks) or content
     wanted = public_key_of(key)
-    own = next((each for each in rest if _public_key(each) == wanted), rest[0])
+    own = next((each for each in rest if certified_key(each) == wanted), rest[0])
     chain, rest = [own], [each for each in rest if each != own and _is_ca(each)]
     while after := next((each for each in rest if has_issued(each, chain[-1])), None):
         chain.append(after)
@@ -98,7 +98,7 @@ def _tidied(block: str) -> bytes:
     return "".join(f"{line}\n" for line in lines).encode()
 
 
-def _public_key(certificate: x509.Certificate) -> bytes:
+def certified_key(certificate: x509.Certificate) -> bytes:
     return certificate.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
 
 

@@ -13,7 +13,6 @@ from roles.engine.templates import render
 from roles.lb.editing import Edit, adding, edited, replacing
 from roles.lb.inherited import BEFORE_ALL_MAPS
 from roles.lb.own_headers import forwarded_headers, origin, stated_headers
-from roles.lb.own_pages import own_pages
 from roles.lb.own_routes import moved_prefix
 from roles.lb.own_settings import needs_certificate, offers_tls
 from roles.lb.own_site import TIMEOUTS, OwnSite, Pass, other_backends_in, streams_bodies
@@ -31,6 +30,8 @@ REPLACED = {
     "proxy_next_upstream": "error timeout",
     "proxy_http_version": "1.0",
 }
+# nginx's statuses for an app that doesn't answer.
+UNANSWERED = ("502", "504")
 # nginx refuses sizes that don't fit each other.
 BUFFERS = (
     "proxy_buffer_size",
@@ -56,6 +57,40 @@ class Completed:
         return re.sub(rf"{re.escape(installed)}:(\d+)", place, message)
 
 
+class OwnPages:
+    """Shows the operator's `error_page` if the app doesn't answer.
+
+    To the operator's block, the kit's page would be a response like any other. So the kit's block
+    redirects to a named location there, which has those pages and fails with the same status.
+    """
+
+    def __init__(self, own: OwnSite, settings: LbSettings) -> None:
+        self.variable = variable_name(settings)
+        self.statuses = () if "502" in settings.error_pages else UNANSWERED
+        # Each server's sets of pages, numbered.
+        self.numbers: dict[Directive, dict[tuple[Directive, ...], int]] = {}
+        for each in own.passes:
+            of_server = self.numbers.setdefault(each.server, {})
+            of_server.setdefault(tuple(each.location.inherited("error_page")), len(of_server))
+
+    def _names(self, pages: tuple[Directive, ...], number: int) -> dict[str, str]:
+        handled = {status for page in pages for status in page.values[:-1]}
+        return {s: f"@{self.variable}_{s}_{number}" for s in self.statuses if s in handled}
+
+    def of_location(self, each: Pass) -> dict[str, str]:
+        """Return the named location for each status that has a page."""
+        pages = tuple(each.location.inherited("error_page"))
+        return self._names(pages, self.numbers[each.server][pages])
+
+    def of_server(self, server: Directive) -> list[tuple[str, str, list[str]]]:
+        """Return each named location, with its status and its `error_page` directives."""
+        return [
+            (name, status, [page.written for page in pages])
+            for pages, number in self.numbers.get(server, {}).items()
+            for status, name in self._names(pages, number).items()
+        ]
+
+
 def complete(own: OwnSite, settings: LbSettings, values: Mapping[str, object]) -> Completed:
     """Return the completed file; `values` are those of the site's templates."""
 
@@ -69,7 +104,7 @@ def complete(own: OwnSite, settings: LbSettings, values: Mapping[str, object]) -
     edits = [Edit(0, 0, rendered("start")), Edit(len(own.text), len(own.text), rendered("end"))]
     edits += [replacing(each) for each in own.tree.named(*BEFORE_ALL_MAPS) if not each.file]
     passes = {each.location: each for each in own.passes}
-    pages = own_pages(own, settings)
+    pages = OwnPages(own, settings)
     for server in own.servers:
         text = rendered(
             "server", **_server_values(server, settings), own_pages=pages.of_server(server)

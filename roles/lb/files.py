@@ -18,6 +18,7 @@ from roles.lb.site import (
     render_site,
 )
 
+SOCKET_OPTIONS = "nginx/systemd/system/nginx.service.d/socket.conf.j2"
 LOG_LIMIT = ("logrotate.conf", "systemd/system/logs.service", "systemd/system/logs.timer")
 
 
@@ -25,7 +26,7 @@ def lb_paths(settings: LbSettings) -> list[str]:
     """Return the paths of a load balancer's files, in the order of their checksum."""
     paths = settings.paths
     pages = [f"{paths.error_pages}/{status}.html" for status in ERROR_PAGES]
-    defaults = [nginx_default_file(port) for port in _managed_ports(settings)]
+    defaults = [nginx_default_file(port) for port in managed_ports(settings)]
     hold = [paths.hold_unit_file, paths.hold_script, paths.earlier_hold_script]
     logs = [paths.log_limit_file, paths.log_limit_service, paths.log_limit_timer]
     services = [LbPaths.nginx_unit_options, *hold, *logs]
@@ -34,7 +35,7 @@ def lb_paths(settings: LbSettings) -> list[str]:
     return [*upstreams, paths.site_file, *pages, *defaults, *services, *own]
 
 
-def _managed_ports(settings: LbSettings) -> list[int]:
+def managed_ports(settings: LbSettings) -> list[int]:
     """With nginx_site, the operator's server blocks decide who gets requests for other names."""
     return [] if settings.nginx_site else list(settings.listen_ports)
 
@@ -54,10 +55,9 @@ def lb_files(
     pages = [error_page(status, settings.error_pages) for status in ERROR_PAGES]
     defaults = [
         render_default(settings, nginx, port) if port in default_ports else None
-        for port in _managed_ports(settings)
+        for port in managed_ports(settings)
     ]
     own = render_own_site(settings, peers, nginx, site)
-    socket_options = "nginx/systemd/system/nginx.service.d/socket.conf.j2"
     texts = [
         upstream,
         # An announcement that a dead run has left changes the checksum, so the next run reloads.
@@ -71,7 +71,7 @@ def lb_files(
         None,
         *(render(f"nginx/{name}.j2", **settings.paths.variables) for name in LOG_LIMIT),
         own.text if own else None,
-        render(socket_options, **settings.paths.variables) if own else None,
+        render(SOCKET_OPTIONS, **settings.paths.variables) if own else None,
     ]
     return dict(zip(lb_paths(settings), texts, strict=True))
 

@@ -17,14 +17,13 @@ from roles.lb.inherited import BEFORE_ALL_MAPS
 from roles.lb.old_files import ANY_ENCODING, http_includes
 from roles.lb.other_sites import (
     CONTENT,
-    DEFAULT_OPTIONS,
+    default_sockets,
     described,
     host_names,
     marking_default,
     other_sites,
     overlapping,
     servers_in,
-    socket_of,
 )
 from roles.lb.paths import LbPaths
 from roles.lb.syntax import Directive, files_in, parse
@@ -184,7 +183,7 @@ class InstalledSite:
             )
 
         added = "".join(f"\n{each.written}\n" for each in sorted(blocks, key=place))
-        unmarked = _default_sockets(self.app_servers) - _default_sockets(servers_in(added))
+        unmarked = default_sockets(self.app_servers) - default_sockets(servers_in(added))
         added, _ = edited(
             added, marking_default(overlapping(servers_in(added), self.app_servers), unmarked)
         )
@@ -195,11 +194,6 @@ class InstalledSite:
 def installed_site(paths: LbPaths, nginx_output: bytes) -> InstalledSite:
     """Read the output of `nginx -T`. The texts must be written back in ANY_ENCODING."""
     return InstalledSite(paths, tuple(files_in(nginx_output.decode(ANY_ENCODING)).items()))
-
-
-def _default_sockets(servers: Sequence[Directive]) -> set[str]:
-    listens = (each for server in servers for each in server.named("listen"))
-    return {socket_of(each) for each in listens if DEFAULT_OPTIONS.intersection(each.values)}
 
 
 def _marks(text: str) -> set[str]:

@@ -77,24 +77,27 @@ def socket_of(listen: Directive) -> str:
     return re.sub(r"^(\*|0\.0\.0\.0):", "", listen.value)
 
 
+def default_sockets(servers: Sequence[Directive]) -> set[str]:
+    listens = (each for server in servers for each in server.named("listen"))
+    return {socket_of(each) for each in listens if DEFAULT_OPTIONS.intersection(each.values)}
+
+
 def stating_defaults(servers: Sequence[Directive], files: NginxFiles) -> list[Edit]:
     """Return edits that keep `servers` the default servers when the order of files changes.
 
     Without a `default_server`, the first block of a socket gets the unknown host names.
     """
     blocks_at: dict[str, list[Directive]] = {}
-    stated = set()
-    for server in http_block(files).named("server"):
+    on_host = http_block(files).named("server")
+    for server in on_host:
         for listen in server.named("listen"):
             blocks_at.setdefault(socket_of(listen), []).append(server)
-            if DEFAULT_OPTIONS.intersection(listen.values):
-                stated.add(socket_of(listen))
     sockets = {
         socket
         for socket, blocks in blocks_at.items()
         if (own := overlapping(blocks, servers))[:1] == blocks[:1] and own != blocks
     }
-    return marking_default(servers, sockets - stated)
+    return marking_default(servers, sockets - default_sockets(on_host))
 
 
 def marking_default(servers: Sequence[Directive], sockets: Collection[str]) -> list[Edit]:

@@ -13,7 +13,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.text_files import read_text
 from roles.lb.existing_sites import Listen, NginxSite, http_blocks, listens_of, site_of
 from roles.lb.includes import NginxFiles, in_configuration
-from roles.lb.syntax import Directive, kilobytes_in, line_at, seconds_in
+from roles.lb.syntax import Directive, kilobytes_in, seconds_in
 
 MOST_BYTES = 2**20
 TIMEOUTS = ("proxy_read_timeout", "proxy_send_timeout")
@@ -98,7 +98,8 @@ class OwnSite:
         return max(counts, default=0), max(map(kilobytes_in, sizes), default=0)
 
     def place(self, directive: Directive) -> str:
-        return f"{self.path}:{line_at(self.text, directive.start)}"
+        line = self.text.count("\n", 0, directive.start) + 1
+        return f"{self.path}:{line}"
 
 
 def public_listens(server: Directive) -> list[Listen]:

@@ -3,6 +3,7 @@
 from roles.engine.installed_files import checksum
 from roles.engine.templates import render
 from roles.lb.facts import LbFacts
+from roles.lb.files import SOCKET_OPTIONS, managed_ports
 from roles.lb.includes import matches
 from roles.lb.paths import nginx_default_file
 from roles.lb.settings import LbSettings
@@ -20,15 +21,14 @@ def previous_site(settings: LbSettings, facts: LbFacts) -> dict[str, str | None]
     own = _with_checksum(texts.get(paths.own_site_link, ""), facts.own_site_sum)
     if paths.site_link not in texts or (facts.own_site_sum and own is None):
         return {}
-    socket_options = "nginx/systemd/system/nginx.service.d/socket.conf.j2"
-    new_defaults = map(nginx_default_file, () if settings.nginx_site else settings.listen_ports)
+    new_defaults = map(nginx_default_file, managed_ports(settings))
     defaults = [path for path in texts if matches(paths.nginx_default_files, path)]
     return {
         **dict.fromkeys(new_defaults),
         **{path: texts[path].rstrip("\n") + "\n" for path in defaults},
         paths.site_file: texts[paths.site_link].rstrip("\n") + "\n",
         paths.own_site_file: own,
-        paths.socket_unit_options: render(socket_options, **paths.variables) if own else None,
+        paths.socket_unit_options: render(SOCKET_OPTIONS, **paths.variables) if own else None,
     }
 
 

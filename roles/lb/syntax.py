@@ -124,10 +124,6 @@ def files_in(printed: str) -> dict[str, str]:
     return {file: text[1:] for file, text in zip(parts[::2], parts[1::2], strict=True)}
 
 
-def line_at(text: str, place: int) -> int:
-    return text.count("\n", 0, place) + 1
-
-
 def seconds_in(time: str) -> int:
     """Return the whole seconds of a time such as 1h30m."""
     parts = re.findall(r"(\d{1,9})(ms|[smhdw]?)", time)

@@ -4,6 +4,7 @@ import os
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from ipaddress import IPv6Address
+from itertools import product
 from typing import Annotated
 
 from pydantic import AfterValidator, StringConstraints
@@ -28,11 +29,9 @@ ACCEPTED_ADDRESS = (
 
 def overlap(these: Iterable[str], those: Iterable[str]) -> tuple[str, str] | None:
     """Return a prefix from each side that the same key could have; None if there are none."""
-    others = list(those)
-    for this in these:
-        for other in others:
-            if this.startswith(other) or other.startswith(this):
-                return this, other
+    for this, other in product(these, those):
+        if this.startswith(other) or other.startswith(this):
+            return this, other
     return None
 
 

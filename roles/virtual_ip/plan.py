@@ -82,9 +82,7 @@ def virtual_address_error(address: str, member: Member, facts: VirtualIpFacts) -
 def address_in_use(address: str, all_facts: Iterable[VirtualIpFacts]) -> str | None:
     """Report that a host other than the load balancers has the virtual address; None if not."""
     found = list(all_facts)
-    if not address:
-        return None
-    if any(has_virtual_ip(facts, address) for facts in found):
+    if not address or any(has_virtual_ip(facts, address) for facts in found):
         return None
     answers = next((facts.keepalived.answers for facts in found if facts.keepalived.answers), "")
     if not answers:
