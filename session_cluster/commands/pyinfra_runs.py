@@ -1,8 +1,11 @@
-"""Runs pyinfra with the kit's defaults and safety checks."""
+"""Loads and runs pyinfra with the kit's defaults and safety checks."""
 
+import gc
 import shlex
 import sys
 from collections.abc import Mapping, Sequence
+from functools import cache
+from importlib import import_module
 from os.path import isdir, isfile, join
 from typing import Any
 
@@ -10,9 +13,34 @@ import click
 
 from roles.engine.command import Command
 from roles.engine.folders import KIT
-from session_cluster.commands.loading import load_pyinfra
 from session_cluster.shared.startup.own_roles import admit_own_functions
 from session_cluster.shared.startup.refusals import showing_refusals
+
+
+@cache
+def load_pyinfra() -> None:
+    """Import pyinfra's command line without the work that a run doesn't need.
+
+    It patches Python's standard library, so only commands that need it do.
+    """
+    metadata: Any = import_module("importlib.metadata")
+    entry_points = metadata.entry_points
+    # gevent reads the plug-ins of all installed packages again for each module that it patches.
+    installed = cache(entry_points)
+    metadata.entry_points = lambda **chosen: installed().select(**chosen)
+    # paramiko imports it if it can, for one function that pyinfra then replaces by its own.
+    modules: Any = sys.modules
+    modules.setdefault("invoke", None)
+    # Imports leave hardly any garbage to search for.
+    gc.disable()
+    try:
+        import_module("pyinfra_cli.main")
+    finally:
+        gc.freeze()
+        gc.enable()
+        metadata.entry_points = entry_points
+        if modules["invoke"] is None:
+            del modules["invoke"]
 
 
 def run_pyinfra(arguments: Sequence[str], program: str = "pyinfra") -> None:

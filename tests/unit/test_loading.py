@@ -29,7 +29,7 @@ def test_native_windows_is_sent_to_wsl() -> None:
 
 LOADED = """
 import sys
-from session_cluster.commands.loading import load_pyinfra
+from session_cluster.commands.pyinfra_runs import load_pyinfra
 
 load_pyinfra()
 from gevent import monkey

@@ -2,17 +2,30 @@
 
 import re
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, get_args
 
-from roles.engine.local_paths import path_of_known_user
+from roles.engine.local_paths import IS_FILE, IS_FOLDER, path_of_known_user
 from roles.engine.pyinfra_data import PLAIN_DATA, SSH_FILES, SSH_NAMES, SSH_PASSWORDS
 from roles.engine.short_messages import shown
 from roles.engine.spelling import spelled
 from roles.engine.text_files import is_one_line
 from roles.engine.value_limits import beyond_limits
 from session_cluster.shared.cluster.journey import size_error
-from session_cluster.shared.cluster.path_settings import PATHS
+from session_cluster.shared.cluster.settings import Settings
 
+
+def _has(annotation: object, mark: object) -> bool:
+    return annotation is mark or any(_has(inner, mark) for inner in get_args(annotation))
+
+
+def _marked(mark: object) -> frozenset[str]:
+    fields = Settings.model_fields.items()
+    return frozenset(name for name, field in fields if _has(field.rebuild_annotation(), mark))
+
+
+# The names of the settings that are paths on this machine, or have such paths as values.
+FILES = _marked(IS_FILE) | SSH_FILES
+PATHS = FILES | _marked(IS_FOLDER)
 # A file name may have any bytes, and YAML escapes them.
 ANY_TEXT = {*PATHS, "spring_properties"}
 NUMBERS = ("ssh_connect_retries", "ssh_connect_retry_min_delay", "ssh_connect_retry_max_delay")

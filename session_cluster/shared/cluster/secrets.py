@@ -1,8 +1,11 @@
-"""Secrets from the control machine's environment."""
+"""Reads the secrets on the control machine, and keeps them out of logs and static_folder."""
 
+import filecmp
 import os
 import re
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from pathlib import Path
 from urllib.parse import unquote
 
 from roles.app.own_files import missing_file_error, read_app_files
@@ -11,12 +14,19 @@ from roles.app.settings import AppSettings
 from roles.app.spring import application_json, flattened, owned_property
 from roles.engine.errors import RefusedError
 from roles.engine.text_files import is_one_line
+from roles.lb.static_files import StaticFolder
 from session_cluster.shared.cluster.journey import Step, variables
+from session_cluster.shared.cluster.settings import Settings
 
 # Masking shorter values, such as "prod" or "1", would make a log unreadable.
 LONG = 8
 # What stands after a name such as "password-policy.enabled", or begins a placeholder.
 NO_SECRET = re.compile(r"(?i)true|false|.{0,3}")
+PRIVATE = ("app_env_file", "nginx_site", "tls_key", "redis_tls_key", "backup_private_key")
+# The app and the front end may both need these.
+MAY_BE_PUBLIC = re.compile(
+    r"(?i)\.(png|jpe?g|gif|svg|webp|ico|pdf|css|html|[ot]tf|woff2?|crt|pub)$"
+)
 
 
 def read_secrets(names: Iterable[str], setting: str) -> dict[str, str]:
@@ -73,3 +83,36 @@ def secrets_in_settings(settings: AppSettings) -> list[str]:
     likely = [each for each in likely if not NO_SECRET.fullmatch(each)]
     # A driver may log a URL's password after decoding it.
     return [*secrets, *likely, *map(unquote, likely)]
+
+
+def refuse_served_secrets(
+    settings: Settings, static: StaticFolder, ssh_keys: Iterable[str]
+) -> None:
+    """Raise RefusedError if the folder has a private file, also as a link or a bundler's copy."""
+    private = [
+        *((setting, getattr(settings, setting)) for setting in PRIVATE),
+        *(
+            ("app_files", path)
+            for path in settings.app_files.values()
+            if not MAY_BE_PUBLIC.search(path)
+        ),
+        *(("ssh_key", path) for path in ssh_keys),
+        ("app_jar", str(settings.jar)),
+    ]
+    backups = Path(settings.backup_folder).resolve()
+    for served in (static.path / name for name in static.names):
+        owners = [setting for setting, path in private if path and _is_copy(served, path)]
+        if served.resolve().parent == backups:
+            owners.append("backup_folder")
+        if owners:
+            raise RefusedError(
+                f"static_folder has {served}, which is the file of {owners[0]} or a copy of it. "
+                "Every visitor could download it: move it out of that folder. If an earlier "
+                "deploy has published it, change its secrets."
+            )
+
+
+def _is_copy(served: Path, private: str) -> bool:
+    with suppress(OSError):
+        return filecmp.cmp(served, private, shallow=False) and bool(served.read_bytes().strip())
+    return False

@@ -12,8 +12,7 @@ from roles.engine.facts import lines_after
 from roles.engine.member import Member
 from roles.engine.steps.once import Once
 from roles.redis.app_environment import redis_defaults
-from session_cluster.shared.comparison.app_changes import AppChange
-from session_cluster.shared.comparison.app_setup import AppSetup, read_setup
+from session_cluster.shared.comparison.app_changes import AppChange, AppSetup, read_setup
 from session_cluster.shared.run.run import Run
 
 READING_TIMEOUT = 60

@@ -18,8 +18,7 @@ from session_cluster.shared.reports.measuring import (
     sentence,
 )
 from session_cluster.shared.reports.record import record_of
-from session_cluster.shared.reports.requests import counts_of
-from session_cluster.shared.reports.timeline import failed_pages, timeline
+from session_cluster.shared.reports.requests import counts_of, failed_pages, timeline
 from session_cluster.shared.run.run import Run
 
 Row = dict[str, object]

@@ -22,8 +22,11 @@ from roles.redis.settings import supplied_password
 from roles.redis.tls_plan import check_redis_certificate
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.cluster.jar_checks import refuse_packaged_contradictions, version_error
-from session_cluster.shared.cluster.private_files import refuse_served_secrets
-from session_cluster.shared.cluster.secrets import app_secrets, journey_secrets
+from session_cluster.shared.cluster.secrets import (
+    app_secrets,
+    journey_secrets,
+    refuse_served_secrets,
+)
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.decision import Decision
 from session_cluster.shared.run.hosts import ClusterHosts

@@ -12,8 +12,7 @@ from roles.engine.errors import RefusedError
 from roles.engine.local_paths import local_path
 from roles.engine.short_messages import short_refusals
 from roles.engine.spelling import comma_separated
-from session_cluster.shared.cluster.host_data import data_error
-from session_cluster.shared.cluster.path_settings import FILES, PATHS
+from session_cluster.shared.cluster.host_data import FILES, PATHS, data_error
 
 KNOWN_HOSTS = "ssh_known_hosts_file"
 

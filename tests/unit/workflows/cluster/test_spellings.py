@@ -11,7 +11,7 @@ from roles.engine.errors import RefusedError
 from session_cluster.rollout.goals import batch_and_kept
 from session_cluster.rollout.load_balancers import linger_after, longest_linger
 from session_cluster.rollout.plan.model import Plan, Step
-from session_cluster.shared.cluster.path_settings import FILES, PATHS
+from session_cluster.shared.cluster.host_data import FILES, PATHS
 from session_cluster.shared.cluster.setting_errors import setting_sentence
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.cluster.validation import build_settings

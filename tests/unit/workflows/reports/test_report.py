@@ -12,9 +12,8 @@ from roles.engine.steps.run import Outcome
 from session_cluster.shared.cluster.facts import parse_facts
 from session_cluster.shared.reports.measuring import Measured, sentence
 from session_cluster.shared.reports.record import Check, record_of
-from session_cluster.shared.reports.requests import sort_requests
+from session_cluster.shared.reports.requests import sort_requests, timeline
 from session_cluster.shared.reports.steps import write_report
-from session_cluster.shared.reports.timeline import timeline
 from tests.unit.doubles.access_logs import requests
 from tests.unit.doubles.held_lock import HELD
 
