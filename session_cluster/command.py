@@ -15,7 +15,7 @@ from session_cluster.commands.check.command import check
 from session_cluster.commands.init.command import init
 from session_cluster.commands.manual import docs, settings
 from session_cluster.commands.monitoring import prometheus, show_status
-from session_cluster.commands.pyinfra_runs import run_command, run_pyinfra, run_script, show_logs
+from session_cluster.commands.pyinfra_runs import logs, run_command, run_pyinfra, run_script
 from session_cluster.shared.catalog import COMMANDS, STATUS
 from session_cluster.shared.startup.refusals import showing_refusals
 
@@ -147,19 +147,7 @@ cli.add_command(
         has_help=False,
     )
 )
-
-
-@cli.command()
-@click.argument("inventory")
-@click.option("--data", multiple=True, metavar="KEY=VALUE", help="Override a setting.")
-@click.option("--follow", "-f", is_flag=True, help="Show new lines until you press Ctrl-C.")
-@click.option("--lines", "-n", type=click.IntRange(0, 10**9), help="The last lines of each server.")
-@click.option("--since", help="Only newer lines, such as '10 minutes ago'.")
-def logs(
-    inventory: str, data: Sequence[str], follow: bool, lines: int | None, since: str | None
-) -> None:
-    """Show the app's log on all app servers: the last 100 lines, or all since a time."""
-    show_logs(inventory, data, follow, lines, since)
+cli.add_command(logs)
 
 
 @cli.command(context_settings={"ignore_unknown_options": True})

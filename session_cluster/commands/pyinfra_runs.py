@@ -110,10 +110,16 @@ def run_command(arguments: Sequence[str]) -> None:
     _run_shell(_checked("exec", before), command)
 
 
-def show_logs(
-    inventory: str, data: Sequence[str], follows: bool, lines: int | None, since: str | None
+@click.command()
+@click.argument("inventory")
+@click.option("--data", multiple=True, metavar="KEY=VALUE", help="Override a setting.")
+@click.option("--follow", "-f", is_flag=True, help="Show new lines until you press Ctrl-C.")
+@click.option("--lines", "-n", type=click.IntRange(0, 10**9), help="The last lines of each server.")
+@click.option("--since", help="Only newer lines, such as '10 minutes ago'.")
+def logs(
+    inventory: str, data: Sequence[str], follow: bool, lines: int | None, since: str | None
 ) -> None:
-    """Show the app's log on all app servers."""
+    """Show the app's log on all app servers: the last 100 lines, or all since a time."""
     arguments = _checked("logs", ["--limit=app", *(f"--data={item}" for item in data), inventory])
     with showing_refusals():
         from roles.engine.inventory_file import read_inventory
@@ -122,7 +128,7 @@ def show_logs(
     app_name = next((host.data["app_name"] for host in hosts if "app" in host.groups), None)
     if app_name is None:
         raise click.ClickException(f"{inventory} has no hosts in the group app: add one.")
-    _run_shell(arguments, [journal_command(app_name, follows, lines, since)])
+    _run_shell(arguments, [journal_command(app_name, follow, lines, since)])
 
 
 def journal_command(app_name: str, follows: bool, lines: int | None, since: str | None) -> str:

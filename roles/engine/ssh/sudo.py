@@ -14,12 +14,7 @@ from pyinfra.api.exceptions import ConnectError
 from pyinfra.connectors.util import CommandOutput, make_unix_command
 
 from roles.engine.errors import RefusedError
-from roles.engine.pyinfra_internals import (
-    RunCallbacks,
-    replace_connector,
-    replace_password_prompt,
-    wrap_shell_commands,
-)
+from roles.engine.pyinfra_internals import RunCallbacks, replace_connector, wrap_shell_commands
 from roles.engine.scripts import SudoAsksError
 from roles.engine.text_files import is_one_line
 
@@ -128,13 +123,9 @@ def _lines(supplied: str | Iterable[str] | None) -> Iterable[str]:
     return [supplied] if isinstance(supplied, str) else supplied or ()
 
 
-def _refuse_prompt(prompt: str) -> NoReturn:
+def refuse_prompt(prompt: str) -> NoReturn:
+    """Make a command fail instead of asking for sudo's password on the terminal."""
     raise SudoAsksError
-
-
-def refuse_password_prompts() -> None:
-    """Make commands fail instead of asking for sudo's password on the terminal."""
-    replace_password_prompt(_refuse_prompt)
 
 
 def reconnect(host: Host) -> str | None:

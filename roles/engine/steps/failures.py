@@ -16,13 +16,14 @@ from roles.engine.pyinfra_internals import (
     keep_failed_hosts,
     on_failed_hosts,
     replace_failing,
+    replace_password_prompt,
 )
 from roles.engine.ssh.connecting import (
     ADVICE,
     ConnectionErrors,
     refuse_unusable_logins,
 )
-from roles.engine.ssh.sudo import SudoPasswords, refuse_password_prompts, sudo_password
+from roles.engine.ssh.sudo import SudoPasswords, refuse_prompt, sudo_password
 
 # Raises RefusedError for an inventory that can't be deployed.
 Validate = Callable[[Inventory], object]
@@ -77,7 +78,7 @@ def _watch_connections(
         if validate or not can_ask():
             # Without -y, pyinfra has replaced it by a question since config.py ran.
             on_failed_hosts(state, stop_run)
-            refuse_password_prompts()
+            replace_password_prompt(refuse_prompt)
         passwords = SudoPasswords(_sudo_passwords(state))
         for watcher in (ConnectionErrors(), passwords, *watchers):
             state.add_callback_handler(watcher)
