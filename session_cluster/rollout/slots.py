@@ -25,8 +25,8 @@ from roles.engine.scripts import ScriptResult
 from roles.engine.steps.changes import change
 from roles.profile import Profile
 from roles.redis.app_environment import redis_connection
-from session_cluster.rollout.migrations.locations import desired_migrations
 from session_cluster.rollout.migrations.log import LINES
+from session_cluster.rollout.migrations.stored import desired_migrations
 from session_cluster.rollout.migrations.wording import names
 from session_cluster.rollout.plan.model import Problem, Slot
 from session_cluster.rollout.progress import Progress

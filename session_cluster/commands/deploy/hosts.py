@@ -23,8 +23,11 @@ from roles.system.preflight import untested
 from roles.virtual_ip.plan import address_in_use
 from session_cluster.adoption.state import adoption_errors
 from session_cluster.commands.backups.stored import backed_up
-from session_cluster.commands.deploy.ownership import ownership_errors
-from session_cluster.commands.deploy.preflight import needs_own_address, preflight_errors
+from session_cluster.commands.deploy.preflight import (
+    needs_own_address,
+    ownership_errors,
+    preflight_errors,
+)
 from session_cluster.commands.deploy.redis_moves import redis_move_error, rollback_move_error
 from session_cluster.commands.deploy.surroundings import surroundings_error
 from session_cluster.shared.cluster.cluster import GROUPS

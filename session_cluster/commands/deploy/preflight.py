@@ -4,18 +4,18 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 
 from roles.app.artifact import Artifact
-from roles.app.ownership import has_foreign_unit
+from roles.app.ownership import foreign_to_app, has_foreign_unit, is_app_server
 from roles.certificates.plan import certificate_on_host_error, is_shown
 from roles.engine.agent import PYTHON_PACKAGE
 from roles.engine.member import Member
-from roles.lb.conflicts import nginx_clashes
+from roles.lb.conflicts import added_tls_error, nginx_clashes
 from roles.lb.old_files import adopted_files
+from roles.lb.ownership import foreign_to_lb, is_load_balancer
 from roles.redis.preflight import AS_EXTERNAL, redis_errors
 from roles.system.addresses import address_error
 from roles.system.facts import CONTAINER, Listener
 from roles.system.preflight import disk_error, not_root, too_few_sessions, wrong_system
 from roles.virtual_ip.plan import virtual_address_error
-from session_cluster.commands.deploy.ownership import ownership_errors
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts
 
@@ -56,6 +56,25 @@ def preflight_errors(
         disk_error(facts, lacks_role(cluster, member, facts), release_mb),
     )
     return list(dict.fromkeys(filter(None, errors)))
+
+
+def ownership_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[str]:
+    """Yield what the host's roles would take from someone else, and what to do."""
+    paths, entries = cluster.settings.paths, facts.entries
+    foreign = [
+        *(foreign_to_app(paths, facts) if member in cluster.app else ()),
+        *(foreign_to_lb(paths, entries) if member in cluster.lb else ()),
+    ]
+    if foreign:
+        is_deployed = is_app_server(paths, entries) or is_load_balancer(paths, entries)
+        repair = " Delete only what is a damaged file of the kit's own." if is_deployed else ""
+        yield (
+            f"the app {paths.app_name} would take over what the kit has not made: "
+            f"{', '.join(dict.fromkeys(foreign))}. To deploy next to it, choose another app_name."
+            f"{repair}"
+        )
+    if member in cluster.lb and (error := added_tls_error(cluster.settings, facts)):
+        yield error
 
 
 def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[str | None]:

@@ -22,14 +22,18 @@ from roles.system.steps import mark_format
 from session_cluster.adoption.runner import AdoptingRunner, runner_of
 from session_cluster.adoption.steps import announced_old_apps, lost_with_old_apps
 from session_cluster.adoption.switch import announced_adoption, announced_files
-from session_cluster.commands.deploy.accidents import announced_old_revision, announced_warnings
 from session_cluster.commands.deploy.differences import show_differences
 from session_cluster.commands.deploy.firewall import announced_firewall
 from session_cluster.commands.deploy.hosts import preflight_refusal
 from session_cluster.commands.deploy.redis_moves import replaced_at_once
 from session_cluster.commands.deploy.session_check import SESSION_LOST
 from session_cluster.commands.deploy.surroundings import announced_surroundings
-from session_cluster.commands.deploy.warnings import announced_doubts, announced_edits
+from session_cluster.commands.deploy.warnings import (
+    announced_doubts,
+    announced_edits,
+    announced_old_revision,
+    announced_warnings,
+)
 from session_cluster.rollout.announcement import Announcer
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.plan.model import StepError

@@ -24,8 +24,11 @@ from roles.app.migrations.reading import schema_mode
 from roles.app.revisions import has_kept
 from roles.engine.member import Member
 from roles.engine.steps.once import Once
-from session_cluster.rollout.migrations.locations import desired_migrations
-from session_cluster.rollout.migrations.stored import StoredMigrations, read_list
+from session_cluster.rollout.migrations.stored import (
+    StoredMigrations,
+    desired_migrations,
+    read_list,
+)
 from session_cluster.shared.run.run import Run
 
 Method = Literal["", "compatible", "breaking"]

@@ -1,11 +1,14 @@
-"""The list of its migrations that a server keeps with each revision."""
+"""A revision's migrations: the list that a server keeps, and the one for a deploy's JAR."""
 
 import json
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from functools import cache
 
 from roles.agent.facts import facts_in
+from roles.app.configuration import Configuration
 from roles.app.migrations.migration import Migration
+from roles.app.migrations.reading import Locations, read_migrations
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from session_cluster.shared.run.run import Run
@@ -56,3 +59,46 @@ def read_list(
         has_callbacks = any(each.is_callback for each in listed)
         return StoredMigrations(listed if has_callbacks else listed + contained)
     return StoredMigrations(contained, is_estimate=bool(contained))
+
+
+@dataclass(frozen=True)
+class DesiredMigrations:
+    """The migrations of a deploy's JAR.
+
+    The plan knows only where the running release has its own. Once the new one has started, its
+    `reported` locations count for the list that is stored with it.
+    """
+
+    read: Callable[[Locations], Sequence[Migration]]
+    running: Locations = ()
+    reported: dict[str, Locations] = field(default_factory=dict)
+
+    def planned(self) -> Sequence[Migration]:
+        return self.read(self.running)
+
+    def unplanned(self, server: str) -> list[Migration]:
+        """Return those that a server's app has turned out to have."""
+        known = {each.file for each in self.planned()}
+        found = self.read(self.reported.get(server, self.running))
+        return [each for each in found if each.file not in known and not each.doubt]
+
+    def files(self, server: str) -> dict[str, str]:
+        """Return the content of a revision's files about them."""
+        locations = self.reported.get(server, self.running)
+        return {
+            "migrations": render_list(self.read(locations)),
+            "locations": "".join(f"{each}\n" for each in locations),
+        }
+
+
+@cache
+def desired_migrations(run: Run) -> DesiredMigrations:
+    @cache
+    def read(locations: Locations) -> Sequence[Migration]:
+        if not (artifact := run.decision.artifact):
+            return ()
+        configuration = Configuration(artifact, run.settings, run.decision.secrets)
+        return read_migrations(artifact, configuration, locations)
+
+    running = (each for server in run.cluster.app for each in run.facts(server).locations)
+    return DesiredMigrations(read, tuple(dict.fromkeys(running)))

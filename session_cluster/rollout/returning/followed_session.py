@@ -10,11 +10,11 @@ from session_cluster.rollout.plan.model import IN_REDIS, Slot, Step, keys_of
 from session_cluster.rollout.returning.visitor_routes import Routes
 from session_cluster.shared.cluster.journey import REFUSED_USER
 from session_cluster.shared.visits import returning
+from session_cluster.shared.visits.health_checks import shared_user_of
 from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.orders import keep_session, log_out
 from session_cluster.shared.visits.retrying import keep_trying, within
 from session_cluster.shared.visits.sessions import session_keys
-from session_cluster.shared.visits.shared_user import shared_user_of
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
 

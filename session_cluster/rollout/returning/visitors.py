@@ -38,8 +38,8 @@ from session_cluster.rollout.returning.promises import (
 from session_cluster.rollout.returning.visitor_routes import Routes
 from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
+from session_cluster.shared.visits.health_checks import shared_user_of
 from session_cluster.shared.visits.returning import RETURNING
-from session_cluster.shared.visits.shared_user import shared_user_of
 from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
 
 # Each continues "Sessions were not checked: …".

@@ -1,6 +1,6 @@
 """Collects the evidence for a release: its requests, its processes and its journey."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from time import monotonic, time
 
@@ -8,11 +8,15 @@ import gevent
 from gevent.pool import Group
 from pyinfra import logger
 
-from roles.agent.access_log.pages import Requests
+from roles.agent.access_log.pages import Pages, Requests
+from roles.agent.access_log.requests import ABANDONED
 from roles.agent.limits import MANY_CRASHES
 from roles.lb.access_log import BASELINE_BYTES, AccessLog
-from session_cluster.rollout.watch.comparison import Comparison
-from session_cluster.rollout.watch.verdict import Verdict
+from session_cluster.rollout.watch.error_rates import Tally
+from session_cluster.rollout.watch.hangs import Hangs
+from session_cluster.rollout.watch.judge import Judge
+from session_cluster.rollout.watch.refusals import Refusals
+from session_cluster.rollout.watch.verdict import Verdict, Witness
 from session_cluster.rollout.watch.witness import Slots, Watched, look_at
 from session_cluster.shared.cluster.facts import HostFacts
 from session_cluster.shared.reports.record import record_of
@@ -23,6 +27,37 @@ LOOK_SECONDS, JOURNEY_SECONDS = 1, 10
 BASELINE_SECONDS = 3600
 # So many requests that have waited so long prolong a watch, by MOST_EXTRA_SECONDS at most.
 STUCK_REQUESTS, STUCK_SECONDS, MOST_EXTRA_SECONDS = 3, 5, 300
+
+
+def _answered(requests: Iterable[Requests]) -> list[Requests]:
+    return [each for each in requests if each.status != ABANDONED]
+
+
+class Comparison:
+    """Compares two releases' requests: server errors, refusals, and visitors who give up."""
+
+    def __init__(
+        self,
+        witness: Witness,
+        earlier: Sequence[Requests],
+        removed_pages: Iterable[str] = (),
+        has_ended_sessions: bool = False,
+    ) -> None:
+        pages = Pages(removed_pages)
+        pages.add(earlier)
+        self.judge = Judge(witness, Tally())
+        self.refusals = Refusals(witness, pages, has_ended_sessions)
+        self.hangs = Hangs(witness, earlier)
+        self.judge.old.add(_answered(earlier))
+
+    def add(self, new: Sequence[Requests], old: Sequence[Requests] = ()) -> None:
+        self.judge.old.add(_answered(old))
+        self.judge.add(_answered(new))
+        self.refusals.add(new)
+        self.hangs.add(new)
+
+    def verdict(self) -> Verdict | None:
+        return self.judge.of_errors() or self.refusals.verdict() or self.hangs.verdict()
 
 
 class Watch:

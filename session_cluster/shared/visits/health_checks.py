@@ -8,8 +8,8 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from copy import copy
-from dataclasses import replace
-from functools import partial
+from dataclasses import dataclass, replace
+from functools import cache, partial
 from time import monotonic
 
 import httpx
@@ -28,7 +28,6 @@ from session_cluster.shared.visits.journeys import journeys_of
 from session_cluster.shared.visits.orders import log_out
 from session_cluster.shared.visits.retrying import Tried, keep_trying, within
 from session_cluster.shared.visits.sessions import expects_session, session_cookies, session_keys
-from session_cluster.shared.visits.shared_user import shared_user_of
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
 
@@ -53,6 +52,25 @@ def is_warm(seconds: Sequence[float]) -> bool:
     """Return whether a server no longer gets faster; `seconds` has the duration of each look."""
     last, before = seconds[-LAST_LOOKS:], seconds[:-LAST_LOOKS]
     return len(before) >= LAST_LOOKS and min(last) >= AS_FAST * min(before)
+
+
+@dataclass
+class SharedUser:
+    """What a run's test visitors know of each other, because they all log in as the same user.
+
+    An app may limit each user's sessions, as with Spring Security's maximumSessions. A further
+    login is then refused, or ends the oldest session.
+    """
+
+    # The journeys that test visitors have begun; each may have logged in.
+    logins: int = 0
+    # Logs out the visitors who keep a session between steps, and returns whether there were any.
+    free_sessions: Callable[[], bool] = lambda: False
+
+
+@cache
+def shared_user_of(run: Run) -> SharedUser:
+    return SharedUser()
 
 
 class Visits:

@@ -5,7 +5,7 @@ import pytest
 from roles.app.environment import app_environment
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
-from session_cluster.rollout.absent_hosts import announced_left_behind
+from session_cluster.rollout.announcement import announced_left_behind
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.peers import app_peers
 from tests.unit.doubles.examples import site_of

@@ -16,8 +16,7 @@ from session_cluster.rollout import announcement
 from session_cluster.rollout.announcement import Announcer
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.migrations.comparison import changes_of
-from session_cluster.rollout.migrations.locations import desired_migrations
-from session_cluster.rollout.migrations.stored import render_list
+from session_cluster.rollout.migrations.stored import desired_migrations, render_list
 from session_cluster.rollout.migrations.wording import planned
 from session_cluster.rollout.slots import surprises
 from session_cluster.shared.output.plan import plan_lines

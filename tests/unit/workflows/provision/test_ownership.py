@@ -14,8 +14,7 @@ from roles.redis.facts import FoundRedis
 from roles.system.entries import read_entries
 from roles.system.facts import Listener
 from session_cluster.commands.deploy import hosts as checks
-from session_cluster.commands.deploy.ownership import ownership_errors
-from session_cluster.commands.deploy.preflight import preflight_errors
+from session_cluster.commands.deploy.preflight import ownership_errors, preflight_errors
 from session_cluster.commands.deploy.warnings import announced_doubts
 from session_cluster.shared.cluster.paths import Paths
 from tests.unit.doubles.examples import KEPT_REVISIONS, cluster, facts

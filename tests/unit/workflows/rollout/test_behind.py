@@ -1,6 +1,6 @@
 """The plan lists the hosts that `without` skips, and the consequences."""
 
-from session_cluster.rollout.absent_hosts import announced_left_behind, lost_on_skipped
+from session_cluster.rollout.announcement import announced_left_behind, lost_on_skipped
 from tests.unit.doubles.examples import site_of
 
 LBS, SERVERS = ["192.0.2.1", "192.0.2.2"], ["192.0.2.11", "192.0.2.12", "192.0.2.13"]

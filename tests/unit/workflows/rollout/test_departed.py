@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from session_cluster.commands.deploy.rollout import announce
-from session_cluster.rollout.absent_hosts import announced_departures
+from session_cluster.rollout.announcement import announced_departures
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import SENDING
 from tests.unit.doubles.jars import write_jar

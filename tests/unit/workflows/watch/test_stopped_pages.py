@@ -11,7 +11,7 @@ from roles.agent.machine.clock import Clock
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import machine_of
 from roles.engine.facts import lines_after
-from session_cluster.rollout.watch.comparison import Comparison
+from session_cluster.rollout.watch.watching import Comparison
 from session_cluster.shared.reports.requests import counts_of, sort_requests
 from tests.unit.doubles.access_logs import line, requests
 

@@ -4,7 +4,7 @@ from collections import Counter, defaultdict
 from math import exp, sqrt
 from random import Random
 
-from session_cluster.rollout.watch.comparison import Comparison
+from session_cluster.rollout.watch.watching import Comparison
 from tests.unit.doubles.access_logs import requests
 
 WATCH_SECONDS, READ_TIMEOUT, BASELINE = 60, 60, 5000
