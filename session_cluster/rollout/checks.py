@@ -279,7 +279,7 @@ class Visitors:
 
     def session_of_old_app(self, app: OldApp) -> Visitor | None:
         """Return a visitor with a session of an app that was started by hand, if it gives one."""
-        visitor, tried = watched_old_app(app).visits(self.run).new_session(app.port)
+        visitor, tried = watched_old_app(app).visits(self.run).new_session()
         if tried.failed:
             said = f"no test session from the old app: {tried.failed}"
             self.progress.say(app.member.name, [said])

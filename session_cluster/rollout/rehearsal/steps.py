@@ -28,7 +28,7 @@ WAY_BACK = "A rollback would break sessions"
 def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> Verdict:
     """Test whether the new release reads the live sessions, and the old one those of the new."""
     settings, visits = run.settings, Visits(run, new.member, new.port)
-    visitor, tried = visits.new_session(new.port)
+    visitor, tried = visits.new_session()
     try:
         if visitor is None:
             return Verdict(error=tried.failed)

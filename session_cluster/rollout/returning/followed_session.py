@@ -6,7 +6,8 @@ from time import monotonic
 
 import httpx
 
-from session_cluster.rollout.plan.model import IN_REDIS, Slot, Step, keys_of
+from session_cluster.rollout.plan.model import IN_REDIS, Slot, Step
+from session_cluster.rollout.returning.promises import acts_on
 from session_cluster.rollout.returning.visitor_routes import Routes
 from session_cluster.shared.cluster.journey import REFUSED_USER
 from session_cluster.shared.visits import returning
@@ -147,8 +148,7 @@ class FollowedSession:
 
     @property
     def has_restarted(self) -> bool:
-        restarts = (step for step in self.steps if step.action in ("suspend", "start"))
-        return any(self.slot.key in keys_of(step.slots) for step in restarts)
+        return acts_on(self.steps, ("suspend", "start"), [self.slot])
 
     @property
     def is_untouched(self) -> bool:
@@ -168,9 +168,7 @@ class FollowedSession:
     @property
     def _is_with_first_jvm(self) -> bool:
         """Whether the run has left it to the JVM where it began."""
-        leaving = ("share", "move", "move_out", "stop")
-        given = (step for step in self.steps if step.action in leaving)
-        has_left = any(self.slot.key in keys_of(step.slots) for step in given)
+        has_left = acts_on(self.steps, ("share", "move", "move_out", "stop"), [self.slot])
         is_balanced = self.slot.profile.in_redis and self._routes.servers_in_round_robin > 0
         return not (self.has_restarted or has_left or is_balanced)
 
@@ -195,7 +193,7 @@ class FollowedSession:
         """Try whether a new visitor gets a server error, no response, or no access at all."""
         visits = self._routes.for_new_visitors(self._routes.active_slot_near(self.slot))
         try:
-            visits.attempt(Visitor.arrive, self._routes.timeout, visits.port)
+            visits.attempt(Visitor.arrive, self._routes.timeout)
         except StepFailedError as error:
             # A later step may fail because nginx or the app loses every session.
             needs_no_session = error.number == 1 or error.status == httpx.codes.TOO_MANY_REQUESTS

@@ -23,11 +23,11 @@ def keeps_sessions_of(slot: Slot, site: Site, plan: Plan) -> bool:
             return False
         # A draining slot that no real visitor needs may be stopped or get another Redis.
         return slot.state == "active" or site.sessions_in_redis != 0
-    if slot.is_shared or _includes(plan.steps, ("share", "move"), [slot]):
+    if slot.is_shared or acts_on(plan.steps, ("share", "move"), [slot]):
         return True
     restarts = [each for each in plan.slots("start") if each.key == slot.key]
     is_saved = all(each.profile.saves_sessions or each.takes_saved for each in restarts)
-    return is_saved and not _includes(plan.steps, ("stop",), [slot])
+    return is_saved and not acts_on(plan.steps, ("stop",), [slot])
 
 
 def excuse_in_memory(
@@ -38,14 +38,14 @@ def excuse_in_memory(
     `done` are the steps so far. The session `is_carried` if the library has agreed to move and
     save it like a real one.
     """
-    is_shared = slot.is_shared or _includes(done, ("share",), [slot])
+    is_shared = slot.is_shared or acts_on(done, ("share",), [slot])
     # After a handover, the session shares the fate of those in the server's other slot.
     slots = [s for s in site.slots if s.key == slot.key or (is_shared and s.server == slot.server)]
     if any(f"on {each}" in plan.losses for each in slots):
         return ANNOUNCED
     running = [each for each in slots if each.runs]
-    has_restarted = _includes(done, ("suspend", "start", "revert"), running)
-    if not (is_shared or has_restarted or _includes(done, ("move", "stop"), slots)):
+    has_restarted = acts_on(done, ("suspend", "start", "revert"), running)
+    if not (is_shared or has_restarted or acts_on(done, ("move", "stop"), slots)):
         return ""
     if not is_carried:
         return NOT_CARRIED
@@ -55,6 +55,6 @@ def excuse_in_memory(
     return NO_REAL_SESSIONS if all(each.sessions == 0 for each in running) else ""
 
 
-def _includes(steps: Iterable[Step], actions: Sequence[Action], slots: Sequence[Slot]) -> bool:
+def acts_on(steps: Iterable[Step], actions: Sequence[Action], slots: Sequence[Slot]) -> bool:
     changed = {slot.key for step in steps if step.action in actions for slot in step.slots}
     return any(slot.key in changed for slot in slots)

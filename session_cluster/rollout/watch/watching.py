@@ -132,7 +132,7 @@ class Watch:
     def _failed_journey(self, wait: float) -> str | None:
         gevent.sleep(wait)
         for instance in self.new:
-            if error := self.slots.visits(instance).failed_journey():
+            if error := instance.visits(self.run).failed_journey():
                 self.suspect = instance
                 return f"the journey fails on {instance}: {error}"
         return None

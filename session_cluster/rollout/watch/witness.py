@@ -74,11 +74,8 @@ class Slots:
         self.old = previous[0] if previous else None
         self.at_first = look_at(run, self.old or new[0], is_thorough=True)
 
-    def visits(self, instance: Watched) -> Visits:
-        return instance.visits(self.run)
-
     def outage(self) -> str | None:
-        if self.old and (error := self.visits(self.old).failed_attempt()):
+        if self.old and (error := self.old.visits(self.run).failed_attempt()):
             return f"the previous release fails its journey too ({error})"
         instance = self.old or self.new[0]
         health = look_at(self.run, instance, is_thorough=True).health
@@ -104,5 +101,5 @@ class Slots:
             return False, None
         # The new release first: an outage that begins meanwhile then hits the previous one too.
         # And last: one that has ended meanwhile no longer hits it.
-        first, old = (self.visits(each).answer(path) for each in (self.new[0], self.old))
-        return is_bad(first) and is_bad(self.visits(self.new[0]).answer(path)), old
+        first, old = (each.visits(self.run).answer(path) for each in (self.new[0], self.old))
+        return is_bad(first) and is_bad(self.new[0].visits(self.run).answer(path)), old

@@ -12,7 +12,7 @@ from roles.agent.machine.network import PROXY_PROTOCOL, TEST_HEADER
 from roles.engine.member import Member
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.settings import Settings
-from session_cluster.shared.visits.forwarding import ForwardedTransport, Forwarding
+from session_cluster.shared.visits.forwarding import NO_TLS, Forwarding
 from session_cluster.shared.visits.site import site_url
 from session_cluster.shared.visits.visitor import cookie_jar
 
@@ -56,15 +56,15 @@ class LoadBalancer(httpcore.NetworkBackend):
 
 
 class SiteTransport(httpx.HTTPTransport):
-    """Connects to a load balancer, optionally from a given source address."""
+    """Connects through a network backend, optionally from a given source address."""
 
     def __init__(
-        self, load_balancer: LoadBalancer, context: ssl.SSLContext, source: str | None = None
+        self, backend: httpcore.NetworkBackend, context: ssl.SSLContext, source: str | None = None
     ) -> None:
         super().__init__(verify=context)
         # httpx has no argument for a network backend, and only uses this pool to send requests.
         self._pool = httpcore.ConnectionPool(
-            network_backend=load_balancer, ssl_context=context, local_address=source
+            network_backend=backend, ssl_context=context, local_address=source
         )
 
 
@@ -91,7 +91,7 @@ def server_client(
         base_url=site_url(cluster.settings, cluster.lb[0].url_address),
         headers=forwarded_headers(cluster) | AS_TEST,
         cookies=cookie_jar(),
-        transport=ForwardedTransport(Forwarding(transport, server.address, port)),
+        transport=SiteTransport(Forwarding(transport, server.address, port), NO_TLS),
         timeout=seconds,
     )
 
@@ -108,7 +108,7 @@ def nginx_client(cluster: Cluster, transport: Transport, seconds: float) -> http
         base_url=site_url(settings, cluster.lb[0].url_address),
         headers=AS_TEST,
         cookies=cookie_jar(),
-        transport=ForwardedTransport(forwarding, context),
+        transport=SiteTransport(forwarding, context),
         timeout=seconds,
     )
 

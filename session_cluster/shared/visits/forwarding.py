@@ -6,7 +6,6 @@ from socket import socket
 from typing import Any, cast
 
 import httpcore
-import httpx
 from httpcore._backends.sync import TLSinTLSStream
 from paramiko import Channel, ChannelException, SSHException, Transport
 
@@ -116,12 +115,3 @@ def _why(error: ChannelException) -> str:
             "no PermitOpen that excludes it"
         )
     return "nothing listens there"
-
-
-class ForwardedTransport(httpx.HTTPTransport):
-    """Sends httpx's requests through an SSH connection."""
-
-    def __init__(self, forwarding: Forwarding, context: ssl.SSLContext = NO_TLS) -> None:
-        super().__init__(verify=context)
-        # httpx has no argument for a network backend, and only uses this pool to send requests.
-        self._pool = httpcore.ConnectionPool(network_backend=forwarding, ssl_context=context)

@@ -193,7 +193,8 @@ class Visits:
         return server_client(self._cluster, self.member, port, transport, seconds)
 
     def set_journey(self, visitor: Visitor, journey: Sequence[Step]) -> None:
-        visitor.change_journey(journey)
+        """Continue with other steps, but keep the cookies and the placeholders' values."""
+        visitor.journey = visitor.walk.journey = journey
 
     def visitor(self, port: int, seconds: int, journey: Sequence[Step]) -> Visitor:
         """Return a new visitor, whom `forget` logs out."""
@@ -223,17 +224,17 @@ class Visits:
         visitor.move_to(self.client(port, seconds))
         self.set_journey(visitor, visitor.journey)
 
-    def attempt(self, arrive: Callable[[Visitor], None], seconds: int, port: int) -> Visitor:
+    def attempt(self, arrive: Callable[[Visitor], None], seconds: int) -> Visitor:
         """Return a visitor who has completed a journey; raises the first one's StepFailedError."""
         first, *others = self.journeys
         try:
-            return self._arrived(first, arrive, seconds, port)
+            return self._arrived(first, arrive, seconds, self.port)
         except StepFailedError as error:
             # A server error is the release's fault; a refusal may be that of an outdated journey.
             if error.is_passing or not others:
                 raise
             try:
-                visitor = self._arrived(others[0], arrive, seconds, port)
+                visitor = self._arrived(others[0], arrive, seconds, self.port)
             except StepFailedError as again:
                 error.is_passing = again.is_passing
                 raise error from None
@@ -296,7 +297,7 @@ class Visits:
             raise StepFailedError(1, step, "the same session", "a new one", is_passing=False)
 
     def _smoke_check(self) -> tuple[Visitor | None, str | None]:
-        visitor, tried = self.new_session(self.port)
+        visitor, tried = self.new_session()
         self.said += tried.said
         self.has_timed_out = tried.has_timed_out
         if visitor:
@@ -312,14 +313,14 @@ class Visits:
             return None, f"{failed}. {OTHER_JOURNEY}"
         return None, failed
 
-    def new_session(self, port: int) -> tuple[Visitor | None, Tried]:
+    def new_session(self) -> tuple[Visitor | None, Tried]:
         """Get a session, with a new visitor for each attempt."""
         seconds, passed = self.settings.smoke_timeout, list[Visitor]()
         # Before the attempts, whose time limit is for the app.
         journeys_of(self.run).read(self.member, self.revision)
 
         def arrive() -> None:
-            passed.append(self.attempt(Visitor.arrive_for_sure, seconds, port))
+            passed.append(self.attempt(Visitor.arrive_for_sure, seconds))
 
         # Unlike Actuator, a page answers before the app's start-up tasks have ended.
         page = self.settings.readiness_path
@@ -332,14 +333,14 @@ class Visits:
     def failed_journey(self) -> str | None:
         """Return why a new visitor gets no session, even after retries; None if one does."""
         try:
-            return self.new_session(self.port)[1].failed
+            return self.new_session()[1].failed
         finally:
             self.forget()
 
     def failed_attempt(self) -> str | None:
         """Return why the journey fails right now; None if it doesn't."""
         try:
-            self.attempt(Visitor.arrive_for_sure, self.settings.smoke_timeout, self.port)
+            self.attempt(Visitor.arrive_for_sure, self.settings.smoke_timeout)
         except StepFailedError as error:
             return str(error)
         finally:

@@ -36,7 +36,7 @@ def get_session(visits: Visits, seconds: int) -> Visitor | None:
         with closing(visitor.client):
             visitor.arrive()
 
-    visitor = visits.attempt(arrive, seconds, visits.port)
+    visitor = visits.attempt(arrive, seconds)
     if isinstance(visitor.journey[-1], StartPage):
         return visitor if visits.session_cookies(visitor.cookies) else None
     return visitor if may_have_session(visitor.journey) else None
@@ -126,9 +126,7 @@ def is_ended_by_logins(visits: Visits, logins: int) -> bool:
     """Find out whether a session ends when its user logs in again so many times."""
     seconds = visits.settings.session_gate_timeout
     try:
-        first, *_ = (
-            visits.attempt(Visitor.arrive, seconds, visits.port) for _ in range(1 + logins)
-        )
+        first, *_ = (visits.attempt(Visitor.arrive, seconds) for _ in range(1 + logins))
         try:
             within(seconds, first.look)
         except StepFailedError as error:

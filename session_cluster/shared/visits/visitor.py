@@ -62,11 +62,7 @@ class Visitor:
 
     def repeat(self, number: int) -> None:
         """Repeat a step; raises StepFailedError."""
-        self._go(self.walk.repeat(number))
-
-    def change_journey(self, journey: Sequence[Step]) -> None:
-        """Continue with other steps, but keep the cookies and the placeholders' values."""
-        self.journey = self.walk.journey = journey
+        self._go(self.walk.take(number))
 
     def move_to(self, client: httpx.Client) -> None:
         """Continue with another client, but keep the cookies."""

@@ -134,15 +134,12 @@ class Walk:
     def arrive(self) -> Steps:
         """Send all requests."""
         for number in range(1, len(self.journey) + 1):
-            yield from self._take(number)
+            yield from self.take(number)
         self._refusal, self._login_doubt = None, ""
 
     def look(self) -> Steps:
         """Repeat the last request, which proves that the session still exists."""
-        yield from self._take(len(self.journey))
-
-    def repeat(self, number: int) -> Steps:
-        yield from self._take(number)
+        yield from self.take(len(self.journey))
 
     def can_take(self, step: Step) -> bool:
         """Return whether all placeholders of a step, perhaps of another journey, have a value."""
@@ -217,7 +214,7 @@ class Walk:
         sends_picture = any(step.file for step in self.journey)
         return self.unique.picture if sends_picture else self.unique.text.encode()
 
-    def _take(self, number: int) -> Steps:
+    def take(self, number: int) -> Steps:
         step = self.journey[number - 1]
         self._redirected = False
         try:

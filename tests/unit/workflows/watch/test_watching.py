@@ -37,7 +37,7 @@ class FailingRelease:
             return []
         return [requests(9, 502, client=each, time=time(), to=NEW.address) for each in "abc"]
 
-    def visits(self, instance):
+    def visits(self, run):
         return SimpleNamespace(failed_journey=lambda: "refused" * (self.symptom == "journey"))
 
     def outage(self):
@@ -57,6 +57,7 @@ def test_crash_between_two_looks_is_named_and_its_sessions_count(
     release = FailingRelease(symptom, crashes, sessions)
     monkeypatch.setattr(watching, "look_at", release.look)
     monkeypatch.setattr(watching, "Slots", lambda *_: release)
+    monkeypatch.setattr(Watched, "visits", release.visits)
     monkeypatch.setattr(watching, "AccessLog", lambda _, lb, end: Mock(lb=lb, read=release.read))
     monkeypatch.setattr(watching, "LOOK_SECONDS", 0)
     run = Mock(first_facts={}, cluster=Mock(lb=["lb1"]), lease=Mock(lost_on=None))
