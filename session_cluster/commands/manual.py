@@ -7,7 +7,7 @@ from roles.engine.folders import KIT
 # The names that earlier versions had for parts of a page.
 OLD_NAMES = {
     "benchmarks": ("evidence",),
-    "commands": ("hooks", "lock", "operations", "verification"),
+    "commands": ("hooks", "lock", "operations"),
     "firewall": ("baseline",),
     "getting-started": ("installation",),
     "nginx": ("virtual-address",),

@@ -88,6 +88,11 @@ def test_help_of_a_script_shows_its_call(script: str) -> None:
     assert f"\n  session-cluster {script} " in result.output and ".py" not in result.output
 
 
+def test_no_old_name_hides_a_current_page() -> None:
+    old_names = {name for names in OLD_NAMES.values() for name in names}
+    assert not old_names & {page.stem for page in (PROJECT / "docs").glob("*.md")}
+
+
 @pytest.mark.parametrize("name", [name for names in OLD_NAMES.values() for name in names])
 def test_old_name_of_a_page_still_prints_a_page(name: str) -> None:
     result = CliRunner().invoke(cli, ["docs", name])
