@@ -17,6 +17,7 @@ from roles.lb.inherited import BEFORE_ALL_MAPS
 from roles.lb.old_files import ANY_ENCODING, http_includes
 from roles.lb.other_sites import (
     CONTENT,
+    IMPLICIT_PORT,
     default_sockets,
     described,
     host_names,
@@ -203,6 +204,9 @@ def _marks(text: str) -> set[str]:
 
 def _meaning(block: Directive) -> str:
     """Return the directives, without the order of server blocks and without `default_server`."""
-    inside = list(map(_meaning, block.children))
+    listens = [[w for w in each.values if w != "default_server"] for each in block.named("listen")]
+    # `listen 80` alone means the same as no `listen`.
+    ignored = block.named("listen") if listens == [[IMPLICIT_PORT]] else []
+    inside = [_meaning(each) for each in block.children if each not in ignored]
     words = [word for word in block.words if word != "default_server"]
     return f"{words}{{{''.join(sorted(inside) if block.name in ('', 'http') else inside)}}}"

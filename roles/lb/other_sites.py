@@ -13,6 +13,8 @@ from roles.lb.syntax import Directive, parse
 
 CONTENT = ("root", "alias", "proxy_pass", "fastcgi_pass", "uwsgi_pass", "scgi_pass", "grpc_pass")
 DEFAULT_OPTIONS = {"default_server", "default"}
+# nginx uses this port for a block without `listen`, and for a `listen` with only an address.
+IMPLICIT_PORT = "80"
 
 
 def servers_in(text: str) -> list[Directive]:
@@ -73,8 +75,10 @@ def _redirect_targets(server: Directive) -> set[str]:
 
 
 def socket_of(listen: Directive) -> str:
-    """Return the same text for `80`, `*:80` and `0.0.0.0:80`."""
-    return re.sub(r"^(\*|0\.0\.0\.0):", "", listen.value)
+    """Return the same text for all spellings of a socket, such as `80`, `*` and `0.0.0.0:80`."""
+    has_port = re.search(r"(^|:)\d+$", listen.value)
+    socket = listen.value if has_port else f"{listen.value}:{IMPLICIT_PORT}"
+    return re.sub(r"^(\*|0\.0\.0\.0):", "", socket)
 
 
 def default_sockets(servers: Sequence[Directive]) -> set[str]:
@@ -90,8 +94,8 @@ def stating_defaults(servers: Sequence[Directive], files: NginxFiles) -> list[Ed
     blocks_at: dict[str, list[Directive]] = {}
     on_host = http_block(files).named("server")
     for server in on_host:
-        for listen in server.named("listen"):
-            blocks_at.setdefault(socket_of(listen), []).append(server)
+        for socket in [socket_of(each) for each in server.named("listen")] or [IMPLICIT_PORT]:
+            blocks_at.setdefault(socket, []).append(server)
     sockets = {
         socket
         for socket, blocks in blocks_at.items()
@@ -102,6 +106,13 @@ def stating_defaults(servers: Sequence[Directive], files: NginxFiles) -> list[Ed
 
 def marking_default(servers: Sequence[Directive], sockets: Collection[str]) -> list[Edit]:
     """Return edits that add `default_server` to the first of `servers` on each of `sockets`."""
-    listens = [each for server in servers for each in server.named("listen") if not each.file]
-    first = {socket_of(each): each for each in reversed(listens) if socket_of(each) in sockets}
-    return [Edit(each.end - 1, each.end - 1, " default_server") for each in first.values()]
+    edits: dict[str, Edit] = {}
+    for server in servers:
+        if not server.named("listen") and not server.file:
+            line = f" listen {IMPLICIT_PORT} default_server;"
+            edits.setdefault(IMPLICIT_PORT, Edit(server.inside, server.inside, line))
+        for listen in server.named("listen"):
+            if not listen.file:
+                end = listen.end - 1
+                edits.setdefault(socket_of(listen), Edit(end, end, " default_server"))
+    return [edit for socket, edit in edits.items() if socket in sockets]

@@ -2,8 +2,9 @@
 
 import pytest
 
+from roles.lb.editing import edited
 from roles.lb.leaving import InstalledSite
-from roles.lb.other_sites import other_sites, servers_in
+from roles.lb.other_sites import default_sockets, other_sites, servers_in, stating_defaults
 from roles.lb.paths import LbPaths
 
 PATHS = LbPaths("my-shop")
@@ -69,3 +70,18 @@ def test_retire_names_a_location_that_ends_and_refuses_to_break_a_site():
 def test_way_back_restores_the_original_unless_another_site_has_changed(site, current, restored):
     text = site.revised_originals({"file": (OLD + WIKI, current)}).get("file")
     assert (text and [each.written for each in servers_in(text)]) == restored
+
+
+@pytest.mark.parametrize("own", ["", "listen 80;", "listen *;", "listen 0.0.0.0:80;"])
+@pytest.mark.parametrize("other", ["", "listen 80;", "listen 0.0.0.0;"])
+def test_first_block_stays_the_default_server_however_its_port_is_written(own, other):
+    old, wiki = OLD.replace("listen 443;", own), WIKI.replace("listen 443;", other)
+
+    def adopted(file):
+        files = (MAIN, ("/etc/nginx/sites-enabled/all", file))
+        return edited(old, stating_defaults(servers_in(old), files))[0]
+
+    assert adopted(wiki + old) == old
+    assert default_sockets(servers_in(adopted(old + wiki))) == {"80"}
+    site = installed(adopted(old + wiki).replace("old", "${my_shop_inner}"), wiki)
+    assert site.revised_originals({"file": (old + wiki, wiki)}) == {}
