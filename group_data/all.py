@@ -42,7 +42,7 @@ sentinel_port = 26379
 redis_down_after_ms = 3000
 
 # Whether the app connects to Redis with TLS, and the TLS port of the kit's own Redis, which creates
-# and renews its certificate (docs/tls.md). With redis_address the port is redis_port.
+# and renews its certificate (docs/redis.md). With redis_address the port is redis_port.
 redis_tls = False
 redis_tls_port = 6380
 

@@ -105,7 +105,7 @@ linger: str | None = None
 handover = True
 
 # Whether an app server restarts a JVM that hangs. With False, it doesn't examine the JVM or send it
-# any signal, and the status only shows that the app doesn't answer. See docs/accidents.md.
+# any signal, and the status only shows that the app doesn't answer. See docs/troubleshooting.md.
 restart_hung_jvm = True
 
 # In "clustered", a release is rehearsed with copies of this many live sessions before it gets

@@ -27,7 +27,7 @@ http_port = 80
 https_port = 443
 
 # HTTPS at the load balancers: "off"; "self_signed", with browser warnings; "files", your own
-# certificate and key; "acme", a CA such as Let's Encrypt. docs/tls.md explains renewal. All
+# certificate and key; "acme", a CA such as Let's Encrypt. docs/https.md explains renewal. All
 # but "off" need server_names.
 tls = "off"
 

@@ -10,14 +10,18 @@ OLD_NAMES = {
     "commands": ("hooks", "lock", "operations"),
     "firewall": ("baseline",),
     "getting-started": ("installation",),
+    "https": ("tls",),
     "nginx": ("virtual-address",),
-    "patching": ("new-debian", "releasing"),
-    "redis": ("redis-hosts",),
-    "releases": ("roll",),
+    "patching": ("new-debian",),
+    "recipes": ("front-end",),
+    "redis": ("redis-hosts", "redis-tls"),
+    "releases": ("release-and-undo", "roll"),
     "sessions": ("rehearsal",),
-    "tls": ("redis-tls",),
-    "troubleshooting": ("drill", "failures"),
+    "troubleshooting": ("accidents", "drill", "failures"),
+    "upgrading": ("releasing",),
 }
+# The list of pages leaves these out, because they are about work on the kit itself.
+CONTRIBUTOR_PAGES = ("architecture", "lab")
 
 
 @click.command()
@@ -30,10 +34,10 @@ def settings() -> None:
 @click.command()
 @click.argument("page", required=False)
 def docs(page: str | None) -> None:
-    """Show a page of the manual, or list all pages."""
+    """Show a page of the manual, or list its pages."""
     pages = {file.stem: file for file in sorted((KIT / "docs").glob("*.md"))}
     if page is None:
-        click.echo("\n".join(pages))
+        click.echo("\n".join(name for name in pages if name not in CONTRIBUTOR_PAGES))
         return
     name = page.removeprefix("docs/").removesuffix(".md")
     name = next((new for new, old in OLD_NAMES.items() if name in old), name)

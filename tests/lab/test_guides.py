@@ -60,7 +60,7 @@ def owner(vm, tmp_path_factory):
     assert "Nothing was changed" in reader.kit.run("deploy", "-y", SITE)
     build(reader.kit, "1.1")
     with visitors(vm, reader):
-        output = reader.follow("release-and-undo#")
+        output = reader.follow("releases#")
     ((_, headline),) = session(blocks("../README#Your own app")[1][1])
     assert missing_lines(headline, output) == []
     return reader
@@ -95,11 +95,11 @@ def test_one_vm_gets_a_firewall_and_a_watched_release_without_editing_a_file(vm,
 
 
 def test_maintenance_lasts_until_a_release_is_undone(vm, reader):
-    reader.follow("release-and-undo#Maintenance mode")
+    reader.follow("releases#Maintenance mode")
     assert httpx.get(vm.url, trust_env=False).status_code == 503
     reader.kit.run("deploy", "-y", SITE)
     with visitors(vm, reader):
-        reader.follow("release-and-undo#Undo a release")
+        reader.follow("releases#Undo a release")
     assert release_on(vm) == "shop-1.0.jar"
     build(reader.kit, "1.0")
 
@@ -171,7 +171,7 @@ def test_site_gets_its_owners_certificate(vm, with_https):
 
 def test_front_end_is_served_next_to_the_api(vm, with_https):
     with_https.add("frontend/dist/index.html", "the front end")
-    with_https.follow("front-end#")
+    with_https.follow("recipes#A front end with an API")
     assert "the front end" in visit(vm, "/cart/7")
     assert "<form" in visit(vm, "/api/image")
     assert "403 Forbidden" in visit(vm, "/api/admin/")

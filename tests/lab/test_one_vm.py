@@ -188,7 +188,7 @@ def test_guide_adds_a_second_server_and_swaps_to_redis(kit, rig):
         reader.follow("second-server#")
         # With 1 GB, a few MB decide whether `auto` would leave a slot draining.
         run(kit, "deploy -y", "release_label=lingering", "linger=1h", "restarts=side_by_side")
-        reader.follow("release-and-undo#End the draining")
+        reader.follow("releases#End the draining")
         verified = reader.follow("second-server#Swap the session profile")
     assert f"served by {rig.visible_address('app1')} and {rig.visible_address('app2')}" in verified
     assert [list(rig.slots(name)) for name in ("app1", "app2")] == [["active"], ["active"]]

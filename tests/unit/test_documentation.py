@@ -8,6 +8,7 @@ import yaml
 
 from lab.topology import PROJECT
 from session_cluster.command import cli
+from session_cluster.commands.manual import CONTRIBUTOR_PAGES
 from session_cluster.shared.cluster.settings import Settings
 
 SETTINGS = (PROJECT / "docs/settings.md").read_text(encoding="utf-8")
@@ -41,9 +42,10 @@ def test_mentioned_tests_and_modules_exist(document: str) -> None:
         assert (PROJECT / path).exists(), path
 
 
-def test_readme_links_every_page() -> None:
-    readme = (PROJECT / "README.md").read_text(encoding="utf-8")
-    assert [page for page in PAGES if f"]({page})" not in readme] == []
+@pytest.mark.parametrize("page", PAGES)
+def test_page_is_in_the_index_for_its_readers(page: str) -> None:
+    index = ".github/CONTRIBUTING.md" if Path(page).stem in CONTRIBUTOR_PAGES else "README.md"
+    assert f"{page})" in (PROJECT / index).read_text(encoding="utf-8")
 
 
 def test_one_page_lists_every_command() -> None:

@@ -28,7 +28,7 @@ SENTENCES = {
     ),
     "no_answer_damaged": (
         "Redis does not answer, because its data is damaged: read {0}, and "
-        "`session-cluster docs accidents`"
+        "`session-cluster docs troubleshooting`"
     ),
 }
 WARNINGS = {

@@ -93,10 +93,14 @@ def test_no_old_name_hides_a_current_page() -> None:
     assert not old_names & {page.stem for page in (PROJECT / "docs").glob("*.md")}
 
 
-@pytest.mark.parametrize("name", [name for names in OLD_NAMES.values() for name in names])
-def test_old_name_of_a_page_still_prints_a_page(name: str) -> None:
-    result = CliRunner().invoke(cli, ["docs", name])
-    assert result.exit_code == 0 and result.output.startswith("# ")
+def test_every_released_page_name_still_prints_a_page() -> None:
+    listing = ["git", "ls-tree", "--name-only", "d9b26dd5:docs"]
+    files = subprocess.check_output(listing, cwd=PROJECT, text=True).split()
+    pages = [file for file in files if file.endswith(".md")]
+    assert "tls.md" in pages
+    for name in [*pages, *(name for names in OLD_NAMES.values() for name in names)]:
+        result = CliRunner().invoke(cli, ["docs", name])
+        assert result.exit_code == 0 and result.output.startswith("# "), name
 
 
 def test_version_is_shown() -> None:
