@@ -1,11 +1,13 @@
-"""Brings the app servers to a revision, and keeps their sessions. Read it in this order:
+"""Rolls a release and its settings out to the app servers, and keeps the visitors' sessions.
 
-plan/model.py       slots, the goal, and a plan's steps
+Read the package in this order:
+
+plan/model.py       defines slots (a server's two JVM instances), the goal, and a plan's steps
 plan/planner.py     decides the steps, as a pure function
-runner.py           carries them out, with slots.py, load_balancers.py and checks.py
-returning/          checks between the steps that a visitor's session survives them
-recovery.py         returns to a state that serves visitors after a failure
+runner.py           executes the steps, using slots.py, load_balancers.py and checks.py
+returning/          checks between the steps that a test visitor's session still works
+recovery.py         restores a working site after a failure
 
-observing.py and goals.py make the planner's input from facts and settings. announcement.py and
-progress.py put its output into words.
+observing.py and goals.py build the planner's input from the hosts' facts and the settings.
+announcement.py describes the plan to the user, and progress.py prints the steps as they run.
 """

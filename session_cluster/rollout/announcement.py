@@ -1,4 +1,4 @@
-"""Puts the planner's output into words, and names the hosts that are skipped or have left."""
+"""Writes the plan that the user sees before a rollout, including skipped and removed hosts."""
 
 from collections.abc import Iterator, Mapping, Sequence
 
@@ -43,7 +43,7 @@ def _watch(settings: Settings, changes: Changes, plan: Plan) -> Iterator[str]:
 
 
 def _overlap(settings: Settings, plan: Plan) -> str:
-    """Return when the previous release ends; "" if it does before the new one starts."""
+    """Return a phrase for when the previous release stops; "" if the releases never overlap."""
     previous = {slot.key for slot in plan.replaced if slot.runs}
     restarted = keys_of(plan.slots("start"))
     if (previous - restarted) & keys_of(plan.lingering):
@@ -70,7 +70,7 @@ def announced_jobs(
 
 
 class Announcer:
-    """Describes plans for a cluster as it is now."""
+    """Describes a plan as changes to the cluster's current state."""
 
     def __init__(self, run: Run) -> None:
         self.cluster, self.facts, self.decision = run.cluster, run.facts, run.decision
@@ -148,7 +148,7 @@ class Announcer:
         yield from self._fit_for_redis(site, plan)
 
     def _unknown_cookies(self, plan: Plan) -> Iterator[str]:
-        """Warn that nginx may not recognize the visitors of a slot that drains from Redis."""
+        """Warn if nginx may not recognise the session cookie of a draining JVM that uses Redis."""
         unknown = [
             slot
             for slot in plan.lingering
@@ -184,7 +184,7 @@ class Announcer:
 
 
 def announced_left_behind(cluster: Cluster) -> list[str]:
-    """Report the hosts that the run skips because of `without`, and the consequences."""
+    """Return sentences about the hosts that the setting `without` skips, and the consequences."""
     servers, lbs = _left(cluster, cluster.every_app), _left(cluster, cluster.every_lb)
     redis = _left(cluster, cluster.every_redis) if cluster.redis_group.replicates else []
     said = []

@@ -1,4 +1,8 @@
-"""The health checks from this machine: test visitors, the rehearsal, and the watch."""
+"""The health checks that the control machine runs on slots (the app servers' JVM instances).
+
+Test visitors run the journey, a scripted series of requests. The rehearsal tests a release on
+copies of live sessions. The watch monitors errors after the cutover.
+"""
 
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import closing, contextmanager
@@ -48,14 +52,14 @@ class Checks:
     def check(
         self, slots: Sequence[Slot], held: Collection[str], rehearses: bool, old: Slot | None
     ) -> list[Problem]:
-        """Check slots that have started; a rehearsal compares the first with `old`."""
+        """Check newly started slots. A rehearsal compares the first of `slots` with `old`."""
         began = monotonic()
         failures = self.visitors.visit(slots, held)
         if rehearses:
             failures = self._after_rehearsal(slots[0], old, failures)
 
         def with_log(slot: Slot) -> Problem:
-            # After a rehearsal, the log may quote visitors' sessions.
+            # Omit the log after a rehearsal, because it may quote data from visitors' sessions.
             lines = self.log(slot, _seconds_since(began)) if self._verdict is None else ()
             return Problem(slot.server, failures[slot], lines)
 
@@ -67,7 +71,11 @@ class Checks:
     def _after_rehearsal(
         self, new: Slot, old: Slot | None, failures: dict[Slot, str]
     ) -> dict[Slot, str]:
-        """Return the failures after a rehearsal: real sessions count more than a test visitor's."""
+        """Run the rehearsal if needed, and return the failures that apply afterwards.
+
+        If the rehearsal tolerates unreadable real sessions, an unreadable test session is tolerated
+        too.
+        """
         if not all(failure.startswith(SESSIONS) for failure in failures.values()):
             return failures
         if self._verdict is None:
@@ -85,7 +93,7 @@ class Checks:
         return {}
 
     def check_shared_session(self, slots: Sequence[Slot]) -> list[Problem]:
-        """Check that a session from the first of these slots works on the others, and back."""
+        """Check that a session from the first slot works on each other slot, then on the first."""
         began, first = monotonic(), slots[0]
         with self.visitors.session_on(first) as visitor:
             if visitor is None:
@@ -102,7 +110,7 @@ class Checks:
     def check_moved_session(
         self, giver: Slot, receivers: Sequence[Slot], try_move: Callable[[], list[Problem]]
     ) -> list[Problem]:
-        """Let `try_move` move one test session into Redis, and use it on all new slots."""
+        """Call `try_move` to move one test session into Redis, and use it on all `receivers`."""
         began = monotonic()
         with self.visitors.session_on(giver) as visitor:
             will_move = visitor is not None and self.visitors.move_first(
@@ -119,7 +127,10 @@ class Checks:
     def try_handover(
         self, giver: Slot, receiver: Slot, offer: Callable[[], Problem | None]
     ) -> Problem | str | None:
-        """Let `offer` copy a test session; return its problem, or why the copy doesn't work."""
+        """Call `offer` to copy a test session from `giver` to `receiver`, and test the copy.
+
+        Return a Problem if `offer` fails, a reason if the copy doesn't work, or else None.
+        """
         with self.visitors.session_on(giver) as visitor:
             if (problem := offer()) or visitor is None:
                 return problem
@@ -127,13 +138,16 @@ class Checks:
         return error and f"a test visitor's session fails on the new release at {error}"
 
     def _with_cause(self, slot: Slot, reason: str, began: float) -> Problem:
-        """Add only the cause from the slot's log, because other lines may be about visitors."""
+        """Return a Problem that quotes the error's cause from the slot's log.
+
+        Other log lines are omitted, because they may contain visitors' data.
+        """
         return Problem(slot.server, reason, self.log(slot, _seconds_since(began))[-1:])
 
     def watch(
         self, slots: Sequence[Slot], replaced: Sequence[Slot], old: Sequence[OldApp] = ()
     ) -> list[Problem]:
-        """Watch slots that have visitors; return what speaks against their release."""
+        """Monitor slots after the cutover; return a problem if their release is faulty."""
         began = monotonic()
         new = {watched_slot(self.cluster, slot): slot for slot in slots}
         previous = [
@@ -149,7 +163,7 @@ class Checks:
         if verdict is None:
             return []
         self.progress.record.refusing += verdict.refusing
-        # Only the cause, because other lines may be about visitors.
+        # Quote only the error's cause from the log, because other lines may contain visitors' data.
         lines = (*verdict.pages, *self.log(suspect, _seconds_since(began))[-1:])
         return [Problem(suspect.server, f"watch: {verdict.fault}", lines, stays=verdict.stays)]
 
@@ -161,21 +175,22 @@ class Visitors:
         self.run, self.cluster, self.facts = run, run.cluster, run.facts
         self.progress, self.journeys = Progress(run), journeys_of(run)
         self._prepared: dict[Slot, Visits] = {}
-        # The slots that the visitor of `session_on` has been to.
+        # One entry for each slot to which the visitor from `session_on` has sent requests.
         self._visited: list[Visits] = []
         self._is_broken = False
-        # The revisions that have failed today's journey before a migration.
+        # The revisions (releases with their settings) that failed the configured journey even
+        # before the migration.
         self._unfit = set[str]()
 
     def _visits(self, slot: Slot) -> Visits:
         return watched_slot(self.cluster, slot).visits(self.run)
 
     def prepare(self, slot: Slot) -> None:
-        """Get a session from the running release, if the next one must read it."""
+        """Create a test session on the running release, if the next release must read it."""
         if slot in self._prepared:
             return
         visits = self._prepared[slot] = self._visits(slot)
-        # Later, requests may be held.
+        # Fetch the revision's journey now. Later, visitors may be waiting for the restart.
         self.journeys.read(visits.member, slot.revision)
         if self.facts(visits.member).profile.in_redis and slot.profile.in_redis:
             visits.write_probe()
@@ -194,13 +209,14 @@ class Visitors:
         return failure
 
     def visit(self, slots: Sequence[Slot], held: Collection[str]) -> dict[Slot, str]:
-        """Return the check that each slot fails."""
+        """Check the slots concurrently; return the failure message of each slot that fails."""
         is_urgent = any(slot.key in held for slot in slots)
         results = Group().map(lambda slot: self._visit(slot, is_urgent), slots)
         failures = {slot: failure for slot, failure in zip(slots, results, strict=True) if failure}
         if len(slots) == 1 or self._is_broken:
             return failures
-        # If an app allows one session per user, the visitors have logged each other out.
+        # Retry one slot at a time. If the app allows only one session per user, the concurrent test
+        # visitors have logged each other out.
         for slot in list(failures):
             old = self.facts(self.cluster.member(slot.server))
             if old.port == slot.port and failures[slot].startswith(SESSIONS):
@@ -212,25 +228,32 @@ class Visitors:
         return failures
 
     def failed_journey(self, slot: Slot) -> str | None:
-        """Return why a slot with visitors fails twice; more attempts would prolong their errors."""
+        """Run the journey on a live slot; return the error if two attempts fail.
+
+        More attempts would prolong the errors that real visitors get.
+        """
         if not self._visits(slot).failed_attempt():
             return None
-        # It may have met what the new release has cached.
+        # The first attempt may have failed on cache entries that the new release has written.
         clear_caches(self.run)
         return self._visits(slot).failed_attempt()
 
     def try_before_migration(self, slot: Slot, is_breaking: bool) -> None:
-        """Find out whether today's journey can judge a revision that has no good one of its own."""
+        """Test whether a running revision passes the configured journey before a migration.
+
+        This is needed only if the revision has no stored journey, or a weaker journey.
+        """
         member, revision, journeys = self.cluster.member(slot.server), slot.revision, self.journeys
         if journeys.is_settled(revision) or not journeys.is_in_doubt(member, revision):
             return
         journeys.keep_todays(revision)
-        # Twice, because a single failure would leave the migration unchecked.
+        # Retry once, so that a transient failure doesn't disable the check after the migration.
         error = self._visits(slot).failed_attempt() and self._visits(slot).failed_attempt()
         if not error:
             return
         self._unfit.add(revision)
-        # After a breaking migration, a start page is too little to go back on.
+        # Fall back to the revision's stored journey or its start page, except for a breaking
+        # migration: a working start page doesn't prove that the old release fits the new schema.
         if not is_breaking:
             journeys.give_up_todays(member, revision)
         line = (
@@ -240,12 +263,12 @@ class Visitors:
         self.progress.warn(slot.server, [line])
 
     def harm_by_migration(self, slot: Slot) -> str | None:
-        """Return why a previous release fails its journey, unless it has done so before."""
+        """Return a previous release's journey error, unless it failed before the migration too."""
         return None if slot.revision in self._unfit else self.failed_journey(slot)
 
     @contextmanager
     def session_on(self, slot: Slot) -> Iterator[Visitor | None]:
-        """Provide a visitor whose session other JVMs will get, if the journey makes one."""
+        """Provide a visitor with a session on `slot`; None if the journey creates no session."""
         visits = self._visits(slot)
         self._visited, visitor = [visits], None
         try:
@@ -255,14 +278,16 @@ class Visitors:
         try:
             yield visitor
         finally:
-            # Each JVM of this server may have a copy of the session, and list its login.
+            # Log out on each JVM of this server, because each may have a copy of the session and a
+            # record of the login.
             for each in self._visited:
                 if each.member == visits.member:
                     each.forget()
 
     def move_first(self, visitor: Visitor, slot: Slot, receiver: Slot) -> bool:
-        """Ask a slot to move a visitor's session before the others; return whether it will."""
-        # With another journey, the session might lack what the new release's last step needs.
+        """Ask `slot` to move the visitor's session before all others; return whether it agreed."""
+        # If the new release has a different journey, the last step of that journey might need data
+        # that this session lacks.
         if self._visits(receiver).journeys[0] != visitor.journey:
             self.progress.say(slot.server, ["no moved session is tried: the journey has changed"])
             return False
@@ -271,14 +296,14 @@ class Visitors:
             return move_session_first(visitor)
 
     def failed_return(self, visitor: Visitor, slot: Slot, check: str) -> str | None:
-        """Return the step at which the visitor of `session_on` fails on another slot."""
+        """Use the session from `session_on` on `slot`; return the failed journey step, if any."""
         self._visited.append(visits := self._visits(slot))
         error = failed_return(visitor, visits, check)
         self.progress.say(slot.server, visits.said)
         return error
 
     def session_of_old_app(self, app: OldApp) -> Visitor | None:
-        """Return a visitor with a session of an app that was started by hand, if it gives one."""
+        """Return a visitor with a session on a manually started app; None if that fails."""
         visitor, tried = watched_old_app(app).visits(self.run).new_session()
         if tried.failed:
             said = f"no test session from the old app: {tried.failed}"

@@ -18,7 +18,7 @@ WEAK_JOURNEY = "the journey proves too little to tell whether the previous one f
 
 
 def batch_and_kept(settings: Settings, servers: int) -> tuple[int, int]:
-    """Return rolling_batch and rolling_keep; a share is rounded down for one, up for the other."""
+    """Return `rolling_batch` (rounded down) and `rolling_keep` (rounded up) as server counts."""
     batch, keep = part_of(settings.rolling_batch, servers), part_of(settings.rolling_keep, servers)
     return max(1, floor(batch)), ceil(keep)
 
@@ -45,7 +45,7 @@ def goal_of(run: Run) -> Goal:
 
 
 def recovery_goal(failed: Goal, revisions: Mapping[str, tuple[str, Profile]]) -> Goal:
-    """Return the goal after a failure: some servers return to `revisions`, the others stay."""
+    """Return the goal after a failure. Only the servers listed in `revisions` are rolled back."""
     goal = replace(failed, keep=1, watches=False, migrates="", revisions=revisions)
     return replace(goal, draining="move" if revisions else "keep")
 

@@ -1,4 +1,8 @@
-"""Turns a step's backends into all that nginx must know, and loads that where it is missing."""
+"""Builds the nginx routing for a rollout step, and loads it on the load balancers that lack it.
+
+Each backend is a slot, one of an app server's two JVM instances. The setting `linger` is how long
+visitors of a draining slot keep their release.
+"""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -38,13 +42,13 @@ def linger_after(route: Step, settings: Settings, watches: bool) -> int:
     if route.drains:
         least += settings.drain_timeout
     if watches:
-        # A rollback needs the previous release until the end of the watch.
+        # Keep the previous release for a rollback while the new release is watched for errors.
         least += 2 * settings.watch_seconds
     return max(settings.linger_seconds, least)
 
 
 def longest_linger(settings: Settings, plan: Plan) -> str:
-    """Return the longest of these times in a plan, for people."""
+    """Return the longest `linger_after` of a plan's reloads, formatted for messages."""
     routes = (step for step in plan.steps if step.action == "route" and plan.begins_linger(step))
     watches = bool(plan.slots("watch"))
     seconds = max((linger_after(route, settings, watches) for route in routes), default=0)
@@ -66,7 +70,7 @@ class Router:
         self._linger_ends = int(time()) + linger_after(route, self.cluster.settings, watches)
 
     def timed(self, each: Timed) -> Timed:
-        """Fill in the end of `linger`, which the planner leaves open."""
+        """Replace the planner's placeholder `AFTER_LINGER` with the time when `linger` ends."""
         return replace(each, until=self._linger_ends) if each.until == AFTER_LINGER else each
 
     def routing(
@@ -79,7 +83,10 @@ class Router:
         return Routing(self.cluster.lb, backends, app, step.drains, is_final, holds_long, static)
 
     def proxied_app(self, is_final: bool) -> ProxiedApp:
-        """Return the app as nginx must know it; until `is_final`, also with its current paths."""
+        """Return what nginx's configuration needs to know about the app.
+
+        Unless `is_final`, the result also includes the Actuator paths of the running releases.
+        """
         settings, decision = self.cluster.settings, self.decision
         servers = [self.facts(server) for server in self.cluster.app]
         urls = {decision.actuator, *(each.actuator or "" for each in servers if not is_final)}
@@ -107,9 +114,10 @@ class Router:
         return CookieNames(configured, {**of_slots, **self.accepted_cookies}, of_profiles)
 
     def _kept_revisions(self, server: AppFacts) -> list[Revision]:
-        """Return a server's revisions, oldest first.
+        """Return a server's revisions (releases with their settings), oldest first.
 
-        Those that this run deletes are left out, or else the next run would change nginx again.
+        Revisions that this deploy will delete are omitted. Otherwise the next deploy would change
+        nginx's configuration again.
         """
         history, new = list(server.history), self.decision.revision
         if self.decision.artifact and server.revision != new:
@@ -123,7 +131,7 @@ class Router:
         return {name: version for facts in servers for name, version in facts.static_of.items()}
 
     def _static_for(self, revisions: Sequence[str]) -> str:
-        """Return the static files for these active revisions; "" if nginx keeps those that it has.
+        """Return the version of the static files for the active `revisions`; "" for no change.
 
         A new front end may need the new API, so it is served only once all servers are updated.
         """
@@ -136,24 +144,28 @@ class Router:
         version = self.static_by_revision().get(older[0], "")
         if all(version in facts.static_versions for facts in lbs):
             return version
-        # nginx_site can't be loaded without any.
+        # `nginx_site` can't be loaded without static files, so use the new version if a load
+        # balancer serves none yet.
         return "" if all(facts.static for facts in lbs) else decision.static
 
 
 @dataclass
 class LoadBalancers:
-    """The load balancers, and what each has loaded; `role` is the lb role's view of the hosts."""
+    """Loads routings on the load balancers, and tracks what each of them has loaded.
+
+    `role` gives the lb role access to its settings, facts and hosts.
+    """
 
     cluster: Cluster
     role: lb.LbRun
     progress: Progress
     _loaded: dict[Member, str | None] = field(default_factory=dict)
     _backends: dict[Member, Sequence[Backend]] = field(default_factory=dict)
-    # The versions of the static files that they serve.
+    # The versions of the static files that the load balancers serve.
     _static: set[str] = field(default_factory=set)
 
     def read(self) -> None:
-        """Take from the facts what each has loaded."""
+        """Read from the hosts' facts what each load balancer has loaded."""
         self._loaded = {m: lb.loaded_fingerprint(self.role.facts(m)) for m in self.cluster.lb}
         self._backends = {member: self.role.facts(member).backends for member in self.cluster.lb}
         self._static = {self.role.facts(member).static for member in self.cluster.lb}
@@ -163,16 +175,21 @@ class LoadBalancers:
         return [each for each, has in loaded if has != lb.fingerprint(self.role, each, routing)]
 
     def load(self, routing: Routing) -> list[Problem]:
-        """Load a routing on all. None sends visitors to a slot before the others know that slot."""
+        """Load a routing on all load balancers.
+
+        New slots are announced first, so that no load balancer sends visitors to a slot that
+        another load balancer doesn't know yet.
+        """
         unaware = self._unaware_of(routing)
         problems = self._announce(unaware, routing) or self._load_with_bridge(routing)
         if problems and len(self._unaware_of(routing)) == len(self.cluster.lb):
-            # No session can have begun on the new slots, and the recovery may not reload nginx.
+            # No load balancer has loaded the routing, so the new slots have no sessions. Withdraw
+            # the announcement now, because the recovery might not reload nginx.
             self._announce(unaware, None)
         return problems
 
     def _unaware_of(self, routing: Routing) -> list[Member]:
-        """Return those that would miss sessions if another one loaded this routing first."""
+        """Return the load balancers that would misroute sessions from the routing's new slots."""
         if len(self.cluster.lb) == 1:
             return []
         return [
@@ -194,7 +211,11 @@ class LoadBalancers:
         return self._load_all(routing)
 
     def _bridge_to(self, static: str) -> str | None:
-        """Return the static files that all must serve before any serves these; None if none."""
+        """Return the interim version of the static files to serve before `static`, if any.
+
+        The interim version adds the new assets to the current files. Without it, a new page could
+        request an asset from a load balancer that hasn't reloaded yet.
+        """
         if len(self._static) != 1:
             return None
         (served,) = self._static
@@ -215,7 +236,10 @@ class LoadBalancers:
         return None
 
     def unreached(self, slots: Sequence[Slot]) -> list[Problem]:
-        """Test the ports of these slots, which another firewall may block."""
+        """Return a problem for each slot's port that a load balancer can't connect to.
+
+        A firewall that the kit doesn't manage may block the port.
+        """
         places = {f"{self.cluster.member(s.server).address}/{s.port}": s for s in slots}
         lbs = self.cluster.lb if places else ()
         found = Group().map(lambda member: self._unreached(member, places), lbs)

@@ -1,4 +1,8 @@
-"""Turns the hosts' facts into the planner's view of the site."""
+"""Converts the hosts' facts into the planner's input.
+
+That input describes each server's two slots (JVM instances), and the revision (a release plus its
+settings) that each slot runs.
+"""
 
 from collections.abc import Iterable, Mapping
 from time import time
@@ -17,9 +21,9 @@ from session_cluster.shared.cluster.redis_sessions import count_redis_sessions
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.run import Run
 
-# The most that a JVM is assumed to need for its start, until one has been measured.
+# Upper limit for the estimate of a new JVM's memory, used until a start has been measured.
 START_MB = 400
-# For the rest of the host.
+# Memory to leave free for the host's other processes.
 RESERVE_MB = 128
 INSIST = 'set restarts = "side_by_side"'
 
@@ -33,14 +37,17 @@ class Observer:
         self._obstacles: dict[str, str] = {}
 
     def read_again(self) -> None:
-        """Read the hosts that a rollout changes; one that can't be read keeps its last facts."""
+        """Refresh the facts of app servers and load balancers. On failure, keep the old facts."""
         Group().map(self.run.refresh, {*self.cluster.app, *self.cluster.lb})
 
     def inspect(self, servers: Iterable[str]) -> None:
         self.run.inspect_sessions(map(self.cluster.member, servers), self.run.decision.profile)
 
     def learn(self, obstacles: Mapping[str, str]) -> bool:
-        """Replace the expected obstacles by these; return False if `restarts` leaves no choice."""
+        """Override the predicted obstacles to a second JVM with what a failed step has shown.
+
+        Return False if the setting `restarts` doesn't let the kit choose the restart method.
+        """
         if self.cluster.settings.restarts != "auto":
             return False
         self._obstacles.update(obstacles)
@@ -54,7 +61,7 @@ class Observer:
             lb.lb_installed != lb.lb_loaded or (cluster.settings.maintenance and not lb.maintenance)
             for lb in lbs
         ):
-            # They need a reload before the first restart.
+            # Add an entry that matches no routing, to force a reload before the first restart.
             loaded.append(())
         own_redis = () if cluster.settings.redis_address else cluster.redis
         in_redis = count_redis_sessions(cluster, self.facts)
@@ -78,7 +85,7 @@ class Observer:
         return Server(member.name, member.url_address, slots, obstacle, drawback)
 
     def _revision(self, member: Member, found: SlotFacts) -> str:
-        """Return a slot's revision; "" if it has the desired one's name, but must restart."""
+        """Return a slot's revision; "" if the slot has the desired revision but must restart."""
         desired = self.run.decision.revision_of(member)
         if self.is_recovery or not self.run.command.revision:
             return found.revision
@@ -91,7 +98,7 @@ class Observer:
         return {member.name: self.facts(member).release for member in self.cluster.app}
 
     def has_unfinished_migration(self) -> bool:
-        """Return whether a deploy that has not ended has brought other migrations."""
+        """Return whether an unfinished deploy has installed a release with other migrations."""
         return any(self.facts(member).has_migrated for member in self.cluster.app)
 
     def previous_revisions(self) -> dict[str, tuple[str, Profile]]:
@@ -102,7 +109,7 @@ class Observer:
         for member in self.cluster.app:
             facts = self.facts(member)
             profiles = {each.name: each.profile for each in facts.revisions}
-            # Also if an interrupted run has updated it.
+            # This also covers a server that an earlier, interrupted deploy has updated.
             is_updated = facts.moved and facts.revision == self.run.decision.revision
             if is_updated and facts.previous and facts.previous in profiles:
                 revisions[member.name] = (facts.previous, profiles[facts.previous])
@@ -111,9 +118,9 @@ class Observer:
 
 def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: float) -> Slot:
     """Return a slot as the planner sees it."""
-    # The host may have been down at that time.
+    # A host that was down at the end of `linger` has missed that deadline, and needs a new one.
     has_missed_linger = found.until < now and not found.is_past
-    # A JVM that keeps crashing has no sessions, and can't say so.
+    # A JVM in a crash loop can't report its session count, but has no sessions.
     is_starting = not found.listens and found.sessions is None
     return Slot(
         server,
@@ -149,12 +156,12 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
 
 
 def needed_mb(start_mb: int) -> int:
-    """Return the memory that must be available for a JVM of this size after its start."""
+    """Return the free memory needed to start a JVM that uses `start_mb` right after its start."""
     return start_mb * 5 // 4 + RESERVE_MB
 
 
 def objections(settings: Settings, facts: HostFacts, profile: Profile) -> tuple[str, str]:
-    """Return an obstacle and a drawback for a second JVM on a server; "" if there is none."""
+    """Return the reasons against a second JVM: `Server.obstacle` and `Server.drawback`, or ""."""
     active, draining = facts.slot("active"), facts.slot("draining")
     owners = {each.port: each.app for each in facts.neighbours}
     owners |= {e.port: e.command for e in facts.listeners if e.unit not in settings.paths.app_units}
@@ -174,7 +181,8 @@ def objections(settings: Settings, facts: HostFacts, profile: Profile) -> tuple[
     if facts.log_file:
         shared = f"two instances would share the log file {facts.log_file}"
         return "", f"{shared} (log to the console instead, or {INSIST})"
-    # The new JVM grows as large as the old one. While that drains, either may grow further.
+    # The new JVM will grow as large as the old JVM. Without a handover of the sessions, both JVMs
+    # keep running and either may grow further, so also reserve one full heap.
     may_hand_over = settings.handover and settings.linger is None and profile.saves_sessions
     hands_over = may_hand_over and active.can_share and not active.reason_to_stay
     needed += max(0, active.mb - start) + (0 if hands_over else heap_mb(settings, facts.memory_mb))

@@ -1,4 +1,7 @@
-"""Carries out the move out of Redis: lists the sessions, and sends each server its share."""
+"""Moves sessions from Redis into memory, when the session profile changes to `sticky`.
+
+It lists the session IDs, and sends each server's slot (JVM instance) its share of the IDs.
+"""
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
@@ -23,7 +26,7 @@ KEEP_APPEARING = "new sessions keep appearing in Redis"
 
 # In seconds.
 LIST_TIMEOUT = 60
-# The script's last line, if it has seen all keys of the primary.
+# The listing script prints this as its last line if it has scanned all keys of the Redis primary.
 COMPLETE = "complete"
 
 
@@ -36,7 +39,7 @@ class OutOfRedis:
     progress: Progress
 
     def move(self, step: Step) -> list[Problem]:
-        """Move the sessions of draining slots into the active ones; return why some stay."""
+        """Move the draining slots' sessions to the active slots; return failures and refusals."""
         with self.progress.counting_imports(step.slots):
             return self._move_in_rounds(step)
 
@@ -50,14 +53,17 @@ class OutOfRedis:
         ids = id_lines(listed, slot, step.owners)
         problem = self.slots.act(Actions.start, slot, may_decline, ids)
         if problem and problem.retry_with == "blue-green":
-            # A second JVM is no way out here: the plan would have used one if it could.
+            # Don't retry with a second JVM: if that were possible, the plan would have chosen it.
             return _declined_restart(slot, "the release can't load them")
         return (
             _declined_restart(slot, problem.reason) if problem and problem.is_refusal else problem
         )
 
     def _move_in_rounds(self, step: Step) -> list[Problem]:
-        """List Redis again after each round, because a login gives a session a new ID."""
+        """Move sessions until Redis has no new session IDs.
+
+        Each round lists the IDs again, because a login gives a session a new ID.
+        """
         problems, moving, known = list[Problem](), list(step.slots), set[str]()
         for number in range(MOST_ROUNDS):
             listed = self.list_sessions()
@@ -66,7 +72,8 @@ class OutOfRedis:
             due = [slot for slot in moving if number == 0 or id_lines(listed, slot, step.owners)]
             problems += problems_of(partial(self._move_listed, listed, step), due)
             moving = [slot for slot in moving if all(slot.server != e.host for e in problems)]
-            # Known IDs may remain, because the indexed repository keeps ended sessions for a time.
+            # Don't wait for Redis to be empty: Spring Session's indexed repository keeps ended
+            # sessions for a while.
             if not moving or (number > 0 and listed.ids <= known):
                 return problems
             known |= listed.ids
@@ -77,13 +84,14 @@ class OutOfRedis:
 
 
 def id_lines(listed: SessionList, slot: Slot, owners: Sequence[Slot]) -> str:
-    """Return a server's share of the sessions, in the library's format."""
+    """Return a server's share of the session IDs, in the format of the kit's Java library."""
     own = (each for each in sorted(listed.ids) if owner_of(each, owners) == slot.server)
     return "".join(f"{each} test\n" if each in listed.test_ids else f"{each}\n" for each in own)
 
 
 def _declined_restart(slot: Slot, reason: str) -> Problem:
-    # Both the library and the listing begin with this word if Redis itself has failed.
+    # If Redis itself has failed, the Java library and `list_sessions` both give a reason that
+    # begins with "Redis ".
     stays = NO_WAY_BACK if reason.startswith("Redis ") else None
     return Problem(slot.server, unfit_for_memory(slot, reason), stays=stays)
 
@@ -93,7 +101,10 @@ def _refusals(slots: Sequence[Slot], reason: str) -> list[Problem]:
 
 
 def list_sessions(run: Run) -> SessionList:
-    """The IDs are as secret as passwords, so a failure quotes nothing of the scripts' output."""
+    """List the session IDs in Redis.
+
+    The IDs are as secret as passwords, so a failure message never quotes the scripts' output.
+    """
     calls = list(_calls(run))
     for result in Group().map(lambda call: run.ask(*call, timeout=LIST_TIMEOUT), calls):
         if result.succeeded and result.lines[-1:] == [COMPLETE]:
@@ -105,7 +116,11 @@ def list_sessions(run: Run) -> SessionList:
 
 
 def _calls(run: Run) -> Iterator[tuple[Member, str, dict[str, str]]]:
-    """Go by the hosts' facts: in `sticky`, the settings may name another Redis, or none."""
+    """Yield the host, script and variables of each call that may be able to list the sessions.
+
+    Redis is located from the hosts' facts, because the new `sticky` settings may name a different
+    Redis, or no Redis.
+    """
     for server in run.cluster.app:
         slot = slot_with_redis_sessions(run.facts(server))
         if not slot or not (store := slot.session_store):
@@ -115,6 +130,6 @@ def _calls(run: Run) -> Iterator[tuple[Member, str, dict[str, str]]]:
             for host in hosts:
                 yield host, "redis_list_here", prefix | {"port": str(run.facts(host).redis_listens)}
             return
-        # Each server is asked, because one that has restarted in `sticky` has no login any more.
+        # Try every server, because a server loses the Redis login when it restarts as `sticky`.
         login = external_login(store, f"{run.paths.configuration}/{slot.name}.env")
         yield server, "redis_list_external", prefix | login

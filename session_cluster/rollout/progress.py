@@ -1,4 +1,4 @@
-"""Tells the user and the report what a rollout does."""
+"""Prints a rollout's progress, and records its events for the report."""
 
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import contextmanager
@@ -33,7 +33,7 @@ TITLES = {
 }
 # The steps that begin a phase of the output.
 PHASES = ("suspend", "start", "check", "recheck", "revert", "watch", "share", "move", "move_out")
-# Begins the line of each step.
+# The prefix of each step's line in the output.
 STEP = "- "
 
 
@@ -44,7 +44,7 @@ def step_title(step: Step, plan: Plan) -> str:
 
 
 def phase_title(step: Step, plan: Plan) -> str:
-    """Return the phase that a step belongs to; "" if it continues the current one."""
+    """Return the title of the phase that a step begins; "" if the current phase continues."""
     if step.action in PHASES:
         return f"{TITLES[step.action]}: {listed(step.slots)}"
     if step.action == "accept" and any(slot.takes_saved for slot in step.slots):
@@ -58,7 +58,7 @@ def phase_title(step: Step, plan: Plan) -> str:
 def count_lost_sessions(
     record: Record, action: str, slot: Slot, before: SlotFacts, output: Found
 ) -> None:
-    """Note the sessions that a successful action has ended."""
+    """Record how many sessions a successful action has ended."""
     lost = next((int(counts.split()[1]) for counts in output["sessions"]), None)
     jvm = (slot.server, before.process)
     has_run = (before.listens and jvm not in record.stopped) or before.is_suspended
@@ -69,7 +69,7 @@ def count_lost_sessions(
     if lost is None and not had_sessions:
         lost = 0
     if action == "start":
-        # A revert would load the same sessions again.
+        # The loss counts only after "accept", because a revert would load the saved sessions again.
         record.lost_by_candidate[slot.key] = lost
     elif action in ("revert", "stop"):
         record.lost_by_candidate.pop(slot.key, None)
@@ -80,9 +80,9 @@ def count_lost_sessions(
 
 
 def count_moved_sessions(record: Record, action: str, slot: Slot, output: Found) -> None:
-    """Note the sessions that a successful action has brought to another JVM."""
+    """Record how many sessions a successful action has moved to another JVM."""
     kept = next((int(counts.split()[0]) for counts in output["sessions"]), 0)
-    # Those that move twice in a run count once.
+    # Store one count per place, so that sessions that move twice in a rollout count only once.
     place = slot.key if slot.state == "draining" else slot.server
     if action == "start":
         record.moved_by_candidate[slot.key] = kept
@@ -93,7 +93,7 @@ def count_moved_sessions(record: Record, action: str, slot: Slot, output: Found)
 
 
 class Progress:
-    """Prints a rollout's events, and notes them in the record."""
+    """Prints a rollout's events, and adds them to the record from which the report is written."""
 
     def __init__(self, run: Run) -> None:
         self.record, self.host_named = record_of(run), run.inventory.get_host
@@ -112,7 +112,7 @@ class Progress:
         logger.info(step_title(step, plan), extra={PHASE: phase})
 
     def phase_begins(self, title: str) -> None:
-        """Begin a phase that is no step of the plan."""
+        """Begin an output phase that doesn't correspond to a step of the plan."""
         self.record.begin_phase(title)
         logger.info(f"{STEP}{title}", extra={PHASE: title})
 
@@ -122,7 +122,7 @@ class Progress:
 
     @contextmanager
     def counting_imports(self, slots: Collection[Slot]) -> Iterator[None]:
-        """Add up the rounds of a move out of Redis, and print one line for each server."""
+        """Count the sessions that leave Redis during the block, then print each server's total."""
         moved = self.record.moved_sessions
         moved |= {slot.server: 0 for slot in slots}
         yield
@@ -132,7 +132,7 @@ class Progress:
             )
 
     def action_ran(self, action: str, slot: Slot, output: Found) -> None:
-        """Report what counts also if the action has failed."""
+        """Record and print the effects that an action has had, whether or not it succeeded."""
         if action in ("suspend", "start", "revert", "stop", "share", "move", "move_out"):
             self.record.changed.add((slot.server, slot.name))
         self.record.started |= action == "start"
@@ -164,7 +164,7 @@ class Progress:
             text = f"{slot.name}: sessions kept: {kept}, lost: {lost}"
             if lost != "0":
                 self.warn(slot.server, [text])
-            # A slot whose sessions have moved into Redis is empty when it stops.
+            # Don't print "kept: 0" for a stop: the JVM's sessions may all have moved into Redis.
             elif kept != "0" or action != "stop":
                 self.say(slot.server, [text])
         if action == "start":

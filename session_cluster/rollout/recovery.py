@@ -1,4 +1,4 @@
-"""After a failed rollout: returns to a state that serves visitors, and says what is true now."""
+"""Restores a working site after a failed rollout, and describes the resulting state to the user."""
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import nullcontext
@@ -36,7 +36,7 @@ class Recovery:
         self.changes, self.record, self.observer = changes_of(run), record_of(run), Observer(run)
 
     def recover(self, failed: Runner, error: StepError) -> Iterator[str]:
-        """Return to a state that serves visitors, and describe it."""
+        """Restore a state that serves visitors, and yield sentences that describe the state."""
         yield from self._recover_slots(failed.goal, error)
         if failed.start_pages:
             yield from failed.start_pages.restore_nginx_site(error, failed.routing, failed.lbs)
@@ -75,12 +75,15 @@ class Recovery:
 
     @property
     def _has_migrated(self) -> bool:
-        """Whether the database may differ from what the previous release knows."""
+        """Whether this rollout may have migrated the database."""
         return bool(self.record.started and (self.changes.method or self.record.migrations))
 
     @property
     def _has_migrated_earlier(self) -> bool:
-        """Whether an interrupted run has; it is no longer known if that was compatible."""
+        """Whether an interrupted deploy may have run a breaking migration.
+
+        Whether that migration was compatible is no longer known, unless `migrations` declares it.
+        """
         return self.settings.migrations != "compatible" and self.observer.has_unfinished_migration()
 
     def _restore(self, failed: Goal, goes_back: bool, stays: str | None) -> str:
@@ -107,7 +110,10 @@ class Recovery:
         return f"Active releases: {', '.join(active)}."
 
     def _try_releases(self, failed: Goal, cause: StepError) -> Iterator[str]:
-        """Run the journey on each server; those that fail leave the rotation if others pass."""
+        """Run the journey (a test visitor's scripted requests) on each server; yield the results.
+
+        Servers that fail are taken out of rotation, provided that at least one server passes.
+        """
         self.observer.read_again()
         runner, releases = self.runner_for(recovery_goal(failed, {})), self.observer.releases()
         active = [s for s in runner.site.slots if s.state == "active"]

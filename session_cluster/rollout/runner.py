@@ -1,4 +1,8 @@
-"""Carries out the planner's steps. If one fails, it looks for another way to the goal."""
+"""Executes the steps of a rollout plan, and plans again if a step fails.
+
+The steps reload nginx, or act on slots (the two JVM instances of each app server). If no other plan
+can reach the goal, the runner raises StepError, and recovery.py takes over.
+"""
 
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import replace
@@ -63,9 +67,10 @@ NO_SLOT_IS_FREE = (
 
 
 class Runner:
-    """One rollout. The constructor makes the plan, and `roll_out` carries it out.
+    """One rollout. The constructor makes the plan, and `roll_out` executes it.
 
-    `read_old_apps` returns the apps from before an adoption that still have visitors.
+    `read_old_apps` returns the manually installed apps that still have visitors after the kit has
+    adopted (taken over) their site.
     """
 
     def __init__(
@@ -84,24 +89,25 @@ class Runner:
         self.router = Router(run, is_recovery)
         self.lbs = LoadBalancers(run.cluster, run, self.progress)
         self._out_of_redis = OutOfRedis(self.slots, partial(list_sessions, run), self.progress)
-        # Only a deploy is undone if it breaks the start page.
+        # Only a deploy is rolled back for breaking a start page, so other commands skip the check.
         self.start_pages: StartPageCheck | None = None
         if run.command.installs_jar and not is_recovery:
             pages = partial(start_pages_of, run)
             self.start_pages = StartPageCheck(pages, self.observer, self.progress)
-        # The slots that restart although the printed plan didn't say so. They must lose nothing.
+        # The keys of the slots whose restart was not in the printed plan. Such a restart must fail
+        # rather than lose sessions.
         self._unannounced = set[str]()
         self.plan = self._make_plan()
 
     @cached_property
     def checks(self) -> "Checks":
-        # Most runs start nothing, and the checks' HTTP client takes long to import.
+        # Import lazily: the checks' HTTP client is slow to import, and most runs start no JVM.
         from session_cluster.rollout.checks import Checks
 
         return Checks(self.run)
 
     def roll_out(self) -> None:
-        """Reach the goal; raises StepError."""
+        """Execute the plan until the goal is reached; raises StepError."""
         if self.start_pages:
             self.start_pages.look_before()
         self.revert_unfinished()
@@ -120,8 +126,9 @@ class Runner:
                 done += 1
             elif step.action in ("share", "move", "assign", "move_out"):
                 self._plan_without_handover(step, problems)
-                # The new plan has this step only for the servers where it has worked. Prefixes
-                # are of use only if all servers have theirs.
+                # The new plan keeps this step only for the servers where it has succeeded, so count
+                # the step as done. "assign" is dropped from the plan altogether, because session ID
+                # prefixes are useful only if all servers have accepted them.
                 if len(problems) < len(step.slots) and step.action != "assign":
                     returning.note(self.plan.steps[done])
                     done += 1
@@ -133,7 +140,7 @@ class Runner:
         if IN_REDIS in self.plan.losses:
             self.progress.record.has_left_redis = True
 
-    # The steps. `Actions` runs on the app servers.
+    # Executing the steps. The methods of `Actions` run on the app servers.
 
     def _take(self, step: Step) -> list[Problem]:
         match step.action:
@@ -178,7 +185,10 @@ class Runner:
     def _act(
         self, action: SlotAction, slots: Iterable[Slot], declining: Collection[str] = ()
     ) -> list[Problem]:
-        """Act on several slots at once. The `declining` ones fail rather than end sessions."""
+        """Run an action on several slots concurrently.
+
+        For the slots whose key is in `declining`, the action fails rather than end sessions.
+        """
 
         def act(slot: Slot) -> Problem | None:
             return self.slots.act(action, self.router.timed(slot), can_drain=slot.key in declining)
@@ -191,7 +201,10 @@ class Runner:
         )
 
     def revert_unfinished(self) -> None:
-        """Restart suspended slots. If one fails, the release that follows may be its repair."""
+        """Restart the slots that an unfinished restart has left suspended.
+
+        A failure is only a warning, because the release being deployed may fix the cause.
+        """
         if self.plan.slots("revert"):
             first = self.plan.steps[0]
             self.progress.step_begins(first, self.plan)
@@ -200,16 +213,16 @@ class Runner:
             self._plan_again()
 
     def _prepare_restart(self, step: Step) -> None:
-        """Learn from the running release what the checks will compare the new one with."""
+        """Collect the baseline for the health checks while the old release still runs."""
         visitors, is_breaking = self.checks.visitors, self.goal.migrates == "breaking"
-        # Once a release has started, the database may have changed.
+        # Test the old release only before the first start, which may migrate the database.
         if self.goal.migrates and not self.progress.record.started:
             for slot in filter(
                 self._still_answers, self.plan.replaced + self.plan.slots("recheck")
             ):
                 visitors.try_before_migration(slot, is_breaking)
         self._restarted |= keys_of(step.slots)
-        # A restored revision needn't read the sessions of the one that failed.
+        # In a recovery, the restored release needn't read the sessions of the failed release.
         if not self.is_recovery:
             starting = step.slots if step.action == "start" else self.plan.slots("start")
             Group().map(visitors.prepare, starting)
@@ -238,7 +251,10 @@ class Runner:
         return problems or unreached.get() or self._check_shared_session(step)
 
     def _check_shared_session(self, step: Step) -> list[Problem]:
-        """Try one session on all servers. A rollback or a recovery is too urgent for this check."""
+        """Check that one session in Redis works on all updated servers.
+
+        A rollback or a recovery is urgent, and skips this check.
+        """
         slots = self._updated_in_redis(step)
         is_deploy = bool(self.goal.revisions) and self.goal.draining == "keep"
         if not is_deploy or len(slots) < 2 or step.slots[0] not in slots:
@@ -256,7 +272,10 @@ class Runner:
         return self.checks.check_moved_session(giver, self._updated_in_redis(step), try_move)
 
     def _updated_in_redis(self, step: Step) -> list[Slot]:
-        """Return the slots that run the desired revision with Redis at a step, candidates too."""
+        """Return the slots that use Redis and run the desired release and settings at `step`.
+
+        This includes slots that have been started, but not accepted yet.
+        """
         so_far = Plan(self.plan.steps[: self.plan.steps.index(step) + 1])
         slots = {
             s.server: s for s in self.site.slots + so_far.slots("check") if s.state == "active"
@@ -269,7 +288,7 @@ class Runner:
         ]
 
     def _accept(self, step: Step) -> list[Problem]:
-        # A recovery must end with a running revision, even if that costs the saved sessions.
+        # A recovery must end with a running app, even if the saved sessions are lost.
         declining = set() if self.is_recovery else keys_of(step.slots)
         return _as_unfit(step, self._act(Actions.accept, step.slots, declining))
 
@@ -278,14 +297,15 @@ class Runner:
         return [Problem(slot.server, error) for slot, error in errors if error]
 
     def _hand_over(self, step: Step) -> list[Problem]:
-        """Hand sessions over if a test visitor's works on the other slot; return why not.
+        """Hand in-memory sessions over to the active slots; return the failures and refusals.
 
-        One proof counts for all servers with the same two revisions: visitors with the same login
-        could log each other out.
+        A test visitor's session is moved first, and must work on the receiving slot. That test runs
+        only once for each pair of old and new revision (a release plus its settings), because test
+        visitors with the same login could log each other out.
         """
         earlier = Plan(self.plan.steps[: self.plan.steps.index(step)])
         receivers = {slot.server: slot for slot in self.final_slots(earlier)}
-        # Why a moved session has failed; None if it has worked.
+        # For each pair of revisions: why the moved test session failed, or None if it worked.
         verdicts: dict[tuple[str, str], str | None] = {}
 
         def revisions(giver: Slot) -> tuple[str, str]:
@@ -317,7 +337,7 @@ class Runner:
         return problems + problems_of(without_proof, proven)
 
     def _stop(self, step: Step) -> list[Problem]:
-        """Stop slots. One that still has sessions keeps running, unless it is needed."""
+        """Stop slots. A slot that still has sessions keeps running, unless the plan needs it."""
         problems = self._act(Actions.stop, step.slots, self._declining(step))
         declined = {each.host: each for each in problems if each.is_refusal}
         needed = []
@@ -346,11 +366,14 @@ class Runner:
             raise
 
     def _watch_moved_sessions(self, began: int) -> None:
-        """Watch again after a swap: during the first watch, these visitors were on the old JVM."""
+        """Monitor the errors again after sessions have moved into or out of Redis.
+
+        During the first watch, the visitors with these sessions were still on the old JVM.
+        """
         has_moved = self.plan.emptied and any(self.progress.record.moved_sessions.values())
         if not (self.goal.watches and has_moved):
             return
-        # The watch compares with the requests from before `unwatched_since`.
+        # The watch uses the requests from before `unwatched_since` as its baseline.
         slots = tuple(replace(s, unwatched_since=began) for s in self.final_slots(self.plan))
         self.progress.phase_begins(f"Watch the moved sessions: {listed(slots)}")
         if problems := self.checks.watch(slots, ()):
@@ -363,13 +386,17 @@ class Runner:
             self.start_pages.check(self._outage, will_watch)
 
     def _outage(self) -> str | None:
-        """Report a failure of the journey, which has just passed, and doesn't need nginx."""
+        """Return a description of an outage if all servers now fail the journey, or else None.
+
+        The journey (a test visitor's scripted requests) has just passed and bypasses nginx, so its
+        failure suggests an outage of the database or Redis.
+        """
         errors = Group().map(self.checks.visitors.failed_journey, self.final_slots(self.plan))
         if not errors or not all(errors):
             return None
         return f"the journey fails now too, as in an outage of the database or Redis ({errors[0]})"
 
-    # Planning, at first and after a failed step.
+    # Making the first plan, and planning again after a failed step.
 
     def _make_plan(self) -> Plan:
         self.site, self._old_apps = self.observer.site(), self.read_old_apps()
@@ -377,7 +404,7 @@ class Runner:
         # The slots that have stopped since the plan was made.
         self._restarted = set[str]()
         plan = plan_rollout(self.site, self.goal)
-        # An inspection runs the app's code, so a server with nothing to do gets none.
+        # Inspecting sessions runs the app's code, so inspect only the servers that will change.
         if plan.changed_servers:
             self.observer.inspect(plan.changed_servers)
             self.site = self.observer.site()
@@ -402,7 +429,11 @@ class Runner:
             logger.warning(f"    Sessions that end {where}: {self.plan.losses[where] or 'all'}.")
 
     def _plan_without_handover(self, step: Step, problems: list[Problem]) -> None:
-        """Plan from the same facts, so that the steps so far stay, and with them the watch."""
+        """Plan again after some hosts have refused to move sessions; raises StepError.
+
+        The hosts are not read again, so the new plan begins with the same steps as the old plan,
+        and still includes the watch.
+        """
         if failures := [each for each in problems if not each.is_refusal]:
             raise StepError(step, failures)
         self._note_staying(step, problems)
@@ -465,7 +496,7 @@ class Runner:
         self.goal = self.goal.after_refusal(step.action, staying)
 
     def _change_method(self, problems: list[Problem]) -> bool:
-        """Let failed servers try the other method once; return whether all can."""
+        """Switch the failed servers between blue-green and in place; return whether all can."""
         blue_green = {slot.server for slot in self.plan.methods.get("blue-green", [])}
         obstacles = {}
         for each in problems:
@@ -483,7 +514,7 @@ class Runner:
                 logger.info(f"{name} drains its sessions instead: the release can't load them.")
         return True
 
-    # What the plan means for others.
+    # Queries about the plan, for callers.
 
     def routing(self, step: Step) -> Routing:
         return self.router.routing(step, self._old_apps, self.goal.migrates == "breaking")
@@ -505,7 +536,7 @@ class Runner:
 
 
 def _as_unfit(step: Step, problems: list[Problem]) -> list[Problem]:
-    """Add the way through to the refusals of sessions that can't move into Redis."""
+    """Turn refusals to move sessions into Redis into failures that advise how to proceed."""
     slots = {slot.server: slot for slot in step.slots}
     return [
         Problem(each.host, unfit_for_redis(slots[each.host], _with_order_of_fix(each.reason)))
@@ -516,7 +547,10 @@ def _as_unfit(step: Step, problems: list[Problem]) -> list[Problem]:
 
 
 def _with_order_of_fix(reason: str) -> str:
-    """The old JVM writes the sessions, so a fix of how a class is written must run there first."""
+    """If `reason` is about serialization, add the advice to release a fix first.
+
+    The old JVM serializes the sessions, so the fix must be running before the profile changes.
+    """
     is_about_writing = any(word in reason for word in ("Serializable", "transient", "writeObject"))
     return f"{reason}. {RELEASE_FIX_FIRST}" if is_about_writing else reason
 
@@ -538,16 +572,16 @@ def may_decline(step: Step, slot: Slot, site: Site, plan: Plan, goal: Goal) -> b
     if step.action == "stop":
         return f"on {slot}" not in plan.losses and goal.draining != "stop"
     if slot.loads_exported:
-        # A deploy fails if sessions can't leave Redis. A rollback goes on, and counts them as lost.
+        # A deploy fails if sessions can't leave Redis. A rollback continues, and counts the loss.
         return goal.draining == "keep"
-    # It restarts in place, although a second JVM is possible.
+    # A restart in place may be declined if the server could start a second JVM instead.
     server = next(each for each in site.servers if each.name == slot.server)
     has_choice = bool(server.drawback) and any(each.state == "empty" for each in server.slots)
     return has_choice and slot in plan.methods.get("in place", []) and goal.migrates != "breaking"
 
 
 def rehearsed_slots(site: Site, plan: Plan) -> list[Slot]:
-    """Return the slots whose sessions in Redis a plan hands over to another revision."""
+    """Return the active slots whose sessions in Redis a different revision will have to read."""
     started = {slot.server: slot for slot in plan.slots("start") if slot.state == "active"}
     return [
         old

@@ -1,4 +1,7 @@
-"""Has an app server's agent act on a slot, and interprets its answer."""
+"""Runs actions on slots (the two JVM instances of each app server), and parses their output.
+
+The agent, the kit's Python code on the hosts, executes the actions.
+"""
 
 import os
 from collections.abc import Callable, Iterator, Sequence
@@ -38,9 +41,10 @@ from session_cluster.shared.run.run import Run
 
 # A method of `Actions`, which runs on the app server.
 SlotAction = Callable[[Actions], None]
-# How a server's history counts a change of its revision. "restore" undoes a failed deploy.
+# How a server's history records a change of its revision (a release plus its settings). "restore"
+# undoes a failed deploy.
 How = Literal["deploy", "rollback", "restore"]
-# If one of these fails, the slots serve as before.
+# The actions whose failure counts only as a refusal, because the slots keep serving as before.
 REFUSABLE = (
     Actions.offer,
     Actions.share,
@@ -49,7 +53,7 @@ REFUSABLE = (
     Actions.assign,
     Actions.move_out,
 )
-# How often a JVM reads or writes all its sessions in an action.
+# How many times a JVM reads or writes all its sessions in each action. This scales the timeout.
 HANDOVER_PHASES: dict[SlotAction, int] = {
     Actions.offer: 3,
     Actions.share: 1,
@@ -73,7 +77,7 @@ class Slots:
     def act(
         self, action: SlotAction, slot: Slot, can_drain: bool = False, id_lines: str = ""
     ) -> Problem | None:
-        """Run an action. With `can_drain`, a start or a stop fails rather than end sessions."""
+        """Run an action. With `can_drain`, a start or a stop fails instead of ending sessions."""
         name, before = action.__name__, self._facts_of(slot)
         result = self._run(action, slot, can_drain=can_drain, id_lines=id_lines)
         output = facts_in(result.lines)
@@ -103,7 +107,7 @@ class Slots:
         """Return a summary of the last seconds of a slot's log."""
         return self._log_in(self._run(Actions.log, slot, seconds=seconds))
 
-    # What the agent must know.
+    # Building the agent's input.
 
     def _run(
         self,
@@ -154,12 +158,15 @@ class Slots:
         return change(self.run, self.run.host(member), *call, timeout)
 
     def _facts_of(self, slot: Slot) -> SlotFacts:
-        """Return the slot as it was when the run planned."""
+        """Return the slot's facts from the time when the plan was made."""
         found = self.facts(self.cluster.member(slot.server)).slots
         return next(each for each in found if each.name == slot.name)
 
     def _new_revision(self, action: SlotAction, member: Member) -> NewRevision:
-        """Only a deploy sends files: other commands start a revision that the server has kept."""
+        """Return the release and the files that the agent needs to create a revision.
+
+        Only a deploy sends files. Other commands start a revision that the server has stored.
+        """
         settings, release = self.cluster.settings, self.decision.release
         if self.how != "deploy" or action not in (Actions.start, Actions.accept):
             return NewRevision(release)
@@ -175,10 +182,10 @@ class Slots:
         )
 
     def _restores_old_redis(self, slot: Slot) -> bool:
-        """Return whether a restored revision has its sessions in another Redis than the settings'.
+        """Return whether a restored revision keeps its sessions outside the configured Redis.
 
         A `sticky` deploy may name a new Redis for the app's caches. If that deploy fails, the
-        `clustered` revision must return with the address and password that it had.
+        `clustered` revision must be restored with its original Redis address and password.
         """
         if self.how != "restore" or self.decision.profile.in_redis:
             return False
@@ -186,14 +193,14 @@ class Slots:
         return store is not None and not is_configured_redis(self.cluster, store)
 
     def _redis_today(self) -> RedisToday:
-        """Return today's password and address of Redis, for a revision that a server has kept."""
+        """Return the current Redis password and address, for starting a stored revision."""
         cluster, password, place = self.cluster, self.decision.redis_password(), ""
         if cluster.redis and password is not None and not cluster.settings.redis_address:
             redis = redis_connection(cluster.redis_group, password, self.decision.redis_ca())
             place = redis_place_in(render_redis_lines(cluster.settings, redis))
         return RedisToday(password or "", place)
 
-    # What it answers.
+    # Interpreting the agent's output.
 
     def _with_remedy(self, problem: Problem, output: Found) -> Problem:
         if output["conflict"]:
@@ -207,14 +214,17 @@ class Slots:
         return tuple(log_summary(lines_after("log ", result.lines), self._secrets()))
 
     def _secrets(self) -> list[str]:
-        """Return the secrets on this machine that the agent may quote from an app's log."""
+        """Return the locally known secrets, to mask them in lines quoted from the app's log."""
         settings = self.cluster.settings
         variables = [*settings.app_secrets, *variables_of_journey(settings.journey)]
         exported = (os.environ.get(name, "") for name in variables)
         return [self.decision.redis_password() or "", *exported, *secrets_in_settings(settings)]
 
     def _meet_app(self, slot: Slot, output: Found) -> None:
-        """Say what a new release has reported about itself, unless that is nothing new."""
+        """Record the migration locations that a new release reports, and warn of surprises.
+
+        On a first deploy, or if the locations have changed, also print what the app uses.
+        """
         migrations, locations = self.migrations, tuple(output["location"])
         migrations.reported[slot.server] = locations
         is_first = not self.facts(self.cluster.member(slot.server)).revision
@@ -232,8 +242,8 @@ def described(server: str, store: str, locations: Sequence[str]) -> str:
 
 
 def surprises(profile: Profile, store: str, unplanned: Sequence[Migration]) -> Iterator[str]:
-    """Yield where the app differs from what the plan has assumed."""
-    # Another store, such as Shiro's, may use Redis too.
+    """Yield a warning for each way in which the app differs from the plan's assumptions."""
+    # Warn only about "memory": other session stores, such as Shiro's, may also use Redis.
     if profile.in_redis and store == "memory":
         yield (
             "the app keeps its sessions in memory, not in Redis: if visitors have one, add Spring "

@@ -1,4 +1,7 @@
-"""Checks the start pages after a deploy's cutover, and can put nginx_site back."""
+"""Checks through nginx that the site's start pages still work after a deploy's cutover.
+
+After a failure, it can also restore the previous `nginx_site` (the user's own server blocks).
+"""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -19,7 +22,7 @@ from session_cluster.rollout.progress import Progress
 from session_cluster.rollout.proof.differences import Difference, accepting_advice
 from session_cluster.rollout.proof.start_pages import FailedPage, StartPages
 
-# The seconds before each further attempt. Meanwhile, visitors may get the same errors.
+# The seconds to wait before each retry. They are short, because visitors may be getting errors.
 PAUSES = (1, 2)
 
 
@@ -35,7 +38,11 @@ def problems_with(
 
 
 def record_start_pages(sites: Sequence[StartPages], progress: Progress) -> None:
-    """Follow a rollout that doesn't judge them: an earlier release may lack a page."""
+    """Request the start pages and record their statuses, without failing the command.
+
+    This follows a rollout without a `StartPageCheck`, such as a rollback. A 4xx status is accepted,
+    because an earlier release may lack a page.
+    """
 
     def record(site: StartPages) -> None:
         site.look()
@@ -47,7 +54,10 @@ def record_start_pages(sites: Sequence[StartPages], progress: Progress) -> None:
 def _on_each(
     sites: Sequence[StartPages], work: Callable[[StartPages], object], progress: Progress
 ) -> None:
-    """A load balancer that can't ask says nothing against the release."""
+    """Call `work` for all load balancers concurrently.
+
+    If a load balancer can't send the requests, only warn: that is no fault of the release.
+    """
 
     def on(site: StartPages) -> None:
         try:
@@ -61,7 +71,7 @@ def _on_each(
 
 @dataclass
 class StartPageCheck:
-    """Fails a rollout if a start page has worked before it, and fails after the cutover."""
+    """Fails a rollout if a start page worked before the rollout, but fails after the cutover."""
 
     make_start_pages: Callable[[], list[StartPages]]
     observer: Observer
@@ -69,9 +79,13 @@ class StartPageCheck:
     _is_settled: bool = False
 
     def look_before(self) -> None:
-        """Call it before the first reload of nginx, which already installs a changed nginx_site."""
+        """Get the pages' statuses before the rollout, as the baseline.
+
+        Call this before the first nginx reload, which already installs a changed `nginx_site`.
+        """
         self._sites, self._revisions = self.make_start_pages(), self._running_revisions()
-        # An interrupted run of this release may have broken a page, and not have checked it.
+        # An interrupted deploy of this release may already have broken a page without checking it.
+        # In that case, use the recorded statuses as the baseline.
         is_resumed = bool(self.observer.previous_revisions())
         before = StartPages.recall if is_resumed else StartPages.look_before
         _on_each(self._sites, before, self.progress)
@@ -80,7 +94,11 @@ class StartPageCheck:
         return {each.name: self.observer.facts(each).revision for each in self.observer.cluster.app}
 
     def check(self, find_outage: Callable[[], str | None], will_watch: bool) -> None:
-        """Raise StepError if a start page fails. In an outage, the watch may decide first."""
+        """Raise StepError if a start page fails.
+
+        If an outage may be the cause and `will_watch` is set, postpone the decision until after the
+        watch (the monitoring of errors after the cutover).
+        """
         if self._is_settled:
             return
         began, accepted = monotonic(), self.observer.cluster.settings.accept_differences.split(",")
@@ -121,12 +139,15 @@ class StartPageCheck:
     def restore_nginx_site(
         self, error: StepError, routing_of: Callable[[Step], Routing], lbs: LoadBalancers
     ) -> Iterator[str]:
-        """After the recovery of the slots: undo a change of nginx_site if it may be the cause."""
+        """Undo a change of `nginx_site` that may have caused `error`, and yield messages.
+
+        Call this after the app servers have been recovered.
+        """
         self.observer.read_again()
         facts = self.observer.facts
         changed = [s for s in self._sites if facts(s.lb).own_site_sum != s.facts.own_site_sum]
         has_failed_here = error.step.action == "visit"
-        # nginx_site can rewrite or drop cookies.
+        # `nginx_site` can also cause a lost session, by rewriting or dropping cookies.
         has_lost_session = error.step.action == "return"
         may_be_cause = changed and (has_lost_session or any(self._lasting_failures().values()))
         if not (has_failed_here or may_be_cause):

@@ -1,4 +1,4 @@
-"""Writes the plan's lines about waiting requests and about sessions."""
+"""Writes the printed plan's lines about delayed requests and about what happens to sessions."""
 
 from collections.abc import Collection, Iterator, Sequence
 
@@ -30,7 +30,10 @@ def waits(plan: Plan) -> Iterator[str]:
 def sessions(
     settings: Settings, command: Command, site: Site, plan: Plan, other_losses: Sequence[str]
 ) -> list[str]:
-    """`other_losses` are sentences about sessions that end outside the rollout."""
+    """Return the plan's lines about sessions.
+
+    `other_losses` are sentences about sessions that end for reasons outside the rollout's steps.
+    """
     is_forced = command is DRAIN and settings.allow_session_loss
     risks = [*_in_restarts(site, plan), *other_losses]
     if is_forced and (plan.slots("share") or plan.emptied):
@@ -70,7 +73,10 @@ def _counted(count: int | None, place: str = "") -> str:
 
 
 def _of_slots(site: Site, slots: Collection[Slot]) -> str:
-    """Count as the slots are now. They are named only if other slots have visitors too."""
+    """Return a sentence's subject for the sessions that are now on `slots` (JVM instances).
+
+    The subject names the slots only if other slots have sessions too.
+    """
     running = [slot for slot in site.slots if slot.runs]
     given = [slot for slot in running if slot.key in keys_of(slots)]
     counts = [slot.sessions for slot in given]
@@ -162,7 +168,7 @@ def _in_restarts(site: Site, plan: Plan) -> Iterator[str]:
 
 
 def _unrehearsed(site: Site, plan: Plan) -> list[Slot]:
-    """Return the slots where only the attempt shows whether a release can load the sessions."""
+    """Return the slots that must restart with a release that may fail to load their sessions."""
     has_choice = {server.name for server in site.servers if server.drawback}
     starts = (step for step in plan.steps if step.action == "start" and not step.is_optional)
     swapping = keys_of(slot for slot in plan.slots("start") if slot.takes_saved)

@@ -1,1 +1,1 @@
-"""Finds a release's new migrations, and those that have run."""
+"""Finds out which database migrations a release adds, and which migrations have run."""

@@ -1,4 +1,8 @@
-"""Compares the migrations of the desired revision with those of the running ones."""
+"""Compares the database migrations of the desired revision and of the running revisions.
+
+A revision is a release plus its settings. The result decides whether the old release may keep
+running while the new release migrates the database.
+"""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -40,10 +44,10 @@ HIBERNATE_UPDATES = (
 
 @dataclass(frozen=True)
 class Changes:
-    """A run's changes to the database, and the `method` of its rollout.
+    """The database changes of a deploy or rollback, and the rollout `method` that they require.
 
-    `left` are migrations that have run, but that the desired revision lacks. `unseen` says why the
-    schema may change in further ways.
+    `left` holds the migrations that have run, but that the desired revision lacks. `unseen` holds
+    sentences about possible schema changes that the kit can't analyse.
     """
 
     new: Sequence[Judgement] = ()
@@ -61,7 +65,7 @@ class Changes:
 
 
 def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -> Changes:
-    """Return what differs from any of the running revisions."""
+    """Return how the `desired` migrations differ from those of any running revision."""
     seen = [each for each in desired if not each.is_outside]
     new = {each.key for old in running for each in pending(seen, old.checksums)}
     changed = {each.key for old in running for each in edited(seen, old.checksums)}
@@ -87,11 +91,12 @@ def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -
     due = [each for each in seen if each.key in new or each.always_runs]
     applied = {key: checksum for old in running for key, checksum in old.checksums.items()}
     repeated = [each for each in due if applied_checksum(each, applied) is not None]
-    # The texts of those that are left are gone, so the history has a gap.
+    # The JAR no longer has the text of the `left` migrations, so they are gaps in the history.
     gaps = [replace(each, text="") for each in left.values()]
     judged = judge(due, [*gaps, *earlier], repeated)
     return Changes(
-        # One that runs at each start has met the running release before, so only real harm counts.
+        # The running release has already survived an existing migration that runs at every start,
+        # so report such a migration only if it is clearly breaking.
         [each for each in judged if each.migration.key in new or each.risk == "breaking"] or (),
         [each for each in seen if each.key in changed],
         list(left.values()),
@@ -101,7 +106,10 @@ def compare(desired: Sequence[Migration], running: Sequence[StoredMigrations]) -
 
 
 def _from_other_folders(desired: Sequence[Migration], running: StoredMigrations) -> list[Migration]:
-    """Return those that share only their version with one that is listed, as another vendor's."""
+    """Return the migrations that reuse a known version, but with another folder and checksum.
+
+    An example is a migration from the folder for a different database vendor.
+    """
     listed = {each.key: each for each in running.migrations}
     return [
         each
@@ -112,7 +120,10 @@ def _from_other_folders(desired: Sequence[Migration], running: StoredMigrations)
 
 
 def for_new_release(changes: Changes, configuration: Configuration, setting: Setting) -> Changes:
-    """Add what Hibernate may change, and choose the method; `setting` is `migrations`."""
+    """Add Hibernate's possible schema changes, and choose the rollout method.
+
+    `setting` is the value of the setting `migrations`.
+    """
     if schema_mode(configuration) == "update":
         changes = replace(changes, unseen=[*changes.unseen, HIBERNATE_UPDATES])
     return _with_method(changes, setting)
@@ -123,7 +134,7 @@ def _with_method(changes: Changes, setting: Setting) -> Changes:
 
 
 def _replaced(run: Run) -> dict[str, Member]:
-    """Return the revisions that the run replaces, each with a server that has it."""
+    """Map each revision that the rollout replaces to a server that has the revision."""
     return {
         revision: server
         for server in run.cluster.app
@@ -136,14 +147,17 @@ def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Cha
     desired, setting = desired_migrations(run).planned(), run.settings.migrations
     changes = compare(desired, [read_list(run, s, name, desired) for name, s in replaced.items()])
     if all(run.facts(server).release == run.decision.release for server in replaced.values()):
-        # Other settings bring other migrations only if they name another location.
+        # Only the settings change. That adds migrations only if the settings name a new location.
         return _with_method(replace(changes, unseen=()), setting if changes.new else "auto")
     configuration = Configuration(artifact, run.settings, run.decision.secrets)
     return for_new_release(changes, configuration, setting)
 
 
 def _of_first_deploy(run: Run) -> Changes:
-    """Nothing runs that a migration could harm, but say already if the kit finds none."""
+    """On a first deploy, return only the warnings about migrations that the kit can't find.
+
+    No release is running yet, so a migration can't harm one.
+    """
     if any(run.facts(server).revision for server in run.cluster.app):
         return Changes()
     placeholders = (each for each in desired_migrations(run).planned() if each.is_opaque)
@@ -177,5 +191,5 @@ def _changes(run: Run, stage: StateStage) -> Once[Changes]:
 
 
 def changes_of(run: Run) -> Changes:
-    """Return the changes as they were before the rollout; raises RefusedError."""
+    """Return the database changes, as determined before the rollout; raises RefusedError."""
     return _changes(run, run.stage).get()

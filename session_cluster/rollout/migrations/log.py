@@ -1,4 +1,4 @@
-"""Reads from the log lines of Flyway and Liquibase which migrations have run."""
+"""Parses Flyway's and Liquibase's log lines to find out which migrations have run."""
 
 import re
 from collections.abc import Iterable
@@ -7,7 +7,7 @@ RAN = "ran"
 ROLLED_BACK = "failed, and the database undid it"
 FAILED = "failed, and may be partly applied"
 UNFINISHED = "began, but the log doesn't show its end"
-# In a log in JSON, quotes have a backslash.
+# A JSON log escapes the quotes with a backslash.
 FLYWAY = r' schema \S+ (?:to version|with repeatable migration) \\?"(?P<name>[^"\\]+)'
 LIQUIBASE = r"(?P<name>[^\s\"]+::.*?::[^\"\\]*?)"
 EVENTS = {
@@ -18,7 +18,7 @@ EVENTS = {
     re.compile(f"ChangeSet {LIQUIBASE} ran successfully"): RAN,
     re.compile(f"ChangeSet {LIQUIBASE} encountered an exception"): FAILED,
 }
-# For the host, which sends no other lines.
+# The pattern with which the host filters the app's log. The host sends only the matching lines.
 LINES = (
     "Migrati(ng|on of) schema |Successfully applied [0-9]|Running Changeset: "
     "|ChangeSet .* (ran successfully|encountered an exception)"
@@ -26,10 +26,11 @@ LINES = (
 
 
 def outcomes(lines: Iterable[str]) -> dict[str, str]:
-    """Return what has become of each migration, by its name in the log."""
+    """Return the outcome of each migration, by its name in the log."""
     found: dict[str, str] = {}
     for line in lines:
-        # Flyway reports no end of a single migration.
+        # Flyway doesn't log the end of each migration. The start of the next migration, or the
+        # final summary, implies success.
         if "Migrating schema " in line or "Successfully applied " in line:
             found = {name: RAN if state == UNFINISHED else state for name, state in found.items()}
         for pattern, state in EVENTS.items():

@@ -1,4 +1,7 @@
-"""A revision's migrations: the list that a server keeps, and the one for a deploy's JAR."""
+"""Lists the database migrations of a deploy's JAR, and of the revisions on the servers.
+
+A server stores a list of migrations with each revision (a release plus its settings).
+"""
 
 import json
 from collections.abc import Callable, Sequence
@@ -18,7 +21,7 @@ LIST_SECONDS = 60
 
 @dataclass(frozen=True)
 class StoredMigrations:
-    """A revision's migrations. Without a list, they are an estimate from the names of its files."""
+    """A revision's migrations. Without a stored list, they are estimated from file names."""
 
     migrations: Sequence[Migration]
     is_estimate: bool = False
@@ -37,12 +40,15 @@ def render_list(migrations: Sequence[Migration]) -> str:
 def read_list(
     run: Run, server: Member, revision: str, likely: Sequence[Migration] = ()
 ) -> StoredMigrations:
-    """Return the migrations of a revision; without a list, those of `likely` that it has."""
+    """Read a revision's list of migrations from a server.
+
+    If no list is stored, return the `likely` migrations whose files the release contains.
+    """
     has_list = revision in run.facts(server).with_migrations
     if not has_list and not likely:
         return StoredMigrations(())
     if has_list:
-        # Earlier kits have not listed these.
+        # Previous kit versions left callbacks out of the list, so search the release for them.
         likely = [each for each in likely if each.is_callback]
     files = "\n".join(dict.fromkeys(each.file for each in likely if each.file))
     variables = {"revision": revision, "files": files}
@@ -65,8 +71,8 @@ def read_list(
 class DesiredMigrations:
     """The migrations of a deploy's JAR.
 
-    The plan knows only where the running release has its own. Once the new one has started, its
-    `reported` locations count for the list that is stored with it.
+    The plan knows only the migration locations that the `running` release has reported. Once the
+    new release has started, its own `reported` locations determine the list that the server stores.
     """
 
     read: Callable[[Locations], Sequence[Migration]]
@@ -77,13 +83,13 @@ class DesiredMigrations:
         return self.read(self.running)
 
     def unplanned(self, server: str) -> list[Migration]:
-        """Return those that a server's app has turned out to have."""
+        """Return the migrations that the plan missed, at the locations that `server` reported."""
         known = {each.file for each in self.planned()}
         found = self.read(self.reported.get(server, self.running))
         return [each for each in found if each.file not in known and not each.doubt]
 
     def files(self, server: str) -> dict[str, str]:
-        """Return the content of a revision's files about them."""
+        """Return the contents of a revision's files `migrations` and `locations`."""
         locations = self.reported.get(server, self.running)
         return {
             "migrations": render_list(self.read(locations)),

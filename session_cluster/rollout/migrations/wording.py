@@ -1,4 +1,4 @@
-"""The sentences of the plan about migrations."""
+"""Writes the printed plan's sentences about database migrations."""
 
 from collections.abc import Iterator, Sequence
 
@@ -34,7 +34,7 @@ def _new(judgements: Sequence[Judgement]) -> Iterator[str]:
 
 
 def planned(changes: Changes, introduction: str = "") -> Iterator[str]:
-    """Yield what differs, and then what the rollout does, after an `introduction`."""
+    """Yield sentences about the changes, then the rollout method prefixed by `introduction`."""
     yield from _new(changes.new)
     if changes.edited:
         yield (

@@ -1,4 +1,4 @@
-"""The commands that refusals advise, with every option that they need to work as printed."""
+"""Builds the commands that error messages suggest, with all options needed to run as printed."""
 
 from roles.profile import Profile
 
@@ -8,7 +8,11 @@ def deploy_command(profile: Profile) -> str:
 
 
 def stop_draining_command(active: Profile) -> str:
-    """`drain` needs the active slots' profile, and the settings of a refused swap have another."""
+    """Return the command that stops the draining JVMs, even if that ends their sessions.
+
+    The command names the running session profile, which `drain` needs. After a refused change of
+    the profile, the user's settings name a different profile.
+    """
     return (
         f"`session-cluster drain INVENTORY --data session_profile={active} "
         "--data allow_session_loss=true`"

@@ -1,7 +1,8 @@
-"""Decides which server gets which of the sessions in Redis, as pure functions.
+"""Pure functions that divide the sessions among the app servers when they move out of Redis.
 
-A session that moves into memory keeps its ID and its cookie, and neither names a server. So each
-server gets some prefixes, and nginx routes by the first character of the ID (roles/lb/routes.py).
+A session that moves into memory keeps its ID and its cookie, and neither names a server. So nginx
+routes by the first character of the ID, the prefix (roles/lb/routes.py). Each server's slot (JVM
+instance) owns some of the prefixes.
 """
 
 import re
@@ -13,12 +14,15 @@ from session_cluster.rollout.plan.model import Slot
 
 ALL_PREFIXES = "0123456789abcdef"
 TOMCAT_ID = r"[0-9A-F]{16,}\.[0-9a-f]{8,10}"
-# UUIDs of version 4. Most of those that kit 0.4.0 has derived from a Tomcat ID don't match.
+# Matches version 4 UUIDs. Kit 0.4.0 derived UUIDs from Tomcat IDs, and most of them don't match.
 RANDOM_UUID = "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"
 
 
 def share_out(slots: Sequence[Slot], all_slots: Iterable[Slot]) -> dict[str, str]:
-    """Return these slots' prefixes, by key. A slot with sessions in memory gives none away."""
+    """Divide the prefixes among `slots`; return the prefixes by slot key.
+
+    A slot that has sessions in memory keeps the prefixes that it already owns.
+    """
     fixed = {slot.key: slot.prefixes for slot in all_slots if slot.profile.pins_visitors}
     shares = {slot.key: fixed.get(slot.key, "") for slot in slots}
     for prefix in ALL_PREFIXES:
@@ -29,7 +33,10 @@ def share_out(slots: Sequence[Slot], all_slots: Iterable[Slot]) -> dict[str, str
 
 
 def owner_of(session_id: str, slots: Sequence[Slot]) -> str | None:
-    """Return the server to which nginx sends a session, given the slots in use, `sticky` first."""
+    """Return the server to which nginx routes a session.
+
+    `slots` are the slots in use, with the `sticky` slots first.
+    """
     slot_id = session_id.partition(".")[2]
     named = (slot for slot in slots if slot_id.startswith((slot.id, *slot.families)))
     in_memory = (slot for slot in slots if slot.profile.pins_visitors)

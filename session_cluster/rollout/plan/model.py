@@ -1,4 +1,8 @@
-"""A rollout's terms: the slots as they are, the goal, the steps to it, and their failures."""
+"""The planner's data model: the site's current state, the goal, the steps, and their failures.
+
+A slot is one of an app server's two JVM instances, blue or green. A revision is a release plus its
+settings. The setting `linger` is how long visitors of a draining slot keep their release.
+"""
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
@@ -11,17 +15,19 @@ from roles.agent.slots.names import State
 from roles.lb.backends import Backend
 from roles.profile import Profile
 
-# A time that is set when its step runs, because the steps before it may take minutes.
+# Placeholder for the time at which `linger` ends. The runner fills in the time when the step runs,
+# because the earlier steps may take minutes.
 AFTER_LINGER = -1
-# No plan has "visit" or "return". They stand for the checks between its steps: the requests to the
-# site after the cutover, and those of the returning visitors.
+# "visit" and "return" never occur in a plan. They identify a failed check between two steps:
+# "visit" for the requests to the site after the cutover, "return" for the test visitors who reuse
+# an earlier session.
 Action = Literal[
     "route", "probe", "suspend", "start", "check", "accept", "recheck", "revert", "drain", "stop",
     "watch", "share", "try_move", "move", "assign", "move_out", "visit", "return",
 ]  # fmt: skip
-# How a slot becomes the active one. One that is "running" has the revision already.
+# How a slot becomes active. "running" means that the slot already runs the desired revision.
 Method = Literal["blue-green", "in place", "running", "first"]
-# Among the places where a plan loses sessions.
+# The key in `Plan.losses` for the sessions in Redis.
 IN_REDIS = "in Redis"
 
 Item = TypeVar("Item")
@@ -29,12 +35,12 @@ Item = TypeVar("Item")
 
 @dataclass(frozen=True)
 class Slot:
-    """One of a server's two systemd units; see SlotFacts."""
+    """One of a server's two JVM instances. `SlotFacts` documents most of the fields."""
 
     server: str
     name: str
     state: State = "empty"
-    # Empty if its files have changed.
+    # Empty if the slot's files have changed, so that the slot must restart.
     revision: str = ""
     profile: Profile = Profile.NONE
     id: str = ""
@@ -57,9 +63,9 @@ class Slot:
     can_import: bool = False
     redis_obstacle: str = ""
     kilobytes: int = 0
-    # It restarts in place for a swap, and its saved sessions move into Redis.
+    # Whether the slot restarts in place as `clustered`, and moves its saved sessions into Redis.
     takes_saved: bool = False
-    # The slot restarts in place for a swap, and loads its share of the sessions in Redis.
+    # Whether the slot restarts in place as `sticky`, and loads its share of the Redis sessions.
     loads_exported: bool = False
     is_shared: bool = False
     staying: int = 0
@@ -68,14 +74,17 @@ class Slot:
 
     @property
     def key(self) -> str:
-        """Identifies the slot, whatever its state."""
+        """The slot's name with its server, which doesn't change with the slot's state."""
         return f"{self.server} ({self.name})"
 
     def __str__(self) -> str:
         return self.key
 
     def loss(self, next_profile: Profile = Profile.NONE) -> int | None:
-        """Return how many sessions in memory end if it restarts with a profile, or else stops."""
+        """Return how many in-memory sessions end if the slot restarts with `next_profile`.
+
+        Without `next_profile`, count the sessions that end if the slot stops. None means unknown.
+        """
         if not self.runs or self.profile.in_redis:
             return 0
         if self.is_shared:
@@ -94,26 +103,27 @@ def listed(slots: Iterable[Slot]) -> str:
 
 @dataclass(frozen=True)
 class Server:
-    """An app server; one that the run skips has no slots."""
+    """An app server. `slots` is empty if the command skips the server."""
 
     name: str
     host: str
     slots: tuple[Slot, ...] = ()
-    # Reasons against a second JVM. A drawback counts only if a restart keeps all sessions.
+    # Reasons not to start a second JVM. An obstacle rules a second JVM out. A drawback does so only
+    # if a restart in place keeps all sessions.
     obstacle: str = ""
     drawback: str = ""
 
 
 @dataclass(frozen=True)
 class Site:
-    """The servers, and each load balancer's backends, at a Unix time."""
+    """The site at the Unix time `now`. `loaded` holds each load balancer's nginx backends."""
 
     servers: tuple[Server, ...]
     loaded: tuple[tuple[Backend, ...], ...]
     now: int
     sessions_in_redis: int | None = None
     redis_room_kb: int | None = None
-    # Why no session can move out of Redis; it continues "because …".
+    # Why no session can move out of Redis, worded to follow "because".
     reason_to_stay_in_redis: str = ""
 
     @property
@@ -126,37 +136,42 @@ class Goal:
     """The desired state."""
 
     lock_id: str
-    # With only one port, there is no second JVM.
+    # The ports for the slots. With only one port, a server can't run a second JVM.
     ports: tuple[int, ...]
-    # Each server's revision and session profile. Other servers keep theirs.
+    # The desired revision and session profile, by server. Unlisted servers keep what they run.
     revisions: Mapping[str, tuple[str, Profile]] = field(default_factory=dict)
-    # Draining slots keep their revision, move to the active one now if that harms no session, move
-    # even if it does, or stop.
+    # What happens to draining slots. "keep": they keep their revision. "move": their sessions move
+    # to the active revision now, if that harms no session. "force": the sessions move even if some
+    # are harmed. "stop": the slots stop.
     draining: Literal["keep", "move", "force", "stop"] = "keep"
-    # The setting `handover`.
+    # The setting `handover`: whether sessions may move between running JVMs, or to and from Redis.
     hands_over: bool = True
-    # The user has set `linger`, so a release leaves visitors where they are.
+    # Whether the user has set `linger`, so that a deploy leaves existing sessions on the old slot.
     lingers: bool = False
-    # The slots whose sessions the active revision has refused in this run.
+    # The keys of the slots whose sessions the active revision has refused during this command.
     staying: frozenset[str] = frozenset()
-    # The slots that have refused the step "assign" or "move_out" in this run.
+    # The keys of the slots that have refused the step "assign" (`unassigned`) or "move_out"
+    # (`staying_in_redis`) during this command.
     unassigned: frozenset[str] = frozenset()
     staying_in_redis: frozenset[str] = frozenset()
-    # For restarts in place: how many servers at once, and how many must stay in rotation.
+    # For restarts in place: how many servers restart at once, and how many must stay in rotation.
     batch: int = 1
     keep: int = 1
-    # After the cutover, the previous revision keeps running until the new one has been watched.
+    # Whether the cutover is followed by a watch, which monitors the new revision for errors. The
+    # previous revision keeps running until the watch ends.
     watches: bool = False
-    # The new revision migrates the database. If that is "breaking", no other may run meanwhile.
+    # How the new revision migrates the database. No other revision may run during a "breaking"
+    # migration.
     migrates: Literal["", "compatible", "breaking"] = ""
-    # Servers that are ready, but fail the journey.
+    # The servers that report readiness, but fail the journey (a test visitor's scripted requests).
     failing: frozenset[str] = frozenset()
-    # For a patch: the server that stops with its requests held, or is checked afterwards.
+    # For `patch`: the server to stop while nginx delays its requests (`suspends`), and the server
+    # to check after it has been patched (`resumes`).
     suspends: str = ""
     resumes: str = ""
 
     def after_refusal(self, action: Action, slots: set[str]) -> "Goal":
-        """Return the goal for a plan that does without a step that these slots have refused."""
+        """Return a goal whose plan avoids `action` for the `slots` that have refused it."""
         if action == "assign":
             return replace(self, unassigned=self.unassigned | slots)
         if action == "move_out":
@@ -166,17 +181,17 @@ class Goal:
 
 @dataclass(frozen=True)
 class Step:
-    """An action on several slots at once, with their next state; or a reload of nginx."""
+    """An nginx reload, or an action on several slots at once. `slots` holds their next state."""
 
     action: Action
     slots: tuple[Slot, ...] = ()
     backends: tuple[Backend, ...] = ()
-    # The reload waits for open requests.
+    # For a reload: whether to wait for open requests to finish.
     drains: bool = False
     is_final: bool = False
     # For a reload: the revision of each active slot.
     revisions: tuple[str, ...] = ()
-    # For a start or a stop: the plan does without it if a slot has sessions that it would harm.
+    # For a start or a stop: whether to skip a slot if the step would harm the slot's sessions.
     is_optional: bool = False
     # For a step that moves sessions out of Redis: all slots that nginx routes such sessions to.
     owners: tuple[Slot, ...] = ()
@@ -184,26 +199,26 @@ class Step:
 
 @dataclass
 class Plan:
-    """Steps, and what visitors notice of them."""
+    """The steps of a rollout, and their effects on visitors."""
 
     steps: list[Step] = field(default_factory=list)
-    # The sessions that end, by where they are; None is an unknown number.
+    # The number of sessions that end, by location. None means that the number is unknown.
     losses: dict[str, int | None] = field(default_factory=dict)
-    # The slots whose visitors wait for a restart.
+    # The slots whose requests nginx holds (delays) during a restart.
     held: list[Slot] = field(default_factory=list)
     # The slots that become active.
     methods: dict[Method, list[Slot]] = field(default_factory=dict)
     # The active slots that another revision replaces.
     replaced: list[Slot] = field(default_factory=list)
-    # The draining slots that should move to the active revision, but have sessions that can't.
+    # The draining slots that should get the active revision, but whose sessions might not survive.
     unmoved: list[Slot] = field(default_factory=list)
-    # The slots that must stop although they are still serving requests of the other's visitors.
+    # The slots that must stop although the active slot still forwards some sessions to them.
     cut_off: list[Slot] = field(default_factory=list)
     refusal: str = ""
 
     @property
     def outline(self) -> tuple[object, ...]:
-        """The plan without its numbers of sessions, which change all the time."""
+        """A summary for comparing plans. It omits the session counts, which change constantly."""
         methods = {(slot.server, name) for name, slots in self.methods.items() for slot in slots}
         return methods, keys_of(self.held), set(self.losses)
 
@@ -216,7 +231,7 @@ class Plan:
 
     @property
     def cutover(self) -> Step | None:
-        """The reload that sends visitors to the final slots; later ones only tidy up."""
+        """The reload that sends visitors to the final slots. Later reloads only clean up."""
         return next((step for step in self.steps if step.is_final), None)
 
     @property
@@ -247,7 +262,11 @@ class Plan:
         ]
 
     def begins_linger(self, route: Step) -> bool:
-        """After the cutover, the hosts know when `linger` ends, and nginx must keep that time."""
+        """Return whether the reload `route` calculates a new end time for `linger`.
+
+        The app servers are given the end time right after the cutover, so later final reloads must
+        keep the same time in nginx.
+        """
         return not route.is_final or route is self.cutover
 
     def slots(self, action: Action) -> list[Slot]:
@@ -270,15 +289,15 @@ class Problem:
     host: str
     reason: str
     lines: tuple[str, ...] = ()
-    # The method that may succeed instead: "in place" because of an `obstacle` to a second JVM, or
-    # "blue-green" because the release can't load the saved sessions.
+    # The method to retry with: "in place" if there is an `obstacle` to a second JVM, or
+    # "blue-green" if the release can't load the saved sessions.
     retry_with: Method | None = None
     obstacle: str = ""
-    # Why a release stays although its watch has failed.
+    # The reason not to roll the release back despite this failure.
     stays: str | None = None
-    # The host has declined a handover or a stop, and serves as before.
+    # Whether the host has only declined to move sessions or to stop a slot, and serves as before.
     is_refusal: bool = False
-    # The sessions for which a slot that should stop keeps running.
+    # For a declined stop: the number of sessions that are still on the slot.
     staying: int = 0
 
 
@@ -290,5 +309,5 @@ class StepError(Exception):
 
 
 def problems_of(work: Callable[[Item], Problem | None], items: Iterable[Item]) -> list[Problem]:
-    """Work on all items at the same time."""
+    """Call `work` on all items concurrently, and return the problems that it reports."""
     return [problem for problem in Group().map(work, items) if problem]

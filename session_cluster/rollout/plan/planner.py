@@ -1,10 +1,12 @@
 """Decides the steps of every rollout, as a pure function of the hosts' state.
 
-After each step, and so wherever a run may die:
-1. Whatever nginx can send to is running, is held, or has a fallback.
-2. No visitor reaches an unchecked revision.
+A rollout brings a revision (a release plus its settings) to one of each server's two slots (JVM
+instances, blue or green). A run of the kit may be killed after any step, so each step keeps these
+invariants:
+1. Every nginx backend is running, has a fallback, or is held (nginx delays its requests).
+2. No visitor reaches a revision that hasn't passed its health checks.
 3. No session ends unless the plan has counted it.
-4. A session that has ended never returns.
+4. A session that has ended never becomes valid again.
 5. No visitor reaches the previous revision while a run carries out a breaking migration.
 """
 
@@ -33,7 +35,7 @@ from session_cluster.rollout.plan.model import (
     keys_of,
 )
 
-# Redis needs more memory for a session than its serialized attributes have.
+# A session takes more memory in Redis than the size of its serialized attributes.
 REDIS_OVERHEAD = 1.25
 WAY_THROUGH = (
     "To swap without moving them, add `--data handover=false`: they then drain, or end if the "
@@ -67,16 +69,17 @@ def plan_rollout(site: Site, goal: Goal) -> Plan:
 
 
 class Planner:
-    """Adds steps to a plan. `slots` always has the slots as they will be after the steps so far."""
+    """Builds a plan step by step. `slots` holds each slot's state after the steps added so far."""
 
     def __init__(self, site: Site, goal: Goal) -> None:
         self.site, self.goal, self.plan = site, goal, Plan()
         self.slots = {slot.key: slot for slot in site.slots}
-        # The backends that the load balancers will have; one entry if they all agree.
+        # The backends that each load balancer will have. The set has one entry if they all agree.
         self.loaded = set(site.loaded)
         # The slots that are stopped for a migration, with their sessions saved and requests held.
         self.paused = set[str]()
-        # By key, what nginx takes a slot for while it restarts out of Redis: see _announce_exports.
+        # For each slot that restarts in place to leave Redis, by key: the state after the restart.
+        # nginx gets that state in advance; see `_announce_exports`.
         self.successors: dict[str, Slot] = {}
         for slot in self._having("active"):
             if slot.server in goal.failing:
@@ -85,18 +88,20 @@ class Planner:
             if slot.is_shared:
                 self._note_sharing(slot)
 
-    # The stages, in their order.
+    # The planning stages, in the order in which they run.
 
     def revert_unfinished(self) -> None:
         self._add("revert", [_running(slot) for slot in self.slots.values() if slot.is_suspended])
 
     def free_slots(self) -> None:
-        """Stop the draining slots that are in the way, if their visitors can do without them."""
+        """Stop the draining slots that block the rollout, if their visitors don't need them."""
         if self.goal.suspends:
-            # A reboot would end the handover, and its sessions.
+            # A reboot during a handover (the move of in-memory sessions to the active JVM) would
+            # lose sessions. Stopping the draining slot completes the handover first.
             draining = self._having("draining", self.goal.suspends)
             self._stop([slot for slot in draining if slot.is_shared])
-        # The one that has crashed makes way instead.
+        # If the active JVM has crashed and the draining JVM serves its visitors, free the crashed
+        # slot instead.
         for slot in filter(self._stands_in, self._in_the_way()):
             crashed = self._other(slot)
             self._add("accept", [replace(slot, state="active", until=0)])
@@ -119,7 +124,7 @@ class Planner:
             self._add("check", self._in_use(self.goal.resumes))
 
     def update_servers(self) -> None:
-        """Start the revision on each server that lacks it, check it, and make its slot active."""
+        """Start the desired revision on each server that lacks it, then check and activate it."""
         if self.goal.migrates == "breaking":
             self._pause_previous()
         targets = [slot for server in self.site.servers if (slot := self._target(server))]
@@ -140,16 +145,16 @@ class Planner:
                 self._add("recheck", running.values())
 
     def finish_draining(self) -> None:
-        """Move the sessions of draining slots, cut over, watch, and stop what is left."""
+        """Move the draining slots' sessions, cut over, watch for errors, and stop unused slots."""
         if self.goal.draining != "keep":
             self._share(self._having("draining"))
         elif not self.goal.lingers:
-            # With a time, a slot has had its chance in an earlier run.
+            # If `until` is set, an earlier run has already left the slot to drain. Don't retry.
             self._share(slot for slot in self._having("draining") if not slot.until)
         is_forced = self.goal.draining == "force" or bool(self.paused)
         restarting, stopping = self._to_restart_and_to_stop(is_forced)
         watched = self._watched()
-        # The previous release runs until the watch ends, for a rollback.
+        # Keep the previous release running until the watch ends, in case of a rollback.
         replaced = keys_of(slot for slot in self.plan.replaced if slot.runs)
         standby = [slot for slot in stopping if watched and slot.runs and slot.key in replaced]
         stopping = [slot for slot in stopping if slot not in standby]
@@ -168,7 +173,7 @@ class Planner:
     # Updating a server.
 
     def _target(self, server: Server) -> Slot | None:
-        """Return the slot that becomes a server's active one; None if nothing needs to change."""
+        """Return the slot that becomes active on a server; None if nothing needs to change."""
         if server.name not in self.goal.revisions:
             return None
         slots = [self.slots[slot.key] for slot in server.slots]
@@ -203,7 +208,7 @@ class Planner:
         )
         if self._runs_as(new):
             return new
-        # Whether a new JVM can take sessions shows only when it runs.
+        # A JVM reports whether it can move sessions only once it runs, so assume that it can.
         new = replace(
             new,
             can_share=profile.saves_sessions,
@@ -218,7 +223,7 @@ class Planner:
         )
         if profile == slot.profile and len(slot.id) == ID_LENGTH:
             return new
-        # With a new ID, cookies of the slot's earlier sessions lead nowhere.
+        # Give the slot a new ID, so that the cookies of its earlier sessions no longer route to it.
         identity = self._new_id(new, other)
         families = self._families_in_redis(slot, other) if profile.in_redis else ()
         new = replace(new, id=identity, families=families, sessions=0, unsaveable=0, unchecked=0)
@@ -238,7 +243,9 @@ class Planner:
     def _families_in_redis(self, slot: Slot, other: Slot) -> tuple[str, ...]:
         """Return the families of a server's earlier slots, whose sessions are in Redis now.
 
-        Without them, nginx would route such a session by its prefix to another server's memory.
+        A family is the start of a slot ID, by which nginx recognises that slot's sessions. Without
+        the families, nginx would route such a session by the first character of the session ID, and
+        might send it to a server that keeps sessions in memory.
         """
         if not self._others_own_prefixes(slot):
             return ()
@@ -254,7 +261,11 @@ class Planner:
         return next(each for each in ids if each != other.id)
 
     def _cost(self, old: Slot, new: Slot) -> float:
-        """Return the sessions that a restart ends; more may begin until then."""
+        """Return the cost of restarting `old` as `new`, in lost sessions.
+
+        An unsafe restart costs one more than the current count, because new sessions may begin
+        before the restart.
+        """
         if old not in self._in_use(old.server):
             return 0
         if old.profile == new.profile and self._survives_restart(old):
@@ -263,13 +274,13 @@ class Planner:
         return float("inf") if loss is None else loss + 1
 
     def _batches(self, targets: list[Slot]) -> Iterator[list[Slot]]:
-        """Yield the slots that aren't in rotation, all at once, and then the others."""
+        """Yield the targets in batches. Slots that aren't in rotation come first, all at once."""
 
         def serves(slot: Slot) -> bool:
             return self.slots[slot.key] in self._serving()
 
         if targets and (self.goal.migrates or not self._having("active")):
-            # Servers must not migrate or fill the database at the same time.
+            # Start one server first, so that no two migrate or initialise the database at once.
             targets.sort(key=serves)
             yield [targets.pop(0)]
         waiting = list(filter(serves, targets))
@@ -305,7 +316,7 @@ class Planner:
         self._add("stop", [self._note_stop(slot) for slot in previous if slot not in in_use])
 
     def _previous(self) -> list[Slot]:
-        """Return the slots that have another revision than their server should run."""
+        """Return the slots whose revision differs from their server's desired revision."""
         return [
             slot
             for slot in self.slots.values()
@@ -316,12 +327,12 @@ class Planner:
     # Draining slots.
 
     def _to_restart_and_to_stop(self, is_forced: bool) -> tuple[list[Slot], list[Slot]]:
-        """Return the draining slots that restart with the active revision, and those that stop."""
+        """Return the draining slots to restart with the active revision, and the slots to stop."""
         restarting, stopping = [], []
         for slot in self._having("draining"):
             if self._stands_in(slot) or self._can_move(slot) or self._can_move_out(slot):
                 continue
-            # A server has no active slot if its first deploy has ended just before that step.
+            # A server has no active slot if its first deploy was interrupted just before "accept".
             revision = (self._having("active", slot.server) or [slot])[0].revision
             must_move = self.goal.draining in ("move", "force") or slot.key in self.paused
             moves = must_move and slot.revision != revision
@@ -329,8 +340,9 @@ class Planner:
             if is_lost or self.goal.draining == "stop" or slot not in self._in_use(slot.server):
                 stopping.append(slot)
             elif moves and (is_forced or self._survives_restart(slot)):
-                # The new JVM has today's library, also if an earlier kit has started the old one.
-                # A JVM that has just crashed reports nothing, so the other servers' count too.
+                # The restarted JVM gets the current version of the kit's Java library, so it can
+                # export sessions even if the old JVM couldn't. Check `can_take` on all servers,
+                # because a JVM that has just crashed reports no capabilities.
                 exports = slot.profile.in_redis and any(s.can_take for s in self.slots.values())
                 restarted = replace(slot, revision=revision, until=0, can_export=exports)
                 restarting.append(_running(restarted))
@@ -339,16 +351,17 @@ class Planner:
         return restarting, stopping
 
     def _cut_over(self, stopping: Sequence[Slot]) -> None:
-        """Load the final routing. Draining slots stop, or learn when their `linger` ends."""
+        """Load the final routing, stop `stopping`, and set when `linger` ends for other slots."""
         untimed = [s for s in self._having("draining") if not s.until and s not in stopping]
         for slot in untimed:
             self._note(replace(slot, until=AFTER_LINGER))
         self._stop(stopping, is_final=True)
-        # Only now may a host end them: no load balancer takes them for active any more.
+        # Send the end time only after the reload. Otherwise a host could stop a draining slot that
+        # a load balancer still treats as active.
         self._add("drain", [self.slots[slot.key] for slot in untimed])
 
     def _watched(self) -> list[Slot]:
-        """Return the slots with a new revision, also from a run that ended before its watch had."""
+        """Return the slots to watch, including any whose watch an earlier run didn't finish."""
         if not self.goal.watches:
             return []
         active = self._having("active")
@@ -360,7 +373,7 @@ class Planner:
     def _watch(self, watched: Sequence[Slot], standby: Sequence[Slot]) -> None:
         self._add("watch", [self.slots[slot.key] for slot in watched])
         emptied = [self._note_stop(slot) for slot in standby]
-        # Load balancers know only those that share sessions in memory.
+        # A standby slot is an nginx backend only during a handover, so only that needs a reload.
         if any(slot.is_shared for slot in standby):
             self._route(is_final=True)
         self._add("stop", emptied, is_optional=True)
@@ -369,7 +382,10 @@ class Planner:
         return list(filter(self._is_in_the_way, self._having("draining")))
 
     def _is_in_the_way(self, slot: Slot) -> bool:
-        """Return whether its server must start another JVM, or should have only one."""
+        """Return whether a draining slot blocks the rollout.
+
+        That is the case if the server must start a new JVM, or may run only one JVM.
+        """
         if slot.server not in self.goal.revisions:
             return False
         active = self._other(slot)
@@ -378,11 +394,11 @@ class Planner:
         return len(self.goal.ports) == 1 or (starts and active.state == "active")
 
     def _stands_in(self, slot: Slot) -> bool:
-        """Return whether it serves the visitors of the active slot, which is down."""
+        """Return whether a draining slot serves the visitors of an active slot that is down."""
         return slot.is_shared and slot.answers and not self._other(slot).answers
 
     def _is_vacant(self, slot: Slot) -> bool:
-        """Return whether it has no real visitor, and gets no new one."""
+        """Return whether a draining slot has no real visitors, and will get no new visitors."""
         if not slot.profile.in_redis:
             return slot.is_vacant and not slot.is_shared
         is_left = not any(each.profile.in_redis for each in self._having("active"))
@@ -390,12 +406,16 @@ class Planner:
         return is_left and (slot.is_vacant or is_empty)
 
     def _must_hand_over(self, slot: Slot) -> bool:
-        """With `linger`, a release restarts it instead, if that keeps its sessions."""
+        """Return whether a draining slot that blocks the rollout must hand its sessions over.
+
+        With `linger` and two ports, a deploy can restart the slot with its sessions instead, unless
+        the session profile changes.
+        """
         is_release = self.goal.draining == "keep" and len(self.goal.ports) > 1
         return not (self.goal.lingers and is_release) or self._has_other_profile(slot)
 
     def _can_hand_over(self, slot: Slot) -> bool:
-        """Return whether the active slot can take its sessions, as far as is known."""
+        """Return whether the active slot is expected to accept a draining slot's sessions."""
         if not self.goal.hands_over or slot.is_shared:
             return False
         if slot.reason_to_stay or slot.key in self.goal.staying:
@@ -416,11 +436,11 @@ class Planner:
     def _has_other_profile(self, slot: Slot) -> bool:
         return slot.profile != self.goal.revisions[slot.server][1]
 
-    # The swap into Redis.
+    # The swap (change of the session profile) that moves sessions from memory into Redis.
 
     @property
     def _moves_sessions(self) -> bool:
-        """With `linger`, a deploy leaves the visitors where they are."""
+        """Whether a swap moves the sessions. With `linger`, a deploy lets them drain instead."""
         return self.goal.hands_over and not (self.goal.lingers and self.goal.draining == "keep")
 
     def _will_give(self, slot: Slot) -> bool:
@@ -431,7 +451,10 @@ class Planner:
         return is_swap and slot.runs and slot.can_give and self._moves_sessions
 
     def _refuse_unfit_swap(self, targets: Sequence[Slot]) -> None:
-        """A deploy stops if the app would not work with Redis. A rollback goes on, and drains."""
+        """Refuse a deploy whose sessions can't be stored in Redis.
+
+        A rollback is not refused: it lets the sessions drain instead.
+        """
         if self.goal.draining != "keep":
             return
         active = [slot for new in targets for slot in self._having("active", new.server)]
@@ -449,14 +472,17 @@ class Planner:
                 self.plan.refusal = unfit_for_redis(slot, reason)
 
     def _try_move(self, slots: Iterable[Slot]) -> None:
-        """Only the new JVM knows the app's serializer, so a deploy asks it before the cutover."""
+        """In a deploy, test before the cutover whether the sessions can move into Redis.
+
+        The test needs the new JVM, because only that JVM has the app's Redis serializer.
+        """
         if self.goal.draining == "keep":
             self._add(
                 "try_move", [s for s in slots if self._will_give(s) and s.key not in self.paused]
             )
 
     def _can_move(self, slot: Slot) -> bool:
-        """Return whether a draining slot can give its sessions to Redis, as far as is known."""
+        """Return whether a draining slot's sessions are expected to be movable into Redis."""
         if not (self._moves_sessions and slot.can_give) or slot.redis_obstacle or slot.is_shared:
             return False
         pair = (slot, self._other(slot))
@@ -464,15 +490,16 @@ class Planner:
             s.answers and s.key not in self.paused for s in pair
         ):
             return False
-        # Each server must find a moved session by its old cookie. A JVM of kit 0.4.0, which can't
-        # export, looks only under the derived ID that it would give the session itself.
+        # Every server must find a moved session by its old cookie. A JVM started by kit 0.4.0
+        # (recognisable by `can_export` being false) looks a session up only under a derived ID, so
+        # it would miss the sessions that a newer JVM has stored.
         return all(
             each.profile.in_redis and each.can_take and (each.can_export or not pair[1].can_export)
             for each in self._having("active")
         )
 
     def _move(self, slots: Iterable[Slot]) -> list[Slot]:
-        """Return the slots that have no sessions afterwards."""
+        """Move sessions into Redis where possible; return the slots that are empty afterwards."""
         able = [s for s in slots if self._can_move(s) and s.key not in self.goal.staying]
         self._add("move", able)
         for slot in able:
@@ -480,7 +507,10 @@ class Planner:
         return [self.slots[slot.key] for slot in able]
 
     def _finish_swap(self) -> None:
-        """This comes after the watch, so that a rollback until then has few sessions to move."""
+        """Move the sessions into or out of Redis, and stop the emptied slots.
+
+        This follows the watch, so that a rollback during the watch has few sessions to move back.
+        """
         self._move_out_of_redis()
         draining = self._having("draining")
         stopping = self._move(draining) + [
@@ -492,7 +522,7 @@ class Planner:
         if stopping:
             self._stop(stopping, is_final=True)
 
-    # The swap out of Redis.
+    # The swap that moves sessions from Redis into memory.
 
     def _redis_slots(self) -> list[Slot]:
         """Return the slots that serve visitors from Redis now."""
@@ -500,7 +530,10 @@ class Planner:
         return [slot for slot in in_use if slot.profile.in_redis and slot.answers]
 
     def _exporters(self) -> list[Slot]:
-        """Return the slots that use Redis, if each drains beside a JVM that can import sessions."""
+        """Return the slots that use Redis, or [] unless all of them are ready to export.
+
+        A slot is ready if it is draining, and its server's other JVM can import sessions.
+        """
 
         def is_ready(slot: Slot) -> bool:
             other = self._other(slot)
@@ -516,10 +549,10 @@ class Planner:
         return is_possible and slot in self._exporters()
 
     def _move_out_of_redis(self) -> None:
-        """Route the sessions in Redis through the `sticky` slots, and let these take them.
+        """Route the sessions in Redis through the `sticky` slots, which then import them.
 
-        The routing is also needed for draining: a visitor whose session has expired would otherwise
-        log in on the draining slot again, and keep it running.
+        The routing is needed even if the sessions only drain. Otherwise a visitor whose session has
+        expired would log in on the draining slot again, and keep that slot running.
         """
         exporters = [slot for slot in self._exporters() if not slot.is_vacant]
         importers = list(map(self._other, exporters))
@@ -539,7 +572,7 @@ class Planner:
             self._note(replace(slot, is_vacant=True))
 
     def _assign(self, slots: Sequence[Slot]) -> bool:
-        """Share the sessions in Redis out among slots; return False if one of them has refused."""
+        """Divide the sessions in Redis among `slots` by ID prefix; False if a slot has refused."""
         shares = share_out(slots, self.slots.values())
         assigned = (
             replace(
@@ -556,8 +589,9 @@ class Planner:
         for slot in changed:
             if (other := self._other(slot)).profile.in_redis:
                 self._note(replace(other, prefixes=slot.prefixes))
-        # A server without prefixes has created IDs with any first character. Some may belong to a
-        # server that has left Redis already, and can't import them.
+        # A server without prefixes has created session IDs with any first character. nginx may
+        # route some of these sessions to a server that has already left Redis, and so can't import
+        # them. Count that as a loss.
         servers = {slot.server for slot in slots}
         has_other_owner = any(s.prefixes and s.server not in servers for s in self._in_memory())
         if has_other_owner and not all(slot.prefixes for slot in slots):
@@ -580,29 +614,30 @@ class Planner:
 
     def _as_successor(self, new: Slot) -> Slot:
         old = self.slots[new.key]
-        # Until nginx has reloaded, its workers ask the hold service for the slot by its old ID.
+        # Until nginx has reloaded, its workers use the slot's old ID to ask the hold service where
+        # to send a delayed request. So the new slot must match the old ID too.
         families = families_of([old.id, *old.families])
         return replace(new, loads_exported=True, prefixes=old.prefixes, families=families)
 
     def _announce_exports(self, slots: Sequence[Slot]) -> None:
-        """Route to slots as if they had restarted out of Redis already.
+        """Give nginx the routing for after the restart, before slots restart to leave Redis.
 
-        That routing suits both the old JVM and the new one, so it stays right if the run dies.
+        That routing works for both the old and the new JVM, so it is correct if the run is killed.
         """
         exporting = {slot.key: slot for slot in slots if slot.loads_exported}
         self.successors |= exporting
         if exporting and len(self._redis_slots()) > 1:
-            # Other servers must end their requests for these sessions before the export.
+            # Other servers must finish their open requests for these sessions before the export.
             self._route(drains=True)
 
     def _in_memory(self) -> list[Slot]:
-        """Return the slots that nginx takes for ones with sessions in memory."""
+        """Return the slots that nginx treats as having their sessions in memory."""
         in_use = (slot for server in self.site.servers for slot in self._in_use(server.name))
         routed = (self.successors.get(slot.key, slot) for slot in in_use)
         return [slot for slot in routed if slot.profile.pins_visitors]
 
     def _serves_own_share(self, slot: Slot) -> bool:
-        """Return whether some sessions in Redis reach no other slot than this one."""
+        """Return whether some of the sessions in Redis can be served only by this slot."""
         other = self._other(slot)
         is_behind_owner = other.profile.pins_visitors and bool(other.prefixes)
         return slot.profile.in_redis and (is_behind_owner or slot.key in self.successors)
@@ -612,7 +647,7 @@ class Planner:
         if self._serves_own_share(leaving) and not leaving.is_vacant:
             self._count_loss(IN_REDIS, self.site.sessions_in_redis)
 
-    # Steps, with the reloads of nginx and the lost sessions that they bring.
+    # Adding steps, together with the nginx reloads and the session losses that they cause.
 
     def _add(self, action: Action, slots: Iterable[Slot], is_optional: bool = False) -> None:
         """Add a step, unless it has no slots."""
@@ -622,7 +657,7 @@ class Planner:
         leaves_redis = is_export or action == "move_out"
         owners = (*self._in_memory(), *self._redis_slots()) if leaves_redis else ()
         self.plan.steps.append(Step(action, slots, is_optional=is_optional, owners=owners))
-        # A candidate counts only once it is accepted.
+        # A slot that is started or checked is only a candidate. Its state changes with "accept".
         if action not in ("start", "check"):
             self.slots |= {slot.key: slot for slot in slots}
         if action in ("accept", "stop"):
@@ -641,7 +676,7 @@ class Planner:
             self._note_sharing(slot)
 
     def _stop(self, slots: Sequence[Slot], is_final: bool = False) -> None:
-        # Unless the slot is needed, it keeps running for the sessions that it can't hand over.
+        # An optional stop leaves a slot running if the slot has sessions that it can't hand over.
         is_optional = is_final and self.goal.draining in ("keep", "move")
         for slot in slots:
             if not (is_optional and slot.is_shared):
@@ -680,13 +715,17 @@ class Planner:
             if not new.profile.in_redis and not new.loads_exported:
                 self._count_share_in_redis(old)
         if self.goal.migrates == "compatible" and self.plan.slots("accept") and not is_routed:
-            # The server that has migrated gets no visitors before the others do, and the watch.
+            # Skip the reload. It would send visitors to the server that has run the migration
+            # before the other servers are updated, and before the watch begins.
             return
-        # Nobody who is held should also wait for other visitors' downloads.
+        # Don't drain while requests are held: they would also wait for other visitors' downloads.
         self._route(slots, drains=not (waiting or self.paused) and any(slot.runs for slot in slots))
 
     def _leave_redis_to_others(self, slots: Sequence[Slot], next_states: Sequence[Slot]) -> None:
-        """Take slots that stop using Redis out of nginx: a hold would end if the run died."""
+        """Take the slots that stop using Redis out of nginx, if other slots still use Redis.
+
+        A hold would not be enough, because a hold ends if the run is killed.
+        """
         in_use = (slot for server in self.site.servers for slot in self._in_use(server.name))
         if not any(slot.profile.in_redis and slot.answers for slot in in_use if slot not in slots):
             return
@@ -699,12 +738,15 @@ class Planner:
         if sessions != 0:
             self.plan.losses[where] = sessions
 
-    # What nginx must know.
+    # The nginx backends.
 
     def _route(
         self, held: Sequence[Slot] = (), drains: bool = False, is_final: bool = False
     ) -> None:
-        """Add a reload, if the backends have changed. The final one also brings nginx's files."""
+        """Add a reload if the backends have changed.
+
+        A final reload is added even without such a change, because it also installs nginx's files.
+        """
         backends = [each for server in self.site.servers for each in self._backends(server, held)]
         routed = (*backends, *self._removed_backends(is_final))
         if self._having("active") and (is_final or self.loaded != {routed}):
@@ -731,12 +773,12 @@ class Planner:
                 other = self._other(slot)
                 yield Backend(other.id, f"{server.host}:{other.port}", other.profile, STANDBY)
         if not self._in_use(server.name):
-            # Without it, ip_hash would move the other servers' visitors.
+            # Without a placeholder backend, ip_hash would reassign the other servers' visitors.
             identity = sha256(server.host.encode()).hexdigest()[:ID_LENGTH]
             yield Backend(identity, f"{server.host}:{self.goal.ports[0]}", Profile.NONE, "out")
 
     def _removed_backends(self, is_final: bool) -> Iterator[Backend]:
-        """Yield the slots of servers that have left the inventory, while they keep visitors."""
+        """Yield the backends of servers that have left the inventory, but still keep visitors."""
         hosts = {server.host for server in self.site.servers}
         found = {each.id: each for backends in self.site.loaded for each in backends}
         for each in found.values():
@@ -754,13 +796,13 @@ class Planner:
             elif each.until == AFTER_LINGER or each.until >= self.site.now:
                 yield each
 
-    # The slots after the steps so far.
+    # Tracking the state that the slots have after the steps added so far.
 
     def _note(self, slot: Slot) -> None:
         self.slots[slot.key] = slot
 
     def _note_sharing(self, slot: Slot) -> None:
-        """Note that both slots of a server serve the sessions of both."""
+        """Record a handover, during which either slot of a server serves all of its sessions."""
         pair = (slot, self._other(slot))
         families = families_of(name for each in pair for name in (each.id, *each.families))
         prefixes = merged_prefixes(*(each.prefixes for each in pair))
@@ -775,7 +817,7 @@ class Planner:
             )
 
     def _note_stop(self, slot: Slot) -> Slot:
-        """Note that a slot stops; return it as it is then."""
+        """Record that a slot stops, and return the empty slot."""
         if slot.is_shared:
             self._note(replace(self._other(slot), is_shared=False))
         self._note(Slot(slot.server, slot.name))
@@ -785,11 +827,11 @@ class Planner:
         return self.slots[Slot(slot.server, other_slot(slot.name)).key]
 
     def _having(self, state: State, server: str = "") -> list[Slot]:
-        """Return the slots in a state, on one server or on all."""
+        """Return the slots that are in `state`, on `server` or else on all servers."""
         return [s for s in self.slots.values() if s.state == state and server in ("", s.server)]
 
     def _in_use(self, server: str) -> list[Slot]:
-        """Return a server's active slot, and a draining one if some sessions need it."""
+        """Return a server's active slot, plus its draining slot if sessions still depend on it."""
         active = self._having("active", server)
         draining = self._having("draining", server)
         return active + [slot for slot in draining if active and _is_needed(slot, active[0])]
@@ -804,18 +846,18 @@ class Planner:
 
     def _loss(self, slot: Slot, next_profile: Profile) -> int | None:
         """Return how many sessions in memory end if a slot restarts with a profile."""
-        # What one release has refused, the next is unlikely to take.
+        # If one release has refused the slot's sessions, assume that the next release will too.
         return slot.loss() if slot.key in self.goal.staying else slot.loss(next_profile)
 
     def _survives_restart(self, slot: Slot) -> bool:
-        """Return whether its sessions work as before after a restart, as far as is known."""
+        """Return whether a slot's sessions are expected to work as before after a restart."""
         if slot.profile.in_redis and slot.key in self.goal.staying:
             return False
         has_doubt = slot.sessions != 0 and bool(slot.unchecked or slot.reason_to_stay)
         return slot.unsaveable is not None and not has_doubt and not self._loss(slot, slot.profile)
 
     def _had_redis(self) -> bool:
-        """Return whether a slot has used Redis before the plan, also on a server that it skips."""
+        """Return whether any slot used Redis before the plan, including on skipped servers."""
         present = {server.host for server in self.site.servers if server.slots}
         absent = [
             each for loaded in self.site.loaded for each in loaded if each.host not in present

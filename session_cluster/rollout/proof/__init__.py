@@ -1,1 +1,1 @@
-"""Asks the site on its load balancers before and after a change, and compares the responses."""
+"""Requests pages on the load balancers before and after a change, and compares the responses."""

@@ -1,4 +1,4 @@
-"""Has a load balancer send requests to its own nginx, in one round trip."""
+"""Makes a load balancer send requests to its own nginx, all in one SSH round trip."""
 
 import json
 from collections.abc import Callable, Iterable, Sequence
@@ -15,22 +15,22 @@ from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.in_redis import forget
 from session_cluster.shared.visits.sessions import session_cookie_names, session_keys
 
-# For the connection and the agent's start.
+# Extra time for connecting to the host and starting the kit's Python code on it.
 MARGIN_SECONDS = 30
-# Returns the responses to those requests that were sent; raises RefusedError.
+# The type of `ask_site` with its first argument bound.
 Ask = Callable[[Member, Sequence[Request], Patience], dict[Request, Response]]
 
 
 def ask_site(
     run: Run, lb: Member, requests: Sequence[Request], patience: Patience
 ) -> dict[Request, Response]:
-    """Return the responses to those requests that were sent; raises RefusedError."""
+    """Send requests from `lb`; return a response for each request sent. Raises RefusedError."""
     if not requests:
         return {}
     call = call_of(query.main, query.Round(json.dumps(requests)), patience)
     result = run.ask(lb, *call, sum(patience) + MARGIN_SECONDS)
     if not result.succeeded:
-        # Only the other lines are free of secrets.
+        # Don't quote the "response" lines, because they may contain secrets.
         errors = [line for line in result.lines if not line.startswith("response ")]
         raise RefusedError(f"{lb.name}: it could not request the site ({''.join(errors[-1:])})")
     rows = map(json.loads, lines_after("response ", result.lines))
@@ -40,7 +40,10 @@ def ask_site(
 
 
 def _keys_in_redis(run: Run, responses: Iterable[Response]) -> set[str]:
-    """A JVM without today's library or without Tomcat saves the sessions of probes too."""
+    """Return the Redis keys of any sessions that the test requests have created.
+
+    An app saves such sessions if it lacks the kit's current Java library, or doesn't use Tomcat.
+    """
     names = session_cookie_names(run.settings) | reported_cookie_names(run)
     keys = set[str]()
     for cookie in (cookie for each in responses for cookie in each.cookies):

@@ -1,4 +1,7 @@
-"""Compares responses, apart from what varies, and describes them without their secrets."""
+"""Compares HTTP responses, and describes their differences without revealing secrets.
+
+Parts of a response that vary from request to request are ignored.
+"""
 
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -11,13 +14,15 @@ from roles.agent.machine.network import Response
 
 ID_LENGTH = 6
 VARIES, HIDDEN = "*", "…"
-# A scheme and a host without their user; a path; a query and a fragment.
+# The groups are the scheme, the host without user info, the path, and the query with the fragment.
 URL = re.compile(r"(?:([a-z][a-z0-9+.-]*)://(?:[^/?#]*@)?([^/?#]*))?([^?#]*)(.*)", re.I | re.DOTALL)
-# Tomcat appends it for a visitor who has sent no cookie.
+# Tomcat appends the session ID to URLs if the visitor has sent no cookie.
 SESSION_IN_PATH = re.compile(r";jsessionid=[^/;]*", re.IGNORECASE)
-# A parameter that names a page, such as redirect_uri, is no secret. It is what a proxy breaks.
+# Matches parameter values that are safe to print. A plain URL, as in redirect_uri, is no secret,
+# and is what a misconfigured proxy typically breaks.
 PLAIN_URL = re.compile(r"https?://[\w.:-]+(/[A-Za-z][A-Za-z._-]{0,23}\d?)*/?", re.ASCII)
-# The parts of a response by their names. Those of a Location begin with / or ?.
+# The parts of a response, by name. For the Location header, the names of path segments begin with
+# "/", and the names of query parameters begin with "?".
 Parts = Mapping[str, str]
 
 
@@ -32,7 +37,7 @@ class Difference:
     @property
     def id(self) -> str:
         digest = sha256(f"{self.request}\n{self.before}\n{self.after}".encode()).hexdigest()
-        # With a letter first, --data can't take it for a number.
+        # Begin with a letter, so that --data doesn't parse the ID as a number.
         return "abcdef"[int(digest[-8:], 16) % 6] + digest[: ID_LENGTH - 1]
 
     @property
@@ -70,14 +75,14 @@ def parts_of(response: Response) -> dict[str, str]:
         parts[f"/{number}"] = segment
     for parameter in filter(None, re.split("[?&#]", query)):
         name, sign, value = parameter.partition("=")
-        # Without a name, the whole parameter may be a token.
+        # A parameter that isn't name=value may be a token. Treat it as a value, so it gets hidden.
         key, value = (f"?{name}", value) if sign and value.strip("=") else ("?", parameter)
         parts[key] = f"{parts[key]}&{value}" if key in parts else value
     return parts
 
 
 def common_parts(responses: Sequence[Response]) -> dict[str, str]:
-    """Return the parts of several responses to one request; VARIES for those that differ."""
+    """Merge the parts of several responses to one request. A part that differs becomes VARIES."""
     all_parts = [parts_of(each) for each in responses]
     values = {name: {each.get(name) for each in all_parts} for each in all_parts for name in each}
     return {name: str(found.pop()) if len(found) == 1 else VARIES for name, found in values.items()}
@@ -94,7 +99,8 @@ def changed_parts(before: Parts, after: Parts) -> list[str]:
 
 def difference(request: Request, before: Parts, after: Parts) -> Difference:
     changed = changed_parts(before, after)
-    # A part that varies may be the same twice by chance, or be a secret.
+    # Mask every part that varied before the change. The part may be a secret, and the new responses
+    # may agree on it only by chance.
     after = {name: VARIES if before.get(name) == VARIES else part for name, part in after.items()}
     replaced = [name for name in changed if name in before]
     return Difference(described(request), _shown(before), _shown(after, replaced))

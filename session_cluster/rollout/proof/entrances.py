@@ -1,4 +1,7 @@
-"""Finds the host names, addresses and ports at which a load balancer reaches a server block."""
+"""Finds the entrances of nginx server blocks.
+
+An entrance is a host name, address and port at which a load balancer can request its own block.
+"""
 
 import re
 from collections.abc import Iterable, Iterator
@@ -17,22 +20,23 @@ REACHED_AT = {
     "localhost": LOOPBACK,
     "[::]": "::1",
 }
-# Stands in host names and paths for what a pattern leaves open.
+# The text that replaces a wildcard when a host name or path is built from a pattern.
 MADE_UP = "session-cluster-test"
 HOST_NAME = re.compile(r"[a-z0-9][a-z0-9._-]*|\[[0-9a-f:]+\]")
 
 
 class Entrances:
-    """The entrances of these server blocks, which are all that one nginx has."""
+    """Finds the entrances of one nginx. `servers` must be all of its server blocks."""
 
     def __init__(self, servers: Iterable[Directive]) -> None:
-        # TLS and the PROXY protocol apply to all blocks of a socket if one of them asks for it.
+        # The `listen` options by socket. If one server block enables TLS or the PROXY protocol,
+        # nginx applies that to all blocks on the same socket.
         self._options: dict[tuple[str | None, int], set[str]] = {}
         for listen in (each for server in servers for each in _listens(server)):
             self._options.setdefault((_address(listen), listen.port), set()).update(listen.options)
 
     def of(self, server: Directive) -> list[Entrance]:
-        """Return one for each name and socket; a block without a name is asked by its address."""
+        """Return an entrance for each name and socket. A nameless block uses its address."""
         found = []
         for name in list(_host_names(server)) or [""]:
             for listen in _listens(server):
@@ -46,13 +50,13 @@ class Entrances:
 
 
 def _listens(server: Directive) -> list[Listen]:
-    """Return the TCP sockets, those of IPv4 first."""
+    """Return a server block's TCP `listen` directives, IPv4 first."""
     listens = (each for each in listens_of(server) if "quic" not in each.options)
     return sorted(listens, key=lambda each: each.address.startswith("["))
 
 
 def _address(listen: Listen) -> str | None:
-    """Return None for a host name, which might lead to another machine."""
+    """Return the IP address to connect to; None for a host name, which may be another machine."""
     try:
         return url_address(
             str(ip_address(REACHED_AT.get(listen.address, listen.address.strip("[]"))))
@@ -62,7 +66,7 @@ def _address(listen: Listen) -> str | None:
 
 
 def _host_names(server: Directive) -> Iterator[str]:
-    """Yield the full names, and then one for each wildcard. Regular expressions get none."""
+    """Yield the exact server names, then an example of each wildcard. Skip regular expressions."""
     for name in sorted(names_of(server), key=lambda name: "*" in name):
         example = name.lower().removeprefix(".").replace("*", MADE_UP)
         if HOST_NAME.fullmatch(example):

@@ -1,4 +1,4 @@
-"""Finds the start pages that a deploy has broken, and records those that work."""
+"""Finds the start pages that a deploy has broken, and records each page's expected status."""
 
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -31,13 +31,17 @@ from session_cluster.shared.comparison.front import desired_front, running_front
 from session_cluster.shared.run.run import Run
 
 MOST_PAGES = 10
-# A new JVM is still cold, so it gets more time.
+# The timeouts before and after the cutover. A new JVM is still cold, so it gets more time.
 BEFORE, AFTER = Patience(4, 8), Patience(15, 30)
 NOT_FOUND = 404
 
 
 def start_pages(settings: Settings, lb: Member) -> list[StartPage]:
-    """Return the site's and the app's start page, the journey's first, and other names' own."""
+    """Return the pages to request.
+
+    They are the app's start page and the first GET of the journey (a test visitor's scripted
+    requests). With `nginx_site`, they include / of each server block for the app or its front end.
+    """
     host = settings.site_host or lb.url_address
     main = Entrance(
         host, LOOPBACK, settings.visitor_port, settings.uses_tls, settings.proxy_protocol
@@ -52,7 +56,7 @@ def start_pages(settings: Settings, lb: Member) -> list[StartPage]:
 
 
 def _other_entrances(settings: Settings) -> Iterator[Entrance]:
-    """Yield one for each further server block that serves the app or its front end."""
+    """Yield a host name and port for each other server block of the app or its front end."""
     own = settings.own_site
     if own is None:
         return
@@ -76,7 +80,7 @@ class FailedPage:
 class StartPages:
     """The start pages of one load balancer, whose `facts` are from before the rollout.
 
-    Its methods raise RefusedError if the host can't ask, or write its record.
+    The methods raise RefusedError if the host can't send the requests or record the statuses.
     """
 
     settings: Settings
@@ -84,7 +88,7 @@ class StartPages:
     facts: HostFacts
     ask: Ask
     write_record: Callable[[Member, str], object]
-    # By the names of the pages.
+    # By page name: the status before the rollout, and the latest response.
     _before: dict[str, int] = field(default_factory=dict)
     _now: dict[str, Response] = field(default_factory=dict)
 
@@ -103,22 +107,25 @@ class StartPages:
         }
 
     def recall(self) -> None:
-        """Take the statuses from the record, instead of looking."""
+        """Use the recorded statuses as the baseline, instead of requesting the pages."""
         self._before = {name: page.status for name, page in self._recorded.items()}
 
     def _running_pages(self) -> list[StartPage]:
-        """Return the pages as the site has them now. For new ones, something else would answer."""
+        """Return the start pages that the site serves before the rollout.
+
+        Newly configured pages are omitted, because something other than this site would respond.
+        """
         facts = self.facts
         if not facts.sends_to or any(each.held_by for each in facts.backends):
             return []
         if self._recorded:
             return [self._recorded[e.name] for e in self._pages if e.name in self._recorded]
-        # An earlier kit has deployed the site.
+        # There is no record, so a previous kit version has deployed the site.
         is_same = running_front(self.settings.paths, facts) == desired_front(self.settings)
         return self._pages if is_same else []
 
     def look(self, pages: Sequence[StartPage] | None = None) -> list[FailedPage]:
-        """Request all pages, or these again; return those that worked before and fail now."""
+        """Request `pages`, by default all; return every page that worked before and fails now."""
         asked = self._pages if pages is None else pages
         found = self.ask(self.lb, [each.request for each in asked], AFTER)
         self._now |= {each.name: found[each.request] for each in asked if each.request in found}
@@ -140,9 +147,9 @@ class StartPages:
         return FailedPage(page, difference, is_broken)
 
     def record(self, accepted: Collection[str] = (), accepts_refusals: bool = False) -> list[str]:
-        """Record the last look; return a warning for each page that the status will report.
+        """Record the latest statuses; return a warning for each page that `status` will report.
 
-        A page that fails keeps its earlier status, unless it is `accepted`.
+        The record keeps the earlier status of a failing page, unless the page is `accepted`.
         """
         pages, warnings = [], []
         for page in self._pages:
@@ -161,7 +168,11 @@ class StartPages:
         return warnings
 
     def _expected(self, page: StartPage) -> int:
-        """Many apps answer / with a server error, but a front end that does has never worked."""
+        """Return the status to expect of a page, which is normally the recorded status.
+
+        Many apps always respond to / with a server error. For a static front end, however, 500 is
+        always a fault, so expect no worse than 404.
+        """
         recorded = self._recorded[page.name].status if page.name in self._recorded else 0
         response = self._now.get(page.name)
         is_front_end = bool(self.settings.static_folder) and page.request.path == "/"

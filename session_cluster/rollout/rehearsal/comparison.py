@@ -1,4 +1,7 @@
-"""Compares how the new and the running release read the same sessions."""
+"""Compares how the new and the running release respond to copies of the same live sessions.
+
+Each session has a trial copy for the new release, and a control copy for the running release.
+"""
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
@@ -9,7 +12,7 @@ from session_cluster.rollout.rehearsal.plan import Reading, Response, is_worse
 
 
 class Rehearsal:
-    """Reads copies with the new release, and then with the old one; raises RehearsalError."""
+    """Tests the copies on the new release, then on the old release; raises RehearsalError."""
 
     def __init__(self, pages: Pages, new: AppAddress, old: AppAddress | None) -> None:
         self.pages, self.new, self.old = pages, new, old
@@ -19,7 +22,7 @@ class Rehearsal:
         self._unreadable_versions: set[tuple[str, str]] = set()
 
     def forward(self, copies: Sequence[Copy], own_session: str) -> Reading:
-        """Test the new release; `own_session` is one that it has created."""
+        """Test the copies on the new release, which has itself created `own_session`."""
         responses, classes = self._read(self.new, copies)
         versions = self.pages.stored_versions
         worse = self._worse(responses, has_cause=bool(classes))
@@ -40,12 +43,12 @@ class Rehearsal:
             Counter(responses[copy].symptom for copy in worse),
             count_classes(self.pages.run, [copy.control for copy in worse], classes),
             untested=len(copies) - tested,
-            # A version that the running release can't read either would not help.
+            # Don't suggest a serialVersionUID that the running release can't read either.
             stored_versions=[each for each in versions if each not in self._unreadable_versions],
         )
 
     def back(self) -> Reading:
-        """Test the old release with the sessions that the new one has read and saved."""
+        """Test the old release with the sessions that the new release has read and saved."""
         if self.old is None:
             return Reading()
         responses, classes = self._read(self.old, self._readable)
@@ -61,14 +64,18 @@ class Rehearsal:
     ) -> tuple[dict[Copy, Response], set[str]]:
         found = self.pages.request(instance, [copy.trial for copy in copies])
         if not self.pages.classes:
-            # A JVM that has just started may have been too slow.
+            # The log shows no deserialization error, so retry: a cold JVM may have timed out.
             failed = [session for session, response in found.items() if response.is_error]
             found |= self.pages.request(instance, failed)
         responses = {copy: found[copy.trial] for copy in copies if copy.trial in found}
         return responses, self.pages.classes
 
     def _worse(self, responses: Mapping[Copy, Response], has_cause: bool) -> list[Copy]:
-        """Return the unreadable copies; without a comparison, the log must confirm an error."""
+        """Return the copies whose response is worse than the response to their control copy.
+
+        Without a control response, an error counts only if the log shows a deserialization failure
+        (`has_cause`).
+        """
         doubtful = [copy for copy, response in responses.items() if not response.is_fine]
         if self.old:
             unknown = [copy.control for copy in doubtful if copy.control not in self._usual]
@@ -84,7 +91,10 @@ class Rehearsal:
         return list(filter(is_unreadable, doubtful))
 
     def _page_change(self, session: str) -> tuple[Response | None, Response] | None:
-        """Return the old and the new response for a sound session, as the page may have moved."""
+        """Return the old and the new release's responses for a session that is known to be valid.
+
+        If the responses differ, the page itself may have moved, which is no fault of the sessions.
+        """
         new = self.pages.request(self.new, [session]).get(session)
         if self.old is None or new is None or new.is_error:
             return None

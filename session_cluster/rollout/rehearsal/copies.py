@@ -1,4 +1,7 @@
-"""Copies of live sessions, which never leave Redis."""
+"""Makes and deletes the copies of live sessions on which a new release is tested.
+
+The copying happens inside Redis, so session data never reaches the control machine.
+"""
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping
@@ -13,16 +16,17 @@ from roles.engine.steps.changes import change, step_variables
 from roles.redis.access import RedisAccess, redis_listing
 from session_cluster.shared.run.run import Run
 
-# The hosts delete the copies after this time, which is longer than all requests may take.
+# The hosts delete the copies after this time, which exceeds the timeouts of all test requests.
 COPY_SECONDS = 180
 SCRIPT_SECONDS = 120
 MOST_BYTES = 256 * 2**20
-# The indexed repository keeps a session for five minutes after its end.
+# Spring Session's indexed repository keeps an ended session for five minutes, so a session with a
+# TTL below this value may have ended.
 ENDED_SECONDS = 330
 
 
 class RehearsalError(Exception):
-    """A host could not do its part."""
+    """A script of the rehearsal (the test on copied sessions) has failed on a host."""
 
 
 class Copy(NamedTuple):
@@ -30,17 +34,17 @@ class Copy(NamedTuple):
 
     trial: str
     control: str
-    # They lack the attributes that hold a refresh token.
+    # Whether attributes were removed from the copies because they hold a refresh token.
     is_partial: bool
 
 
 def printed(lines: Iterable[str], word: str) -> list[list[str]]:
-    """Return the other words of each line that starts with a word."""
+    """Return the remaining words of each line that starts with `word`."""
     return [line.split()[1:] for line in lines if line.startswith(f"{word} ")]
 
 
 def make_copies(run: Run, own_session: str) -> tuple[list[Copy], int]:
-    """Copy a sample of all sessions but the test visitors'; return it and the number of all."""
+    """Copy a sample of real visitors' sessions; return the copies and the live session count."""
     settings = run.settings
 
     def delete_later(access: RedisAccess) -> ScriptResult:
@@ -72,14 +76,14 @@ def count_classes(run: Run, copies: Collection[str], classes: Collection[str]) -
     """Return how many of the copies contain each class; a copy counts once."""
     if not copies or not classes:
         return Counter()
-    # The longest first, because shop.Cart is also found in shop.CartItem.
+    # Search for the longest names first, because shop.Cart also matches shop.CartItem.
     names = " ".join(sorted(sorted(classes), key=len, reverse=True))
     lines = _run(run, "find_classes", {"copies": " ".join(copies), "classes": names})
     return Counter(name for (name,) in printed(lines, "contains"))
 
 
 def delete_copies(run: Run) -> int:
-    """Delete all copies, also those of interrupted runs; return how many the app has used."""
+    """Delete all copies, even from interrupted commands; return how many the app has used."""
     return sum(int(count) for (count,) in printed(_run(run, "delete_copies", {}), "used"))
 
 
@@ -93,7 +97,8 @@ def _login(run: Run, access: RedisAccess) -> dict[str, str]:
 
 
 def _change(run: Run, access: RedisAccess, script: str, own: Mapping[str, str]) -> ScriptResult:
-    # Waits for steps of Redis only: an app server on the same host may be restarting.
+    # Use Redis's state folder, so that the script waits only for other Redis steps, and not for an
+    # app that may be restarting on the same host.
     variables = {**own, "state": run.paths.redis_state}
     return change(run, run.host(access.member), script, variables, SCRIPT_SECONDS)
 

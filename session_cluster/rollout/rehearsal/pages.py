@@ -1,4 +1,4 @@
-"""Requests a page with many sessions, on the app server itself."""
+"""Requests one page of the app once per copied session, with curl on the app server."""
 
 import json
 import re
@@ -14,25 +14,25 @@ from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.clients import forwarded_headers
 from session_cluster.shared.visits.sessions import session_cookie_names, session_keys
 
-# For all sessions together. Those that are left by then count as untested.
+# The timeout for one round of requests. Sessions without a result by then count as untested.
 ROUND_SECONDS = 30
 USER_AGENT = "session-cluster rehearsal"
 
 
 @dataclass(frozen=True)
 class AppAddress:
-    """A running release."""
+    """The server and port at which a release runs."""
 
     member: Member
     port: int
 
 
 class Pages:
-    """One page of the app.
+    """Requests one page of the app with different sessions.
 
-    `classes` are those that the app could not deserialize in the last requests, and
-    `stored_versions` their serialVersionUIDs in the sessions, where those are the cause. `issued`
-    are the keys of sessions that the app has created.
+    `classes` holds the classes that the app could not deserialize in the last round of requests.
+    For classes with a mismatched serialVersionUID, `stored_versions` holds the UID in the sessions.
+    `issued` holds the Redis keys of the sessions that the app has created.
     """
 
     def __init__(self, run: Run, path: str, cookie: str | None, is_encoded: bool) -> None:
@@ -82,7 +82,7 @@ class Pages:
             TEST_HEADER: PROBE,
             "Cookie": "; ".join(f"{name}={self._value(session)}" for name in self.cookies),
         }
-        # Spring loads the session for OPTIONS too, but answers it without calling the controller.
+        # Spring loads the session for OPTIONS too, but responds without calling the controller.
         method = "GET" if self.run.settings.rehearsal_path else "OPTIONS"
         options = [
             ("request", method),
@@ -92,7 +92,7 @@ class Pages:
             ("max-time", str(self.run.settings.session_gate_timeout)),
             ("output", "/dev/null"),
             ("dump-header", str(number)),
-            # Standard output is buffered, and would be lost when the time is up.
+            # Write to stderr, because curl's buffered stdout would be lost on a timeout.
             ("write-out", f"%{{stderr}}status {number} %{{http_code}}\n"),
         ]
         return "globoff\n" + "".join(f"{name} = {json.dumps(value)}\n" for name, value in options)

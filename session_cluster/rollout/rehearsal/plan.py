@@ -1,4 +1,4 @@
-"""Judges the responses of a rehearsal, and words its result."""
+"""Evaluates a rehearsal (a test of a release on copies of live sessions), and words the result."""
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
@@ -32,9 +32,9 @@ class Response:
 
 
 def is_worse(response: Response, usual: Response) -> bool:
-    """Return whether a response is worse than the one that the same session gets today.
+    """Return whether `response` is worse than `usual`, the running release's response.
 
-    A redirect or a 404 alone means nothing: many visitors aren't logged in, or have no such page.
+    A redirect or a 404 alone is no failure: many visitors aren't logged in, or have no such page.
     """
     if usual.is_error or response.is_fine or response.status == 429:
         return False
@@ -45,9 +45,10 @@ def is_worse(response: Response, usual: Response) -> bool:
 class Reading:
     """A release's results for the `tested` sessions.
 
-    `symptoms` counts the unreadable ones by what their visitors would get, `classes` by the class
-    that is the cause, if it is known. `untested` sessions allow no conclusion. `stored_versions`
-    pairs classes with the serialVersionUID that they have in the sessions.
+    `symptoms` counts the unreadable sessions by what their visitors would get. `classes` counts
+    them by the class that fails to deserialize, if known. `untested` is the number of sessions with
+    an inconclusive result. `stored_versions` pairs classes with their serialVersionUID in the
+    sessions.
     """
 
     tested: int = 0
@@ -78,9 +79,10 @@ def _counted(count: int, verb: str) -> str:
 
 @dataclass(frozen=True)
 class Verdict:
-    """The result of a rehearsal; `lines` are for the user.
+    """The result of a rehearsal, with the `lines` to print.
 
-    `error` stops the release. `tolerates` means that it continues despite unreadable sessions.
+    An `error` stops the rollout. `tolerates` means that the rollout continues despite unreadable
+    sessions.
     """
 
     lines: tuple[str, ...] = ()
@@ -90,7 +92,7 @@ class Verdict:
 
 
 def verdict(reading: Reading, tolerated: int, notes: tuple[str, ...]) -> Verdict:
-    """Decide whether a release continues."""
+    """Decide whether the rollout continues, given the number of `tolerated` unreadable sessions."""
     if reading.unreadable > tolerated:
         advice = "".join(
             f"If {name} can work with the old objects, give it "
@@ -113,5 +115,5 @@ def verdict(reading: Reading, tolerated: int, notes: tuple[str, ...]) -> Verdict
 
 
 def without_veto(found: Verdict) -> Verdict:
-    """Return a verdict that only reports its error: a rollback is too urgent to be stopped."""
+    """Turn a verdict's error into a printed line, because a rollback is too urgent to stop."""
     return Verdict((f"Rehearsal: {found.error}", *found.lines)) if found.error else found

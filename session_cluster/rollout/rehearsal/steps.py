@@ -26,7 +26,10 @@ WAY_BACK = "A rollback would break sessions"
 
 
 def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> Verdict:
-    """Test whether the new release reads the live sessions, and the old one those of the new."""
+    """Test whether the new release can read the live sessions.
+
+    Also warn if the old release can't read the new release's sessions, as a rollback would require.
+    """
     settings, visits = run.settings, Visits(run, new.member, new.port)
     visitor, tried = visits.new_session()
     try:
@@ -48,19 +51,23 @@ def rehearse(run: Run, new: AppAddress, old: AppAddress | None) -> Verdict:
 
 
 def _session_of(settings: Settings, cookies: Mapping[str, str]) -> tuple[str | None, str]:
-    """Return a visitor's session cookie and ID; without a session, None and an unused ID."""
+    """Return the name of a visitor's session cookie, and the session ID.
+
+    If the visitor has no session, return None and an unused ID.
+    """
     known = session_cookies(settings, cookies)
     found = [
         (name, key.rpartition(":")[2])
         for key, name in session_keys(settings, known or cookies).items()
     ]
-    # Other cookies, such as a CSRF token, may be a UUID too, but not an encoded one.
+    # If no cookie has a known name, accept only a base64-encoded UUID. A plain UUID may be
+    # something else, such as a CSRF token.
     found = [
         (name, session)
         for name, session in found
         if known or (session != cookies[name] and UUID.fullmatch(session))
     ]
-    # The decoded value of a cookie comes last.
+    # `session_keys` lists a cookie's decoded value after its raw value, so take the last entry.
     return found[-1] if found else (None, str(uuid4()))
 
 
@@ -73,7 +80,7 @@ def rehearse_with_copies(comparison: Rehearsal, own_session: str) -> Verdict:
         forward = comparison.forward(copies, own_session)
         back = comparison.back() if run.command.installs_jar else Reading()
     except RehearsalError as error:
-        # The owner of an external Redis decides what the app's user may do.
+        # An external Redis may deny the app's user the commands for copying, so skip the rehearsal.
         if run.settings.redis_address and not copies:
             return Verdict((f"No rehearsal (docs/sessions.md): {error}",))
         return Verdict(error=f"{error}.", advice="To skip it, set rehearsal_sessions to 0.")

@@ -1,1 +1,1 @@
-"""Checks that sessions survive a run, with test visitors who return. Start with visitors.py."""
+"""Checks that sessions survive a rollout, by reusing test sessions. Start with visitors.py."""

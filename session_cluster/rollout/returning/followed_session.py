@@ -1,4 +1,8 @@
-"""One returning visitor's session, and the tests that tell why it has stopped working."""
+"""Follows one test session through a rollout, and diagnoses why the session stops working.
+
+A test visitor creates the session by running the journey (a scripted series of requests) on a slot,
+one of an app server's two JVM instances.
+"""
 
 from contextlib import closing
 from functools import partial
@@ -19,11 +23,11 @@ from session_cluster.shared.visits.sessions import session_keys
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
 
-# The steps that reroute or move sessions. Visitors use their sessions before and after each.
+# The steps that reroute or move sessions. The test sessions are checked before and after each.
 CHECKED_ACTIONS = ("route", "move", "move_out", "stop")
-# Limits the requests of one check, and the logins that try to explain a loss.
+# The most requests per load balancer in one check, and the most logins to diagnose a lost session.
 MOST_REPEATS = 5
-# With these statuses, nginx_site turns clients away: auth_basic, deny, no location, limit_req.
+# The statuses with which nginx itself rejects clients: auth_basic, deny, no location, limit_req.
 TURNED_AWAY = (401, 403, 404, 429)
 NO_SESSION = (
     "the journey creates no session, or passes without one. Set a journey that logs in or fills a "
@@ -32,11 +36,11 @@ NO_SESSION = (
 
 
 class UncheckableError(Exception):
-    """The visitor has no session that could judge a change; the message says why."""
+    """The test visitor has no session that is usable for the check. The message says why."""
 
 
 def place_of(slot: Slot) -> str:
-    """Return where a slot's sessions are. Each place gets one returning visitor."""
+    """Return where a slot's sessions are stored. Each such place gets one test session."""
     return IN_REDIS if slot.profile.in_redis else f"on {slot}"
 
 
@@ -44,13 +48,13 @@ class FollowedSession:
     """A test session that has begun on `slot`."""
 
     def __init__(self, routes: Routes, slot: Slot) -> None:
-        """Take the journey; raises UncheckableError."""
+        """Run the journey to create the session; raises UncheckableError."""
         self._routes, self._run, self.slot, self.place = routes, routes.run, slot, place_of(slot)
-        # The rollout's steps since then.
+        # The rollout steps executed since the session was created.
         self.steps: list[Step] = []
-        # Why its loss would break no promise, if that is so.
+        # Why the loss of the session would be acceptable; "" if the session must survive.
         self.excuse = ""
-        # The library has agreed to move and save it like a real one.
+        # Whether the kit's Java library has agreed to move and save this session like real ones.
         self.is_carried = False
         self._needs_same_cookie = False
         self._process = routes.known_process(slot)
@@ -68,7 +72,7 @@ class FollowedSession:
         raise UncheckableError(reason)
 
     def calibrate(self) -> None:
-        """Make sure that the session works, and would show its loss; raises UncheckableError."""
+        """Check that the session works and that its loss is detectable; raises UncheckableError."""
         visitor, timeout = self._visitor, self._routes.timeout
         direct = self._routes.direct(self.slot)
         cookies = direct.session_cookies(visitor.cookies)
@@ -78,7 +82,8 @@ class FollowedSession:
         is_stable = cookies == direct.session_cookies(visitor.cookies)
         after_loss = returning.cookies_after_loss(visitor, direct, timeout)
         if after_loss is None:
-            # A remember-me cookie can log the visitor in again, but doesn't restore its content.
+            # A remember-me cookie can hide a lost session by logging the visitor in again. So
+            # require an unchanged session cookie, unless the page shows the session's content.
             self._needs_same_cookie = is_stable and not returning.shows_own_content(visitor)
         elif after_loss and is_stable:
             self._needs_same_cookie = True
@@ -90,21 +95,21 @@ class FollowedSession:
                 self.is_carried = keep_session(twin)
 
     def log_out(self) -> None:
-        """Tell each JVM directly, because nginx may be holding requests."""
+        """Log out on each JVM directly, because nginx may be delaying requests for a restart."""
         for slot in self._routes.slots_with_sessions_of(self.slot):
             twin = self._routes.direct(slot).receive_copy(self._visitor, self._routes.timeout)
             with closing(twin.client):
                 log_out(twin)
 
     def end(self) -> None:
-        """Log out, and delete the session from Redis, in case that the app lacks the library."""
+        """Log out, and delete the session from Redis in case the app lacks the kit's library."""
         self.log_out()
         cookies = (self._cookies, self._visitor.cookies)
         forget(
             self._run, {key for each in cookies for key in session_keys(self._run.settings, each)}
         )
 
-    # Using it.
+    # Using the session.
 
     def failed_use(self) -> StepFailedError | None:
         try:
@@ -114,17 +119,18 @@ class FollowedSession:
         return None
 
     def failed_retries(self, setting: str) -> StepFailedError | None:
-        """Repeat the request after server errors, for as many seconds as a setting allows."""
+        """Retry after server errors until the timeout named by `setting`; return any last error."""
         seconds = getattr(self._run.settings, setting)
         return keep_trying(returning.RETURNING, seconds, setting, self._use).error
 
     def _use(self) -> None:
         """Repeat the journey's last step through each load balancer; raises StepFailedError."""
         visitor, routes = self._visitor, self._routes
-        # Round robin takes the visitor to each server, unless other visitors come in between.
+        # Send one request per server. Round robin then reaches every server, unless other visitors'
+        # requests come in between.
         repeats = min(max(routes.servers_in_round_robin, 1), MOST_REPEATS)
         for visits in routes.for_returning_visitors(self.slot):
-            # This opens a new connection: an earlier one would stay with nginx's old workers.
+            # Open a new connection, because an existing connection would use nginx's old workers.
             visits.receive(visitor, routes.timeout)
             use = partial(
                 returning.use_session, visitor, visits, self._cookies, self._needs_same_cookie
@@ -139,11 +145,11 @@ class FollowedSession:
         self._seen_steps, self._seen_logins = len(self.steps), shared_user_of(self._run).logins
         self._run.test_sessions.update(session_keys(self._run.settings, self._cookies))
 
-    # What has happened to it.
+    # Diagnosing what has happened to the session.
 
     @property
     def is_confirmed(self) -> bool:
-        """Whether it has worked since the last step."""
+        """Whether the session has been used successfully since the last rollout step."""
         return self._seen_steps == len(self.steps)
 
     @property
@@ -152,7 +158,7 @@ class FollowedSession:
 
     @property
     def is_untouched(self) -> bool:
-        """Whether a rollout has begun, but has only prepared other slots than the session's."""
+        """Whether the rollout has begun, but no step so far could have affected the session."""
         has_changed = any(step.action in CHECKED_ACTIONS for step in self.steps)
         return bool(self.steps) and not has_changed and not self.has_restarted
 
@@ -162,40 +168,41 @@ class FollowedSession:
 
     @property
     def other_logins(self) -> int:
-        """How many test visitors may have logged in since it last worked."""
+        """How many test visitors may have logged in since the session last worked."""
         return shared_user_of(self._run).logins - self._seen_logins
 
     @property
     def _is_with_first_jvm(self) -> bool:
-        """Whether the run has left it to the JVM where it began."""
+        """Whether the session is still served only by the JVM that created it."""
         has_left = acts_on(self.steps, ("share", "move", "move_out", "stop"), [self.slot])
         is_balanced = self.slot.profile.in_redis and self._routes.servers_in_round_robin > 0
         return not (self.has_restarted or has_left or is_balanced)
 
     def is_explained_by_crash(self) -> bool:
-        """Return whether the JVM with the only copy has ended without the run's doing."""
+        """Return whether the JVM with the session's only copy has exited unexpectedly."""
         if self.slot.profile.in_redis or not self._is_with_first_jvm:
             return False
         return self._routes.current_process(self.slot) not in (None, self._process)
 
     def is_explained_by_logins(self, logins: int) -> bool:
-        """Try whether so many logins of the same user end a session."""
+        """Test whether the app ends a session after `logins` further logins of the same user."""
         visits = self._routes.direct(self._routes.active_slot_near(self.slot))
         return logins > 0 and returning.is_ended_by_logins(visits, min(logins, MOST_REPEATS))
 
     def has_outdated_journey(self) -> bool:
-        """Return whether the session has gone to a release that may lack the journey's pages."""
+        """Return whether the session has moved to a release that may lack the journey's pages."""
         visits = self._routes.direct(self._routes.active_slot_near(self.slot))
         has_gone = self.slot.is_shared or not self._is_with_first_jvm
         return has_gone and visits.journeys[0] != self._visitor.journey
 
     def new_visitor_fails_too(self) -> bool:
-        """Try whether a new visitor gets a server error, no response, or no access at all."""
+        """Test whether a new visitor also gets a server error, gets no response, or is rejected."""
         visits = self._routes.for_new_visitors(self._routes.active_slot_near(self.slot))
         try:
             visits.attempt(Visitor.arrive, self._routes.timeout)
         except StepFailedError as error:
-            # A later step may fail because nginx or the app loses every session.
+            # Except for 429, count a rejection only at the journey's first step. A later step may
+            # be rejected because nginx or the app loses every session.
             needs_no_session = error.number == 1 or error.status == httpx.codes.TOO_MANY_REQUESTS
             is_turned_away = needs_no_session and error.status in TURNED_AWAY
             return error.is_passing or (is_turned_away and REFUSED_USER not in error.found)

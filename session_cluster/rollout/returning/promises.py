@@ -1,10 +1,14 @@
-"""Decides whether a plan has promised to keep a returning visitor's session, as pure functions."""
+"""Pure functions that decide whether a rollout plan has promised to keep a test session.
+
+visitors.py creates test sessions on the slots (the app servers' JVM instances). The loss of such a
+session is a failure only if the plan has promised to keep it.
+"""
 
 from collections.abc import Iterable, Sequence
 
 from session_cluster.rollout.plan.model import IN_REDIS, Action, Plan, Site, Slot, Step
 
-# Each continues "Sessions were not checked: …".
+# Reasons that complete the message "Sessions were not checked: …".
 ANNOUNCED = "the run has announced that sessions end, or may end"
 NOT_CARRIED = (
     "the JVM did not take the test session along, as with one that version 0.4.0 has started, or "
@@ -21,7 +25,7 @@ def keeps_sessions_of(slot: Slot, site: Site, plan: Plan) -> bool:
         routes = [step for step in plan.steps if step.action == "route"]
         if routes and not any(each.profile.in_redis for each in routes[-1].backends):
             return False
-        # A draining slot that no real visitor needs may be stopped or get another Redis.
+        # Without real sessions, a draining slot may be stopped or switched to a different Redis.
         return slot.state == "active" or site.sessions_in_redis != 0
     if slot.is_shared or acts_on(plan.steps, ("share", "move"), [slot]):
         return True
@@ -33,13 +37,13 @@ def keeps_sessions_of(slot: Slot, site: Site, plan: Plan) -> bool:
 def excuse_in_memory(
     slot: Slot, site: Site, plan: Plan, done: Sequence[Step], is_carried: bool
 ) -> str:
-    """Return why the loss of a test session in a slot's memory breaks no promise, or else "".
+    """Return why a test session in a slot's memory may be lost, or "" if it must survive.
 
-    `done` are the steps so far. The session `is_carried` if the library has agreed to move and
-    save it like a real one.
+    `done` holds the steps executed so far. `is_carried` says whether the kit's Java library in the
+    app has agreed to move and save the test session like a real session.
     """
     is_shared = slot.is_shared or acts_on(done, ("share",), [slot])
-    # After a handover, the session shares the fate of those in the server's other slot.
+    # After a handover to the server's other slot, a loss on either slot can affect the session.
     slots = [s for s in site.slots if s.key == slot.key or (is_shared and s.server == slot.server)]
     if any(f"on {each}" in plan.losses for each in slots):
         return ANNOUNCED

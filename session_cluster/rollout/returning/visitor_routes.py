@@ -1,4 +1,4 @@
-"""Where a test visitor can go after a rollout's steps so far."""
+"""Tracks which slots (JVM instances) a test visitor can reach during a rollout, and how."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -12,7 +12,7 @@ from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.health_checks import Visits
 from session_cluster.shared.visits.through_nginx import VisitsThroughNginx
 
-# A rollback must not wait long for the release that it replaces.
+# The request timeout before a rollback's cutover. A hanging release must not delay its rollback.
 ROLLBACK_SECONDS = 5
 
 
@@ -32,7 +32,10 @@ class Routes:
         self._backends = next(filter(None, site.loaded), ())
 
     def choose_load_balancers(self) -> None:
-        """Leave out those with other names or ports, where the login might reach another site."""
+        """Choose the load balancers that already serve the configured host names and ports.
+
+        On any other load balancer, the test visitor's login might reach a different site.
+        """
         settings, facts = self.run.settings, self.run.facts
         self.lbs = [
             lb
@@ -59,7 +62,7 @@ class Routes:
         return sum(each.profile.in_redis and each.in_rotation for each in self._backends)
 
     def is_routed(self, slot: Slot) -> bool:
-        """Return whether nginx sends a slot the visitors who have their session there."""
+        """Return whether nginx currently routes a slot's existing sessions to that slot."""
         keeps_sessions = slot.profile.in_redis or slot.profile.pins_visitors
         return keeps_sessions and any(
             each.id == slot.id and each.state in ("active", "draining") and not each.held_by
@@ -85,7 +88,8 @@ class Routes:
         running = [each for each in self._slots.values() if each.runs]
         if slot.profile.in_redis:
             return [each for each in running if each.profile.in_redis or each.prefixes]
-        # After a swap and its recovery, any slot with prefixes may have the session.
+        # If a change of the session profile was rolled back, the session may have passed through
+        # Redis to any slot that owns session ID prefixes.
         return [each for each in running if each.server == slot.server or each.prefixes]
 
     def known_process(self, slot: Slot) -> int:
@@ -93,14 +97,14 @@ class Routes:
         return next(each.process for each in slots if each.name == slot.name)
 
     def current_process(self, slot: Slot) -> int | None:
-        """Ask the host for a slot's process ID; None if the host doesn't answer."""
+        """Query the host for a slot's process ID; None if the host doesn't respond."""
         return look_at(self.run, Watched(self._server(slot), slot.name, slot.port)).process
 
     def direct(self, slot: Slot) -> Visits:
         return Visits(self.run, self._server(slot), slot.port, revision=slot.revision)
 
     def for_new_visitors(self, slot: Slot) -> Visits:
-        """Return visits that reach a slot's store of sessions, through nginx where possible."""
+        """Return `Visits` that create sessions in a slot's store, through nginx where possible."""
         if slot.profile.in_redis and not self.servers_in_round_robin:
             # nginx sends no new visitor to a draining slot that uses Redis.
             return self.direct(slot)
@@ -108,7 +112,7 @@ class Routes:
         return VisitsThroughNginx(self.run, self.lbs[0], self._server(slot), slot.revision, slot_id)
 
     def for_returning_visitors(self, slot: Slot) -> list[Visits]:
-        """Return visits through each load balancer, which routes by the visitor's own cookies."""
+        """Return `Visits` for each load balancer. nginx routes them by the visitor's cookies."""
         return [VisitsThroughNginx(self.run, lb, self._server(slot)) for lb in self.lbs]
 
     def _server(self, slot: Slot) -> Member:

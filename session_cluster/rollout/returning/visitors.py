@@ -1,8 +1,9 @@
-"""Sends the returning visitors of a run, and fails the run if one loses a promised session.
+"""Fails a run (one execution of a command) if it loses sessions that its plan promised to keep.
 
-There is one visitor for each slot with sessions in memory, and one for Redis. Each takes a real
-visitor's path: cookie, nginx, slot, store. followed_session.py makes the requests, and promises.py
-decides which sessions the plan has promised to keep.
+Returning visitors are test visitors who get a session before the rollout, and reuse it through
+nginx between the steps. There is one for each slot (JVM instance) with sessions in memory, and one
+for Redis. followed_session.py sends the requests, and promises.py decides which sessions must
+survive.
 """
 
 from collections.abc import Iterable, Iterator
@@ -42,7 +43,7 @@ from session_cluster.shared.visits.health_checks import shared_user_of
 from session_cluster.shared.visits.returning import RETURNING
 from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
 
-# Each continues "Sessions were not checked: …".
+# Reasons that complete the message "Sessions were not checked: …".
 NOTHING_TO_KEEP = "no slot was serving sessions that the plan keeps"
 IN_MAINTENANCE = "maintenance mode turns the test visitor away"
 OTHER_FRONT = "nginx was not serving the site with the configured names and ports"
@@ -59,7 +60,8 @@ ACCEPT_LOSS = "If these sessions may end, add `--data allow_session_loss=true`."
 class ReturningVisitors:
     """The returning visitors of one run. Their results go into the run's record.
 
-    During the recovery from a failure they only take note of the steps, so that they delay nothing.
+    During the recovery from a failure, steps are tracked but not checked, so that the visitors
+    don't delay the recovery.
     """
 
     def __init__(self, run: Run) -> None:
@@ -68,25 +70,26 @@ class ReturningVisitors:
         self._site, self._plan = Site((), (), 0), Plan()
         self._sessions: list[FollowedSession] = []
         self._has_arrived = False
-        # The steps since the visitors have arrived.
+        # The steps executed since `arrive` created the sessions.
         self._done: list[Step] = []
-        # The slots whose visitor needs a new session, through no fault of the run.
+        # The slots that need a new test session, after a loss that the rollout didn't cause.
         self._to_renew: list[Slot] = []
         # The losses that don't stop the rollout, but fail the run at its end.
         self._losses: list[Problem] = []
         self._is_visiting = False
 
-    # What a run calls, in this order.
+    # The public methods, in the order in which a run calls them.
 
     def arrive(self, site: Site, plan: Plan) -> None:
-        """Get a session in each place where the plan keeps sessions, unless that is done."""
+        """Create a test session in each place where the plan keeps sessions, if not done yet."""
         self.follow(site, plan)
         if self._has_arrived or self._run.failure:
             return
         self._has_arrived, self._done = True, []
         self._routes.choose_load_balancers()
         routed = [slot for slot in site.slots if slot.answers and self._routes.is_routed(slot)]
-        # All slots that use Redis share one entry below. An active slot comes last, and wins.
+        # All slots that use Redis have the same key in `slots`. Sort active slots last, so that the
+        # dict keeps an active slot.
         routed.sort(key=lambda slot: slot.state == "active")
         slots = {place_of(slot): slot for slot in routed if keeps_sessions_of(slot, site, plan)}
         if reason := self._obstacle() if slots else NOTHING_TO_KEEP:
@@ -95,7 +98,7 @@ class ReturningVisitors:
             self._get_sessions(slots.values())
 
     def follow(self, site: Site, plan: Plan) -> None:
-        """Continue with another plan."""
+        """Switch to a new plan, and accept the loss of the test sessions that it doesn't keep."""
         if site is not self._site:
             self._routes.read(site)
         self._site, self._plan = site, plan
@@ -107,7 +110,7 @@ class ReturningVisitors:
                 session.excuse = ANNOUNCED
 
     def excuse_loss_in_redis(self) -> None:
-        """Note that the run has announced that sessions in Redis end, or can't be read."""
+        """Accept the loss of the test session in Redis, after the run has announced such losses."""
         for session in self._sessions:
             if session.slot.profile.in_redis:
                 session.excuse = ANNOUNCED
@@ -117,12 +120,12 @@ class ReturningVisitors:
         if step.action in CHECKED_ACTIONS and not self._run.failure:
             self._check(each for each in self._sessions if not each.is_confirmed)
             self._renew_sessions()
-        # A slot loses its JVM even if its start fails.
+        # Record these steps in advance, because the old JVM stops even if the step fails.
         if step.action in ("suspend", "start"):
             self.note(step)
 
     def note(self, step: Step) -> None:
-        """Note that a step has changed the site."""
+        """Record a step, and update which test sessions may be lost because of it."""
         self._routes.note(step)
         self._done.append(step)
         for each in self._sessions:
@@ -139,14 +142,14 @@ class ReturningVisitors:
                 each.excuse = ANNOUNCED
 
     def after(self, step: Step) -> None:
-        """Check the effect of a step that has been noted; raises StepError."""
+        """Check that the sessions have survived a step; raises StepError. Call `note` first."""
         if step.action in CHECKED_ACTIONS and not self._run.failure:
             self._check(self._sessions, can_undo=step.action == "route")
             if step is self._plan.cutover and self._plan.methods:
                 self._results.has_passed_cutover = any(e.is_confirmed for e in self._sessions)
 
     def finish(self) -> list[Problem]:
-        """Use the sessions for the last time, and end them; return the broken promises."""
+        """Check the sessions a last time and end them; return the losses that fail the run."""
         for session in self._sessions:
             if self._routes.holds_visitors_of(session.slot):
                 self._give_up(session, ENDED_EARLY)
@@ -157,13 +160,16 @@ class ReturningVisitors:
         return losses
 
     def log_out(self) -> None:
-        """Free the test user when a run ends early. This needs no deploy lock."""
+        """Log the test user out when a run ends early. This doesn't need the deploy lock."""
         sessions, self._sessions = self._sessions, []
         self._results.gaps |= {each.place: ENDED_EARLY for each in sessions}
         Group().map(FollowedSession.log_out, sessions)
 
     def make_way(self) -> bool:
-        """Log out for another test visitor whose login has failed; return whether any did."""
+        """End the sessions after another test visitor's login failed; return whether any ended.
+
+        The app may allow only one session per user.
+        """
         if self._is_visiting or not self._sessions:
             return False
         Group().map(partial(self._renew_later, reason=ONE_LOGIN), self._sessions)
@@ -179,7 +185,7 @@ class ReturningVisitors:
 
     @contextmanager
     def _visiting(self) -> Iterator[None]:
-        """Disable `make_way` while these visitors log in, also to diagnose a lost session."""
+        """Disable `make_way` while this class logs in, to create a session or diagnose a loss."""
         self._is_visiting = True
         try:
             yield
@@ -190,7 +196,7 @@ class ReturningVisitors:
         with self._visiting():
             sessions = list(filter(None, Group().map(self._get_session, slots)))
             self._sessions = self._sessions + sessions
-            # Only after all logins, because one may have ended another's session.
+            # Calibrate only after all logins, because a login may end another visitor's session.
             Group().map(self._calibrate, sessions)
 
     def _get_session(self, slot: Slot) -> FollowedSession | None:
@@ -208,14 +214,15 @@ class ReturningVisitors:
 
     def _renew_sessions(self) -> None:
         slots, self._to_renew = list(filter(self._routes.is_routed, self._to_renew)), []
-        # After the cutover the gap stays: a new session says nothing about earlier steps.
+        # After the cutover, keep reporting the place as unchecked: a new session can't show that
+        # sessions survived the earlier steps.
         if not self._routes.has_cut_over:
             for slot in slots:
                 del self._results.gaps[place_of(slot)]
         self._get_sessions(slots)
 
     def _renew_later(self, session: FollowedSession, reason: str) -> None:
-        """Give a session up, and get another before the next change, if its JVM still runs."""
+        """Abandon a session, and replace it before the next change unless its JVM restarted."""
         if not session.has_restarted:
             self._to_renew.append(session.slot)
         self._give_up(session, reason)
@@ -225,14 +232,17 @@ class ReturningVisitors:
         self._end(session)
 
     def _end(self, session: FollowedSession) -> None:
-        # A new list, because callers are iterating over the old one.
+        # Build a new list, because callers are iterating over the old list.
         self._sessions = [each for each in self._sessions if each is not session]
         session.end()
 
-    # Judging them.
+    # Deciding whether a failed session counts as lost.
 
     def _excuse_after_export(self, start: Step) -> str:
-        """A restart in place leaves a test session in Redis if it can't move."""
+        """Return why a test session may be lost in a restart that leaves Redis, or else "".
+
+        Such a restart leaves a test session behind in Redis if the session can't move.
+        """
         if any(self._record.lost_by_candidate.get(slot.key, 0) != 0 for slot in start.slots):
             return ANNOUNCED
         return NO_REAL_SESSIONS if self._site.sessions_in_redis == 0 else ""
@@ -243,7 +253,7 @@ class ReturningVisitors:
         if not losses:
             return
         if command.goes_back:
-            # A rollback is too urgent to be stopped.
+            # A rollback is too urgent to stop, so report the losses at its end.
             self._losses += losses
         elif command.installs_jar and routes.has_cut_over and not can_undo:
             raise StepError(Step("return"), [replace(each, stays=CANNOT_UNDO) for each in losses])
@@ -258,7 +268,7 @@ class ReturningVisitors:
             return problems_of(partial(self._loss_of, is_last=is_last), list(sessions))
 
     def _loss_of(self, session: FollowedSession, is_last: bool) -> Problem | None:
-        """Use a session; return a problem if it is lost although the plan has promised it."""
+        """Use a session; return a problem if it is lost although the plan promised to keep it."""
         began, logins = monotonic(), session.other_logins
         error = self._own_error(session, is_last)
         is_lost = error is not None and not self._is_excused(session, error, logins)
@@ -275,10 +285,11 @@ class ReturningVisitors:
         return Problem(session.slot.server, reason)
 
     def _own_error(self, session: FollowedSession, is_last: bool) -> StepFailedError | None:
-        """Return a session's error, unless it is a fault of the whole site.
+        """Use a session and return its error, unless the error affects the whole site.
 
-        The watch judges such faults, and an outage may pass, so the visitor comes back later. Only
-        server errors that last until the end of the run count against the session.
+        Site-wide errors are left to the watch (the monitoring of errors after the cutover). An
+        outage may also end, so the session is tried again later. Site-wide server errors count
+        against the session only if they last until the end of the run.
         """
         error = session.failed_use()
         if error and not session.excuse and session.has_outdated_journey():
@@ -286,7 +297,7 @@ class ReturningVisitors:
         if error is None or session.excuse:
             return error
         if session.is_untouched and not is_last:
-            # Redis still has the session if the release that is being replaced is down.
+            # Ignore a transient error of the old release if the session is safe in Redis.
             return None if error.is_passing and session.slot.profile.in_redis else error
         is_general = session.new_visitor_fails_too()
         if is_general and not is_last:
@@ -306,13 +317,13 @@ class ReturningVisitors:
         return error
 
     def _is_excused(self, session: FollowedSession, error: StepFailedError, logins: int) -> bool:
-        """Give a failed session up if its failure says nothing about real visitors' sessions."""
+        """Abandon a failed session if the rollout isn't to blame; return whether that is so."""
         if session.excuse:
             self._give_up(session, session.excuse)
         elif session.has_timed_out:
             self._renew_later(session, TIMED_OUT)
         elif session.is_untouched and not session.slot.profile.in_redis:
-            # A release must be able to replace one that keeps crashing.
+            # The old release lost the session. Failing would block the fix for a crashing release.
             self._renew_later(session, LOST_EARLIER)
         elif session.is_explained_by_crash():
             self._record.lost_sessions.append(None)

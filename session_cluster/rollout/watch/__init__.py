@@ -1,1 +1,1 @@
-"""Watches a release after its cutover."""
+"""Monitors a release for errors after its cutover. Start with watching.py."""

@@ -1,4 +1,4 @@
-"""Decides from two releases' requests whether the new one has clearly more errors."""
+"""Compares two releases' requests to decide whether the new release has clearly more errors."""
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable
@@ -9,15 +9,15 @@ from operator import attrgetter
 from roles.agent.access_log.pages import SLOW_SHARE, Requests
 from roles.lb.access_log import UNKNOWN_PAGE
 
-# The most probability that equally good releases give such a result, at one of many looks.
+# The p-value threshold. It is low because the test is repeated many times after a cutover.
 SIGNIFICANCE = 1e-4
-# A clear difference is at least this factor, and this share of the requests.
+# The new error rate must exceed both FACTOR times the old error rate, and LEAST_SHARE.
 FACTOR, LEAST_SHARE = 2, 0.01
-# Added to the previous release's numbers. If little is known about it, 2 % of errors are normal.
+# A prior that is added to the previous release's counts. With little data, 2 % errors are normal.
 ASSUMED_ERRORS, ASSUMED_REQUESTS = 2, 100
-# That assumption is wrong for some pages, so a page's real numbers must also be this unlikely.
+# The prior is wrong for some pages, so a page's raw counts must also give a p-value below this.
 PAGE_SIGNIFICANCE = 0.005
-# With fewer errors, a page may only have had bad luck.
+# The fewest errors for a page to count as broken in the previous release. Fewer may be chance.
 ERRORS_OF_BROKEN_PAGE = 3
 
 
@@ -29,7 +29,7 @@ class Tally:
     errors: Counter[tuple[str, str]] = field(default_factory=Counter)
     slow: Counter[str] = field(default_factory=Counter)
     is_error: Callable[[Requests], bool] = attrgetter("has_failed")
-    # The times of its first and last request.
+    # The times of the first and the last request.
     first: float = inf
     last: float = -inf
 
@@ -47,7 +47,7 @@ class Tally:
         return max(self.last - self.first, 0) + 1
 
     def usual(self, page: str, seconds: float) -> int:
-        """Return how many requests a page has had in so many seconds, on average."""
+        """Return a page's average number of requests in a period of `seconds`."""
         return round(self.requests[page] * seconds / self.seconds)
 
     def errors_by_page(self, without_client: str | None = None) -> Counter[str]:
@@ -62,7 +62,7 @@ def _log_choose(n: int, k: int) -> float:
 
 
 def chance(errors: int, requests: int, old_errors: int, old_requests: int) -> float:
-    """Return how likely so many errors or more are by chance: Fisher's exact test, one-sided."""
+    """Return the probability of at least `errors` by chance (Fisher's exact test, one-sided)."""
     both = errors + old_errors
     all_ways = _log_choose(requests + old_requests, both)
     return sum(
@@ -72,7 +72,7 @@ def chance(errors: int, requests: int, old_errors: int, old_requests: int) -> fl
 
 
 def _is_worse(errors: int, requests: int, old_errors: int, old_requests: int) -> bool:
-    # The assumption must not make the previous release look better than it was.
+    # The prior must not lower the previous release's error rate.
     old_errors += max(ASSUMED_ERRORS, ASSUMED_REQUESTS * old_errors // max(old_requests, 1))
     old_requests += ASSUMED_REQUESTS
     least = max(FACTOR * old_errors / old_requests, LEAST_SHARE) * requests
@@ -80,9 +80,9 @@ def _is_worse(errors: int, requests: int, old_errors: int, old_requests: int) ->
 
 
 def _failing_together(errors: Counter[str], new: Tally, old: Tally) -> list[str]:
-    """Return the pages with errors if all together make the new release worse."""
+    """Return the pages with errors if their combined error rate is clearly worse, or else []."""
     old_errors = old.errors_by_page()
-    # Visitors may ask more often now for a page that has always failed.
+    # Exclude pages that mostly failed before, because visitors may just request them more now.
     failed = {page for page in old_errors if 2 * old_errors[page] > old.requests[page]}
     failed.discard(UNKNOWN_PAGE)
     broken = {page for page in failed if old_errors[page] >= ERRORS_OF_BROKEN_PAGE}
@@ -92,24 +92,27 @@ def _failing_together(errors: Counter[str], new: Tally, old: Tally) -> list[str]
 
 
 def _with_open_requests(new: Tally, old: Tally) -> Tally:
-    """Estimate the long polls that the log still lacks: those that fail are logged sooner."""
+    """Return `new` with an estimate added for the long polls that are still open.
+
+    nginx logs a request when it ends. Failed polls end sooner, which would inflate the error rate.
+    """
     slow = (page for page in new.requests if old.slow[page] > SLOW_SHARE * old.requests[page])
     usual = Counter({page: old.usual(page, new.seconds) for page in slow})
     return replace(new, requests=new.requests | usual)
 
 
 def failing_pages(new: Tally, old: Tally, untried: Collection[str] = ()) -> list[str]:
-    """Return the pages that make the new release clearly worse, those with the most errors first.
+    """Return the pages that make the new release clearly worse, sorted by most errors first.
 
-    The client with the most errors doesn't count: anyone can provoke some. `untried` pages need
-    less evidence, because the previous release can still be asked for them.
+    The client with the most errors is ignored, because anyone can provoke errors. `untried` pages
+    need less evidence, because the caller can still test them on the previous release.
     """
     new, clients = _with_open_requests(new, old), Counter[str]()
     for (_, client), count in new.errors.items():
         clients[client] += count
     errors = new.errors_by_page(max(clients, key=clients.__getitem__, default=None))
     old_errors = old.errors_by_page()
-    # Each of these may have been a request for any page.
+    # These errors were logged without their page, so they could belong to any page.
     unknown = old_errors[UNKNOWN_PAGE]
     new_total, old_total = new.requests.total(), old.requests.total()
 
@@ -120,7 +123,7 @@ def failing_pages(new: Tally, old: Tally, untried: Collection[str] = ()) -> list
             old_errors[page] + unknown,
             old.requests[page] + unknown,
         )
-        # If nobody has requested it before, it is either new or rare.
+        # A page without earlier requests is new or rare, so compare against all requests instead.
         evidence = numbers if old.requests[page] else (errors[page], new_total, unknown, old_total)
         return _is_worse(*numbers) and (page in untried or chance(*evidence) < PAGE_SIGNIFICANCE)
 

@@ -1,4 +1,4 @@
-"""Decides whether a release keeps visitors waiting on a page that has answered quickly."""
+"""Detects pages that responded quickly before a release, and hang with the new release."""
 
 from collections.abc import Sequence
 from operator import attrgetter
@@ -8,9 +8,11 @@ from roles.agent.access_log.requests import ABANDONED
 from session_cluster.rollout.watch.error_rates import Tally, failing_pages
 from session_cluster.rollout.watch.verdict import Verdict, Witness
 
-# After a first suspicion, a cold JVM gets the first to warm up. The watch lasts for the second.
+# After a first suspected hang, requests are ignored for GRACE_SECONDS so that a cold JVM can warm
+# up. Monitoring continues for DECISION_SECONDS, to confirm the hang.
 GRACE_SECONDS, DECISION_SECONDS = 10, 45
-# A page is missed if it would usually have had this many requests, or this share of all.
+# A page counts as busy in `missed` if it usually gets this many requests in the monitored time, or
+# this share of all requests.
 MISSED_REQUESTS, MISSED_SHARE = 5, 0.2
 
 
@@ -19,7 +21,7 @@ def _tally() -> Tally:
 
 
 class Hangs:
-    """Compares how many visitors give up with those among the `earlier` requests."""
+    """Compares how often visitors abandon a slow request now and in the `earlier` requests."""
 
     def __init__(self, witness: Witness, earlier: Sequence[Requests]) -> None:
         self.witness, self.old, self._fresh = witness, _tally(), _tally()
@@ -27,7 +29,7 @@ class Hangs:
         pages.add(earlier)
         self.old.add(earlier)
         self._quick = {page for page, each in pages.items() if each.is_quick}
-        # Slow ones, and those that have never served anybody.
+        # The pages to ignore, because they were already slow or have never been served.
         self._excused = self.old.requests.keys() - self._quick
         self._examples, self._answered = dict[str, str](), set[str]()
         self._suspected_at: float | None = None
@@ -68,7 +70,7 @@ class Hangs:
         return self._suspected_at is not None and now < self._suspected_at + DECISION_SECONDS
 
     def missed(self, seconds: float) -> list[str]:
-        """Return the busy pages that have answered nobody; their visitors may still be waiting."""
+        """Return the busy pages with no logged response yet, whose requests may be hanging."""
         old = self.old
         return sorted(
             page

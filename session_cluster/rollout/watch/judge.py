@@ -1,4 +1,7 @@
-"""Decides during a watch whether visitors should return to the previous release."""
+"""Decides whether to roll a release back, during the watch (the monitoring after the cutover).
+
+The evidence is crashes, server errors, and failures of the journey (scripted test requests).
+"""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -14,19 +17,19 @@ SHOWN_PAGES = 5
 
 
 class Judge:
-    """Weighs the evidence against a release; `old` has the previous one's requests."""
+    """Evaluates the evidence against a release. `old` counts the previous release's requests."""
 
     def __init__(self, witness: Witness, old: Tally) -> None:
         self.witness, self.old = witness, old
-        # All requests of the new release, and those since the last suspicion.
+        # `new` counts all requests of the new release. `_fresh` is reset at each suspected fault.
         self.new, self._fresh = Tally(), Tally()
-        # A real path for each page that can be tried.
+        # For each page with a failed GET, a real path to use in test requests.
         self._examples: dict[str, str] = {}
         self._tried = set[str]()
-        # Pages that the previous release fails too.
+        # The pages that fail on the previous release too.
         self.shared = set[str]()
         self._is_suspected = False
-        # What the last suspicion came to, if an outage explained it.
+        # The last suspected fault, if an outage explained it.
         self.excused: Verdict | None = None
 
     def add(self, requests: Sequence[Requests]) -> None:
@@ -52,7 +55,7 @@ class Judge:
         verdict = Verdict(fault, self._failed_pages(pages))
         if self._excuses(verdict):
             return None
-        # A few say enough, and visitors are waiting.
+        # Test only three pages. That is enough, and more would delay a rollback.
         tried = [page for page in pages[:3] if page in self._examples]
         results = {page: self.witness.fails(self._examples[page]) for page in tried}
         self._tried.update(tried)
@@ -69,7 +72,10 @@ class Judge:
         return bool(outage)
 
     def _repeated(self, verdict: Verdict) -> Verdict | None:
-        """Wait for a second suspicion: a short outage may have ended before the witness looked."""
+        """Return `verdict` only if a fault was already suspected once.
+
+        A single suspicion may come from a short outage that ended before `witness` could detect it.
+        """
         was_suspected, self._is_suspected = self._is_suspected, True
         return verdict if was_suspected else None
 
@@ -82,7 +88,7 @@ class Judge:
         ]
 
     def summary(self) -> list[str]:
-        """Describe a watch that has ended without a verdict."""
+        """Return the summary of a watch that has found no fault."""
         requests = self.new.requests.total()
         if requests < LEAST_REQUESTS:
             line = (

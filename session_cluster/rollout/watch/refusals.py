@@ -1,4 +1,4 @@
-"""Decides whether a release refuses visitors on a page that has worked."""
+"""Detects pages that worked before a release, and now return 4xx or redirect to a login."""
 
 import json
 from collections import defaultdict
@@ -10,21 +10,22 @@ from roles.agent.access_log.requests import REDIRECTS
 from session_cluster.rollout.watch.verdict import Verdict, Witness
 
 LEAST_CLIENTS = 2
-# Scanners ask for thousands of pages that the log doesn't know.
+# Limits for the test requests, because scanners request thousands of previously unseen pages.
 MOST_UNKNOWN_PAGES, TRIES_PER_LOOK = 20, 3
 
 
 class Refusals:
-    """`pages` has the previous release's requests, and gets the new one's.
+    """Finds the pages on which the new release refuses visitors.
 
-    If the run `has_ended_sessions`, their visitors are rightly refused: only a test counts then.
+    `pages` holds the previous release's requests, and `add` adds the new release's requests. If the
+    rollout `has_ended_sessions`, refusals in the log are expected, so only test requests count.
     """
 
     def __init__(self, witness: Witness, pages: Pages, has_ended_sessions: bool = False) -> None:
         self.witness, self.pages, self._has_ended_sessions = witness, pages, has_ended_sessions
         self._worked = {page for page, each in pages.items() if each.is_quick}
         self._known = set(pages)
-        # The previous release refuses them too.
+        # The pages to ignore, because the previous release refuses them too.
         self._excused = {each.page for each in pages.refusing()}
         self._clients = defaultdict[str, set[str]](set)
         self._suspects, self._tried = dict[str, Requests](), set[str]()
@@ -40,7 +41,7 @@ class Refusals:
         if each.method != "GET" or each.page in self._tried or each.is_among(self.pages.removed):
             return False
         if each.page in self._worked:
-            # The log doesn't say whether a redirect leads to a login.
+            # Test redirects too, because the access log doesn't show whether they lead to a login.
             return each.is_refused or each.status in REDIRECTS
         unknown = (self._tried | self._suspects.keys()) - self._known
         return (

@@ -1,4 +1,4 @@
-"""What a watch finds, and the tests that it can ask for."""
+"""Types for monitoring a release after the cutover: the available probes, and the result."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -6,24 +6,27 @@ from typing import Protocol
 
 
 class Witness(Protocol):
-    """Tests that tell a bad release from an outage that hits both.
+    """Probes that distinguish a faulty release from an outage that affects both releases.
 
-    Those of a path return the new release's result, and the previous one's.
+    The methods that take a path return a pair of results: (new release, previous release).
     """
 
     def outage(self) -> str | None:
-        """Report that the previous release fails too; None if it works."""
+        """Return a description of an outage that isn't the new release's fault, or else None."""
 
     def fails(self, path: str) -> tuple[bool, bool]:
-        """Return whether they give a server error, or no response."""
+        """Return for each release whether `path` gets a server error or no response."""
 
     def refuses(self, path: str) -> tuple[bool, bool]:
-        """Return whether they refuse it; neither does if it has always needed a login."""
+        """Return for each release whether `path` gets a 4xx status or a redirect to a login.
+
+        Both results are False if the path needs a login on the previous release.
+        """
 
 
 @dataclass(frozen=True)
 class Verdict:
-    """A release's fault. It `stays` for this reason if the previous one would be no better."""
+    """A fault of the new release. `stays` is set to the reason if a rollback would not help."""
 
     fault: str
     pages: Sequence[str] = ()

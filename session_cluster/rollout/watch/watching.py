@@ -1,4 +1,8 @@
-"""Collects the evidence for a release: its requests, its processes and its journey."""
+"""The watch: monitors a release after the cutover, to decide whether to roll it back.
+
+It reads nginx's access logs, checks the slots (JVM instances) for crashes, and repeats the journey
+(a test visitor's scripted requests).
+"""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
@@ -23,9 +27,10 @@ from session_cluster.shared.reports.record import record_of
 from session_cluster.shared.run.run import Run
 
 LOOK_SECONDS, JOURNEY_SECONDS = 1, 10
-# The previous release is judged by its last requests within this time.
+# The maximum age of the previous release's requests that serve as the baseline.
 BASELINE_SECONDS = 3600
-# So many requests that have waited so long prolong a watch, by MOST_EXTRA_SECONDS at most.
+# A watch can be extended if STUCK_REQUESTS requests have each been open for STUCK_SECONDS. The
+# extension lasts at most MOST_EXTRA_SECONDS.
 STUCK_REQUESTS, STUCK_SECONDS, MOST_EXTRA_SECONDS = 3, 5, 300
 
 
@@ -61,9 +66,10 @@ class Comparison:
 
 
 class Watch:
-    """One watch; `previous` are the slots that still run the previous release.
+    """One watch. `previous` holds the slots that still run the previous release.
 
-    If an earlier run has cut over, `cutover` is its Unix time on the hosts.
+    If the cutover happened well before this watch, as in an interrupted deploy, `cutover` is the
+    Unix time at which the baseline ends.
     """
 
     def __init__(
@@ -75,7 +81,7 @@ class Watch:
         self.before = {lb: run.first_facts.get(lb, HostFacts()) for lb in run.cluster.lb}
         self.logs = [AccessLog(run, lb, facts.log_end) for lb, facts in self.before.items()]
         self.looks = {each: look_at(run, each) for each in new}
-        # The slot that a verdict is about.
+        # The slot to blame if the watch finds a fault.
         self.suspect = new[0]
         self._crash: str | None = None
         self._is_prolonged = False
@@ -87,11 +93,12 @@ class Watch:
 
     def _read(self, back: int = 0, until: int = 0) -> list[Requests]:
         def read(log: AccessLog) -> list[Requests]:
-            # Errors from before the last cutover may be those of a release that was rolled back.
+            # Skip requests from before the last cutover: their errors may come from a release that
+            # was rolled back.
             since = until - BASELINE_SECONDS if until else self.before[log.lb].last_cutover
             return log.read(back, since, until) or []
 
-        # Without an upstream, nginx has answered by itself, as in maintenance mode.
+        # Skip requests without an upstream, which nginx has handled itself, as in maintenance mode.
         return [
             each for part in Group().map(read, self.logs) for each in part if each.upstream != "-"
         ]
@@ -101,7 +108,8 @@ class Watch:
             return self._read(BASELINE_BYTES, cutover)
         addresses = {each.address for each in self.previous or self.new}
         earlier = self._read(BASELINE_BYTES)
-        # After restarts in place, the run's own requests are those of both releases.
+        # Add the requests logged during this deploy, except after restarts in place. Both releases
+        # then had the same address, so their requests can't be told apart.
         if self.previous:
             earlier += self._read()
         oldest = self.began - BASELINE_SECONDS
@@ -110,7 +118,7 @@ class Watch:
     def _count_requests(self) -> None:
         requests = self._read()
         new, old = ({each.address for each in slots} for slots in (self.new, self.previous))
-        # After a restart in place, the previous release had the same address.
+        # Filter by time too: after a restart in place, the previous release had the same address.
         own = [each for each in requests if each.upstream in new and each.time >= self.began - 1]
         self.requests.add(own, [each for each in requests if each.upstream in old])
         failing = {each.upstream for each in own if each.has_failed or each.is_given_up}
@@ -145,14 +153,17 @@ class Watch:
         return self.judge.of_crash(self._crash)
 
     def _with_cause(self, found: Verdict) -> Verdict:
-        """Look once more, because a crash since the last look shows first by its errors."""
+        """Check for a crash once more, and return the crash's verdict or else `found`.
+
+        The errors from a crash can appear in the log before the crash itself has been detected.
+        """
         if self._crash:
             return found
         Group().map(self._find_crash, self.new)
         return self._of_crash() or found
 
     def verdict(self, seconds: int) -> Verdict | None:
-        """Watch for so long, or until the release is clearly worse; None if nothing is wrong."""
+        """Watch for `seconds`, or until the release is clearly worse; None if nothing is wrong."""
         end = monotonic() + seconds
         journey = gevent.spawn(self._failed_journey, min(JOURNEY_SECONDS, seconds))
         try:
@@ -170,7 +181,7 @@ class Watch:
                     return self._with_cause(found)
                 if left <= 0 and not error and self._may_hang(seconds, -left):
                     left = JOURNEY_SECONDS
-                # A journey that has failed without an excuse is repeated, even after the end.
+                # Repeat a failed journey even after the time is up, unless an outage explains it.
                 if left <= 0 and (not error or self.judge.excused):
                     return self._last_word(error)
                 wait = 0 if error else min(JOURNEY_SECONDS, left)
@@ -180,8 +191,11 @@ class Watch:
         return None
 
     def _may_hang(self, seconds: int, extra: float) -> bool:
-        """Return whether that is still open: patient visitors are missing from the log."""
-        # A page that can't be tried must time out twice.
+        """Return whether to extend the watch because a page may be hanging.
+
+        nginx logs a request only when it ends, so requests that still wait are not in the log.
+        """
+        # Allow for two timeouts, which confirm a hang on a page that a test request can't check.
         most = min(2 * (self.run.settings.read_timeout + JOURNEY_SECONDS), MOST_EXTRA_SECONDS)
         if extra <= most and self.requests.hangs.is_undecided(time()):
             return True

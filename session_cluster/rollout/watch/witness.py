@@ -1,4 +1,7 @@
-"""Looks at the slots of a release and of the previous one, on their hosts and as a visitor."""
+"""Probes the new and the previous release, to tell a faulty release from an outage.
+
+It queries the state of their slots (JVM instances) on the hosts, and sends test requests.
+"""
 
 import re
 from collections.abc import Callable, Sequence
@@ -21,7 +24,7 @@ LOGIN = re.compile(r"log-?[io]n|sign[-_]?in|\b(oauth2?|auth|authorize|sso|saml2?
 
 @dataclass(frozen=True)
 class Watched:
-    """A slot of a server, or an app that was started by hand there."""
+    """An app instance to monitor: a slot, or an app that was started manually."""
 
     member: Member
     name: str
@@ -41,7 +44,7 @@ class Watched:
 
 @dataclass(frozen=True)
 class Look:
-    """The output of the query look_at_slot; `process` is None if the host doesn't answer."""
+    """The output of the query `look_at_slot`. `process` is None if the host doesn't respond."""
 
     process: int | None = number()
     sessions: int | None = number()
@@ -66,11 +69,12 @@ def _is_refusal(answer: Response) -> bool:
 
 
 class Slots:
-    """The new release's slots, and those that still run the previous one, as a witness."""
+    """Implements `Witness` by probing slots of the new and of the previous release."""
 
     def __init__(self, run: Run, new: Sequence[Watched], previous: Sequence[Watched]) -> None:
         self.run, self.new = run, new
-        # After restarts in place, only the new release can report on the database and Redis.
+        # After restarts in place, no previous release runs. Only the new release's Actuator can
+        # then report an outage of the database or Redis.
         self.old = previous[0] if previous else None
         self.at_first = look_at(run, self.old or new[0], is_thorough=True)
 
@@ -79,7 +83,7 @@ class Slots:
             return f"the previous release fails its journey too ({error})"
         instance = self.old or self.new[0]
         health = look_at(self.run, instance, is_thorough=True).health
-        # Some apps always report a part as down.
+        # Count only a change to 503, because some apps always report a component as down.
         if health == UNAVAILABLE and self.at_first.health != UNAVAILABLE:
             return f"Actuator on {instance} reports an outage, such as of the database or Redis"
         return None
@@ -90,16 +94,17 @@ class Slots:
 
     def refuses(self, path: str) -> tuple[bool, bool]:
         new, old = self._try(path, _is_refusal)
-        # Without its session or its query, a page tells nothing about real visitors.
+        # The test request has no session and no query string. If the page needs either, the
+        # response doesn't show what real visitors get.
         if not old or _needs_login(old) or old.status == 400 or not old.is_from_app:
             return False, False
         return new, _is_refusal(old)
 
     def _try(self, path: str, is_bad: Callable[[Response], bool]) -> tuple[bool, Response | None]:
-        """Return whether the new release's answer is bad, and the previous one's answer."""
+        """Return whether the new release's response is bad, and the previous release's response."""
         if self.old is None:
             return False, None
-        # The new release first: an outage that begins meanwhile then hits the previous one too.
-        # And last: one that has ended meanwhile no longer hits it.
+        # Request the new release both before and after the previous release. Otherwise an outage
+        # that begins or ends between two requests would look like a fault of the new release.
         first, old = (each.visits(self.run).answer(path) for each in (self.new[0], self.old))
         return is_bad(first) and is_bad(self.new[0].visits(self.run).answer(path)), old

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
-# Prints the migrations of a revision. An earlier kit has listed none or not all, so it also prints those of `files`
-# that the release contains: a ZIP archive has its names as plain text.
+# Prints the stored list of migrations of a revision (a release plus its settings). Previous kit versions stored no list
+# or an incomplete list, so the script also prints which of `files` the release contains. grep can find them because a
+# ZIP archive stores file names as plain text.
 if [ -e "$state/revisions/$revision/migrations" ]; then
     sed 's/^/listed /' "$state/revisions/$revision/migrations"
 fi

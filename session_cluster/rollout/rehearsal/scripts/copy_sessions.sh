@@ -1,17 +1,19 @@
 # shellcheck shell=sh
-# Copies a sample of the live sessions, each to a pair of new_ids. Prints the pairs that it has used.
+# Copies a sample of the live sessions inside Redis, to test a release on the copies. Each session is copied twice, to a
+# pair of IDs from `new_ids`. Prints the pairs that were used.
 . engine/scripts/parts/common.sh
 . rollout/rehearsal/scripts/parts/copies.sh
 
-# A full Redis would evict real sessions, and cache entries are deleted from 80 % on.
+# Prints how many bytes the copies may use. Redis must stay below 80 % of maxmemory: from there on, cache entries are
+# deleted, and a full Redis would evict real sessions.
 room() {
     redis info memory | awk '$1 == "used_memory" { used = $2 } $1 == "maxmemory" { limit = $2 }
         END { free = (0.8 * limit - used) / 2; printf "%.0f", (limit && free < most ? free : most) }' \
         FS=: most="$most_bytes"
 }
 
-# Prints sessions, the most wanted first. Three orders take turns: the most recent, the most recent one with
-# each set of attributes, and evenly spread sizes from the smallest to the largest.
+# Prints the sessions in order of priority, by interleaving three lists: the most recent sessions, the most recent
+# session for each set of attribute names, and sessions spread evenly over the range of sizes.
 candidates() {
     {
         sort -k2,2nr "$work/live" | awk '{ print NR, $0 } !seen[$4]++ { print ++sets, $0 }'
@@ -27,7 +29,8 @@ connect_if_primary
 scan list "$least_seconds $test_session_ids" >"$work/live"
 say "live $(wc -l <"$work/live")"
 printf '%s\n' "$new_ids" >"$work/ids"
-# Redis needs up to 1 KB for a session's key and fields. No session may take all the room that is left.
+# Redis needs up to 1 KB extra for a session's key and fields. Skip a session if its two copies would take more than
+# half of the remaining room.
 candidates | awk '{ bytes = 2 * ($3 + 1024) } !seen[$1]++ && 2 * bytes <= room && (getline pair <ids) > 0 {
     room -= bytes
     print "copy", seconds, $1, pair

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
-# Deletes the copies of sessions if the control machine doesn't. Runs in the background. An expiry would not be
-# enough: each request prolongs it, and the indexed repository reports it to the app.
+# Runs in the background, and deletes the copies of sessions in case the control machine fails to do so. A Redis TTL
+# would not be enough: each request extends the TTL, and Spring Session's indexed repository reports an expiry to the
+# app.
 . engine/scripts/parts/common.sh
 . rollout/rehearsal/scripts/parts/copies.sh
 trap exit TERM

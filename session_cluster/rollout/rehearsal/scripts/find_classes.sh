@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Prints for each of the copies the first of the classes that it contains.
+# For each copied session in `copies`, prints the first of the Java `classes` that the session contains.
 . engine/scripts/parts/common.sh
 . rollout/rehearsal/scripts/parts/copies.sh
 

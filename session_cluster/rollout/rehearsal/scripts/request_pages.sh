@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2016
-# Sends the requests of a curl configuration. Prints each status, new session cookies, and the classes that the
-# app could not deserialize, each with its stored serialVersionUID if that is the cause.
-# Pages and log messages stay here, because they contain visitors' data.
+# Sends the requests of a curl configuration. Prints each status, new session cookies, and the classes that the app
+# could not deserialize. If a class has a mismatched serialVersionUID, the stored UID is printed too.
+# Response bodies and log messages never leave the host, because they contain visitors' data.
 . engine/scripts/parts/common.sh
 
 cd "$work"

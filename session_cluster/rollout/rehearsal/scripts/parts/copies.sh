@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Calls copies.lua. Session IDs are as secret as passwords, so they are never arguments of a program.
+# Functions that call copies.lua. Session IDs are as secret as passwords, so they never appear on a command line.
 
 # `client` is $redis_cli with its options, which contain no spaces.
 # shellcheck disable=SC2086
@@ -10,7 +10,8 @@ give_up() { # give_up REPLY
     exit 1
 }
 
-# Every Redis host runs the script, because the primary can change at any time.
+# Loads copies.lua into Redis, or exits successfully on a replica. Every Redis host runs the calling script, because the
+# primary can change at any time.
 connect_if_primary() {
     REDISCLI_AUTH=$(sh -c "$password")
     [ -z "$REDISCLI_AUTH" ] || export REDISCLI_AUTH
@@ -19,7 +20,7 @@ connect_if_primary() {
     case "$loaded" in "" | *[!0-9a-f]*) give_up "$loaded" ;; esac
 }
 
-call() { sed "s/^/evalsha $loaded 0 $namespace /" | redis; } # each line of its input is an action
+call() { sed "s/^/evalsha $loaded 0 $namespace /" | redis; }  # runs each input line as an action of copies.lua
 
 scan() { # scan ACTION [ARGUMENTS]: repeats an action until it has seen all keys
     cursor=0
