@@ -1,14 +1,15 @@
-"""What a host can be or have. No role imports a workflow; see docs/architecture.md.
+"""The roles: one package for each service or feature that the kit can install on a host.
 
-lb, app, redis          nginx, the app's two slots, and Redis with Sentinel and TLS
+lb, app, redis          nginx, the Spring Boot app, and Redis with Sentinel and TLS
 certificates            self-signed, supplied by the operator, or from an ACME CA
 firewall, virtual_ip, baseline (hardening), monitoring
 system                  every host's packages, resources and addresses
 site.py                 the settings that several roles share
-engine                  scripts, steps, the lock and SSH; it knows no role
+engine                  scripts, steps, the deploy lock and SSH, independent of any role
 
-Each role has the same files, as far as it needs them: settings, facts (what hosts report), paths,
-plan (decisions), files (rendered files), steps (operations) and scripts/.
+The roles share a layout: settings, facts (what hosts report), paths, plan (decisions), files
+(rendered files), steps (operations) and scripts/. No role imports the workflows in
+session_cluster/; see docs/architecture.md.
 """
 
 import sys

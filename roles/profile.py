@@ -1,7 +1,7 @@
-"""The session profile: the kit's one flag, and what it means for nginx, the app and Redis.
+"""The session profile: the kit's central setting, and what it means for nginx, the app and Redis.
 
-A visitor's session lives in one JVM, unless the app shares it. With a second server, either nginx
-must find that JVM again, or the session must leave it:
+By default, a visitor's session exists in only one JVM. With several servers, either nginx must
+route the visitor back to that JVM, or the session must be stored outside the JVM:
 
               nginx                     the app                          Redis
   sticky      ip_hash, then a cookie    Tomcat's sessions, in memory     not needed
@@ -10,29 +10,30 @@ must find that JVM again, or the session must leave it:
 
 `local` does neither, and loses sessions. It exists for comparison.
 
-The swap. The JAR is the same in each profile; only its environment differs
-(templates/app/PROFILE.env.j2). So a change of `session_profile` is an ordinary rollout
+Changing `session_profile` is called a swap. All profiles use the same JAR with a different
+environment (templates/app/PROFILE.env.j2), so a swap is an ordinary rollout
 (session_cluster/rollout/plan/planner.py):
 
-1. Each app server starts the new profile in its second slot, and checks it with a test visitor.
-2. nginx sends new visitors there. It tells the others by their cookie, and keeps them on the old
-   slot (templates/nginx/conf.d/upstream/slots.conf.j2).
-3. Towards `clustered`, the old JVM gives its sessions to the new one, which saves them in Redis
-   (roles/agent/slots/into_redis.py). Every server then finds them by their old cookies.
-   Towards `sticky`, each new JVM takes a share of them out of Redis, through the old one
-   (roles/agent/slots/out_of_redis.py). nginx finds the server by the first character of the ID.
+1. Each app server has two JVM instances, called slots. The server starts the new profile in its
+   free slot, and the kit checks that slot with test requests.
+2. nginx sends new visitors to the new slot. It recognizes existing visitors by their cookie, and
+   keeps them on the old slot (templates/nginx/conf.d/upstream/slots.conf.j2).
+3. In a swap to `clustered`, the old JVM sends its sessions to the new JVM, which saves them in
+   Redis (roles/agent/slots/into_redis.py). The old cookies then work on every server.
+   In a swap to `sticky`, each new JVM fetches a share of the sessions from Redis, through the old
+   JVM (roles/agent/slots/out_of_redis.py). nginx routes by the first character of the session ID.
 4. The old slot stops when it has no session left.
 
-A profile therefore belongs to a slot, not to the site: during a swap, both are in use.
+A profile therefore belongs to a slot, not to the site: during a swap, two profiles are in use.
 
-The agent imports this module on the hosts, so it needs only the standard library of Python 3.10.
+This module also runs on the hosts, so it may use only the standard library of Python 3.10.
 """
 
 from enum import Enum
 
 
 class Profile(str, Enum):
-    """A slot's way of keeping sessions. Its value is the name in settings, JSON and files."""
+    """How a slot stores sessions. The values are the names used in settings, JSON and files."""
 
     CLUSTERED = "clustered"
     STICKY = "sticky"
@@ -47,10 +48,10 @@ class Profile(str, Enum):
 
     @property
     def saves_sessions(self) -> bool:
-        """True if the JVM has the only copy of its sessions, and the kit keeps them safe.
+        """True if the JVM has the only copy of its sessions, and the kit preserves them.
 
-        The library (library/README.md) then counts them, saves them for a restart, and hands them
-        over to the other slot.
+        The kit's Java library inside the app (library/README.md) then counts the sessions, saves
+        them for a restart, and moves them to the other slot.
         """
         return self is Profile.STICKY
 
@@ -61,7 +62,7 @@ class Profile(str, Enum):
 
     @classmethod
     def _missing_(cls, value: object) -> "Profile":
-        # A host's files may be damaged, and that must not keep a deploy from repairing them.
+        # Don't raise for an unknown value, or a deploy couldn't repair a host's corrupt files.
         return cls.NONE
 
     def __str__(self) -> str:

@@ -11,19 +11,19 @@ from roles.engine.setting_types import CookieName, RoleSettings, setting
 from roles.engine.shares import Percent
 from roles.profile import Profile
 
-# Fits a header of 16 KB with the rest of its line.
+# The size of an nginx header buffer. It fits a 16 KB value plus the rest of the header line.
 HEADER_BUFFER_KB = 20
-# The number of these buffers for a request's headers.
+# How many header buffers nginx may use for one request.
 HEADER_BUFFERS = 2
-# The most that Tomcat gets: the visitor's headers, and those that nginx adds.
+# Tomcat's limit for request headers, which must fit the visitor's headers plus what nginx adds.
 MOST_REQUEST_HEADERS_KB = HEADER_BUFFERS * HEADER_BUFFER_KB + 4
-# Space for the other fields of a multipart request.
+# Added to the upload limit, to allow for the non-file fields of a multipart request.
 FORM_ALLOWANCE_MB = 1
 NAMESPACE_PATTERN = r"^[A-Za-z0-9:_-]+$"
 
 
 class SiteSettings(RoleSettings):
-    """The sessions, and the limits of requests and restarts."""
+    """The settings for sessions, and the limits for requests and restarts."""
 
     session_profile: Literal[Profile.CLUSTERED, Profile.STICKY, Profile.LOCAL] = setting(
         example="sticky"
@@ -56,7 +56,7 @@ class RedisConnection:
     sentinels: tuple[str, ...] = ()
     sentinel_master: str = ""
     uses_tls: bool = False
-    # The CA of the kit's own Redis. Without one, the app trusts the same CAs as its Java.
+    # The CA of the kit's own Redis. If empty, the app uses Java's default trust store.
     ca: str = ""
 
 
@@ -64,7 +64,7 @@ class SitePaths(EnginePaths):
     """The files on an app server that concern both the app and Redis."""
 
     unit = AppPath("{app}.service")
-    # The active slot's; it contains the Redis password.
+    # The environment of the active JVM, which contains the Redis password.
     environment_file = AppPath("/etc/{app}/{app}.env")
     # Closes the app's connections to a demoted primary.
     follower_script_file = AppPath("/etc/{app}/follow-redis.sh")

@@ -1,12 +1,12 @@
-"""The kit's logic on the hosts. It needs Python 3.10 and its standard library, and nothing else.
+"""The agent: the kit's code on the hosts. It needs only Python 3.10 and the standard library.
 
-steps/      entry points that change a host; a run sends them, and they wait for the lock
-queries/    entry points that only read
-services/   entry points that systemd runs, without the control machine
-machine/    the clock, files, commands, systemd and the network, which tests replace
-earlier_formats/   reads and converts what earlier versions have left
-limits.py   the time limits on which runs and hosts must agree
+steps/             entry points that change a host, under the deploy lock
+queries/           entry points that report a host's state
+services/          entry points that systemd runs, without the control machine
+machine/           access to the clock, files, commands, systemd and network; tests replace it
+earlier_formats/   reads and converts the state that previous kit versions have written
+limits.py          the timeouts that the control machine and the hosts must agree on
 
-The other folders have the logic. roles/engine/agent.py puts an entry point and the modules that it
-imports into one program.
+The remaining packages contain the logic that the entry points call. roles/engine/agent.py bundles
+an entry point and its imports into one program, which the control machine sends to the host.
 """

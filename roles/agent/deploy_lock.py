@@ -1,4 +1,7 @@
-"""The locks on a host: of a run, of each of its steps, and of changes to nginx."""
+"""Checks the deploy lock, and takes the locks that serialize steps and nginx changes on a host.
+
+A run (one execution of a kit command) holds the deploy lock throughout, and renews it regularly.
+"""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -15,20 +18,23 @@ def has_live_run(machine: Machine, lock_file: str) -> bool:
 
 
 def is_alive(machine: Machine, lock_file: str, run: str) -> bool:
-    """Return the same for one run, by the ID of its lock (roles/engine/steps/lock.py)."""
+    """Return whether the run with this lock ID holds the lock, and has renewed it recently.
+
+    roles/engine/steps/lock.py defines the content of the lock file.
+    """
     return f'"id": "{run}"' in machine.files.text(lock_file) and has_live_run(machine, lock_file)
 
 
 @contextmanager
 def between_steps(machine: Machine, state: str) -> Iterator[bool]:
-    """Keep the steps of runs waiting; yields False instead if one of them is at work."""
+    """Try to take the step lock, which blocks all steps; yield False if a step is running."""
     with machine.files.lock(f"{state}/step") as try_to_lock:
         yield try_to_lock()
 
 
 @contextmanager
 def changing_nginx(machine: Machine, nginx_state: str) -> Iterator[None]:
-    """Wait until the runs of other apps leave nginx alone, and keep them waiting."""
+    """Take the host's nginx lock, so that no other app's deploy changes nginx at the same time."""
     with machine.files.lock(f"{nginx_state}/step") as try_to_lock:
         if not machine.clock.wait_for(try_to_lock, BUSY_TIMEOUT):
             raise FailedError(

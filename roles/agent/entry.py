@@ -1,7 +1,8 @@
-"""Calls an entry point: a module with a function `main(machine, ...)`.
+"""Calls an entry point of the agent (the kit's code on the hosts).
 
-Its other parameters are named tuples. Each field gets the variable of the same name, which the
-control machine has sent, as a `str`, `int`, `bool` or `Profile`.
+An entry point is a module with a function `main(machine, ...)`, whose remaining parameters are
+named tuples. The control machine sends string variables. Each field is filled from the variable of
+the same name, converted to `str`, `int`, `bool` or `Profile`.
 """
 
 import os
@@ -42,7 +43,7 @@ def call_here(entry: str, variables: Mapping[str, str]) -> int:
 
 
 def _print(line: str) -> None:
-    # A step finishes even if the control machine has disconnected.
+    # Ignore write errors, so that a step finishes even if the control machine has disconnected.
     with suppress(OSError):
         rest = f"{line}\n".encode(errors="replace")
         while rest:

@@ -7,7 +7,7 @@ Found = Mapping[str, Sequence[str]]
 
 
 def facts_in(lines: Iterable[str]) -> Found:
-    """Return the values of each name."""
+    """Group the lines' values by name."""
     found: dict[str, list[str]] = defaultdict(list)
     for line in lines:
         name, _, value = line.partition(" ")
@@ -22,7 +22,7 @@ class ReportedFacts:
         self._values = {name: found for name, found in values.items() if found}
 
     def __eq__(self, other: object) -> bool:
-        # A run recognizes a host that it couldn't read by comparing its facts with empty ones.
+        # Callers detect a host that couldn't be read by comparing its facts with empty facts.
         return isinstance(other, ReportedFacts) and self._values == other._values
 
     def __getitem__(self, name: str) -> str:

@@ -1,52 +1,64 @@
-"""The limits on which runs, load balancers and app servers must agree. Times are in seconds."""
+"""The limits that the control machine and the hosts must agree on. Times are in seconds.
 
-# Until a lock that isn't renewed is free, and between a run's renewals.
+A slot is one of the two JVM instances of an app server. While a slot restarts, the load balancers
+hold (delay) its requests. A draining slot restarts with the active release after the time that the
+`linger` setting gives.
+"""
+
+# How long the deploy lock lasts without a renewal, and how often a run (one execution of a kit
+# command) renews it.
 LEASE_SECONDS = 90
 RENEW_SECONDS = 15
-# After two missed renewals, the hosts end a restart by themselves, because visitors are waiting.
+# After two missed renewals, the hosts consider the run dead and roll back its unfinished restart.
+# They don't wait for the lock to expire, because visitors' requests are being held.
 SILENCE_SECONDS = 40
-# A step waits this long for the last step of a run whose control machine died.
+# How long a step waits for another run's step, which may outlive its control machine.
 BUSY_TIMEOUT = 300
 
-# Load balancers and servers must both know the end of `linger` before it comes.
+# The minimum `linger`, so that load balancers and app servers learn the deadline before it passes.
 LEAST_LINGER = 15
-# From the end of `linger`, load balancers hold a slot's requests this long, so that its server can
-# stop it. They wait as long for a server to replace the candidate of a dead run.
+# When `linger` ends, load balancers hold a slot's requests this long, so that the app server can
+# stop the JVM. They allow the same time for stopping an unchecked JVM that a dead run has left.
 STOP_SECONDS = 6
-# The server begins that restart when the requests are held, or not at all. The rest of
-# STOP_SECONDS is for the stop itself, and for clocks that differ.
+# The window after the end of `linger` in which the app server may begin the restart. The rest of
+# STOP_SECONDS allows for the stop itself and for clock skew.
 EARLIEST_RESTART, LATEST_RESTART = 1, STOP_SECONDS // 2
-# This close to the end of `linger`, load balancers would take a slot's stop for that restart.
+# An unused slot isn't stopped this close to the end of `linger`, because the load balancers would
+# mistake the stop for a restart and hold requests.
 NO_STOP_SECONDS = 5 * STOP_SECONDS
-# Requests aren't held for longer than this, so older saved sessions may have ended since.
+# The maximum age of saved sessions that a JVM may load. Requests are never held this long, so older
+# sessions may have ended in the meantime.
 SAVED_SESSIONS_SECONDS = 15 * 60
-# A JVM gets this long for each phase of a handover, in which it reads or writes all sessions.
+# The timeout for each phase of a handover, which moves in-memory sessions to the new JVM.
 HANDOVER_SECONDS = 90
-# A move into Redis or out of it is awaited this long. After that, the JVMs finish it by themselves.
+# How long the kit waits for sessions to move into or out of Redis. The JVMs then finish unattended.
 MOVE_SECONDS = 600
-# A slot that should stop gets this long to end its requests, and streams that are idle for 3 s.
+# How long a slot that is about to stop may take to finish its requests, and to close streams that
+# have been idle for 3 s.
 LET_GO_SECONDS = 5
-# A JVM gives an inspection up after 2 s, unless the app's code blocks it.
+# The timeout for testing whether sessions can be serialized. The JVM aborts the test after 2 s,
+# unless the app's code blocks.
 INSPECTION_SECONDS = 5
-# An adopted app gets as long for its stop as systemd gives a unit by default.
+# The timeout for stopping an app that was started by hand. It equals systemd's default.
 OLD_STOP_SECONDS = 90
 
-# The hold service looks at the backends this often: while requests wait, and while none does.
+# How often the hold service checks the backends: with waiting requests, and without any.
 HOLD_LOOK_SECONDS, HOLD_REST_SECONDS = 0.05, 0.5
-# It releases this many with each look: Tomcat's queue has room for 100 new connections.
+# How many held requests are released per check. Tomcat's default accept queue has 100 places.
 RELEASED_AT_ONCE = 25
-# It waits this long for a backend to take them, before it releases more.
+# How long the hold service waits for a backend to accept released requests before releasing more.
 QUEUE_SECONDS = 5
-# Its limit for a connection to a backend, and its pause after one that got no answer.
+# The hold service's connect timeout, and how long it then skips the unreachable backend.
 PROBE_SECONDS, UNREACHABLE_SECONDS = 0.3, 2
 
-# A load balancer's health counts the errors of this time.
+# The health check of a load balancer counts the errors within this period.
 RECENT_ERRORS_SECONDS = 300
 # A slot is unhealthy if it has crashed this often within this time.
 MANY_CRASHES, CRASH_SECONDS = 2, 600
-# For so long, the status mentions a JVM that has hung.
+# How long `status` keeps reporting that a hung JVM was restarted.
 HUNG_SECONDS = 24 * 3600
-# With less available memory, a host stops its second JVM.
+# If less memory than this is available, a host stops its second JVM.
 LEAST_MB = 48
-# Settings change more often than releases, so `keep_releases` doesn't limit the revisions.
+# The maximum number of stored revisions (a release plus its settings). `keep_releases` is not
+# enough, because each change of settings adds a revision of the same release.
 MOST_REVISIONS = 50

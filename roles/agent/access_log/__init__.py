@@ -1,1 +1,1 @@
-"""Reads what visitors got from a load balancer's access log."""
+"""Parses and analyses nginx's access log on a load balancer."""

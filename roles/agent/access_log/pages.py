@@ -1,4 +1,8 @@
-"""Finds the pages that have worked, and now refuse their visitors or keep them waiting."""
+"""Tracks each page's responses in the access log, to detect pages that have stopped working.
+
+A "refusal" is a 4xx response from the app. The history also shows which pages are normally fast, so
+that callers can distinguish a hanging page from long polling.
+"""
 
 import re
 from collections import Counter, defaultdict
@@ -10,29 +14,33 @@ from urllib.parse import unquote
 from roles.agent.access_log.requests import ABANDONED, NOTHING, SLOW_SECONDS, WEBSOCKET
 
 NOT_FOUND, GONE = 404, 410
-# Each release has other names for these, and open tabs still ask for the earlier ones.
+# Assets with a version or hash in their name. Each release renames them while open browser tabs
+# still request the old names, so a 404 is expected.
 VERSIONED_FILE = re.compile(
     r"(\d.*|[-.][\w-]{8,}(\.\w+)*)\.(m?js|css|map|wasm|woff2?|ttf|png|jpe?g|gif|svg|webp|avif|ico)$"
 )
-# With this share of slow responses, visitors are meant to wait, as in long polling.
+# A page with at least this share of slow responses is slow by design, as in long polling.
 SLOW_SHARE = 0.25
-# The most probability that a page which still works serves nobody for so long.
+# A page counts as broken if a working page would produce its responses with a lower probability.
 SIGNIFICANCE = 1e-4
 LEAST_REFUSALS, LEAST_SECONDS = 5, 5
 
 
 @dataclass(frozen=True)
 class Requests:
-    """Similar requests in one second. Most that were served have the status 200, and no client."""
+    """A group of similar requests within one second.
 
-    # A Unix time by the reader's clock.
+    Most successful requests are grouped under the status 200, without a client address.
+    """
+
+    # A Unix time, by the clock of the machine that evaluates the requests.
     time: float
-    # The slot's address and port; "-" if nginx has answered by itself.
+    # The address and port of the JVM; "-" if nginx itself has responded.
     upstream: str
     status: int
     client: str
     method: str
-    # With a * for each ID; `example` is one of the real paths. Both are percent-encoded.
+    # `path` has a * in place of each ID, and `example` is an actual path. Both are percent-encoded.
     path: str
     example: str
     count: int
@@ -49,7 +57,7 @@ class Requests:
 
     @property
     def is_given_up(self) -> bool:
-        """Whoever leaves sooner has clicked on something else."""
+        """Whether the client disconnected after a long wait, rather than just clicking on."""
         return self.status == ABANDONED and self.is_slow
 
     @property
@@ -73,13 +81,16 @@ class Requests:
 
 @dataclass
 class History:
-    """A page's responses. Its times count only the seconds in which the site had a request."""
+    """The statistics of one page's responses.
+
+    Times are measured by counting the seconds in which the site had any request.
+    """
 
     served: int = 0
     slow: int = 0
     served_at: int = 0
     refused: int = 0
-    # The refusals by client since it has last served somebody, and the time of the first.
+    # The refusals per client since the page's last success, and the time of the first such refusal.
     streak: Counter[str] = field(default_factory=Counter)
     streak_began: int = 0
     last_refused: Requests | None = None
@@ -105,7 +116,11 @@ class History:
             self.has_stopped = self._is_beyond_chance(now)
 
     def _is_beyond_chance(self, now: int) -> bool:
-        """Anyone can provoke refusals, so the usual successes must be missing too."""
+        """Return whether the current streak of refusals is statistically significant.
+
+        Any client can provoke 4xx responses. So the client with the most refusals is ignored, and
+        the time since the last success must be improbably long too.
+        """
         refusals = self.streak.total() - max(self.streak.values())
         earlier = self.refused - self.streak.total()
         by_refusals = ((earlier + 1) / (earlier + self.served + 2)) ** refusals
@@ -114,7 +129,7 @@ class History:
 
 
 class Pages(defaultdict[str, History]):
-    """Each page's history. Those in `removed` may refuse their visitors."""
+    """The history of each page. Refusals by pages that match `removed` are ignored."""
 
     def __init__(self, removed: Iterable[str] = ()) -> None:
         super().__init__(History)
@@ -129,7 +144,7 @@ class Pages(defaultdict[str, History]):
                 self[each.page].refuse(each, len(self._seconds))
 
     def refusing(self) -> list[Requests]:
-        """Return the last refusal of each page that has worked, and now refuses everybody."""
+        """Return the last refusal of each page that used to work and now refuses all requests."""
         return [
             each.last_refused for each in self.values() if each.has_stopped and each.last_refused
         ]

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
 from typing import NamedTuple
 
-# No JSON parser: nginx writes any bytes, and a status such as 009.
+# A JSON parser would reject some lines, because nginx logs arbitrary bytes and statuses like 009.
 TEXT = rb'"([^"\\]*(?:\\.[^"\\]*)*)"'
 FIELD = re.compile(
     rb'"(visitor_request_id|test|client|method|uri|status|seconds|content_type'
@@ -18,34 +18,34 @@ ID = re.compile(rb"(?<=/)(\d+|(?=[^/]*\d)[\w.=+-]{16,})(?=/|$)")
 UNSAFE = re.compile(rb"[^!-$&-~]")
 LONGEST_WORD = 200
 HEALTH_CHECK = b"session-cluster-health"
-# nginx's statuses for a WebSocket, and for a request that the visitor gave up.
+# The statuses that nginx logs for a WebSocket, and for a client that disconnected early.
 WEBSOCKET, ABANDONED = 101, 499
-# Those that may lead to a login.
+# The statuses with which an app may redirect to its login page.
 REDIRECTS = (302, 303, 307)
 SLOW_SECONDS = 0.9
 NOTHING = "-"
 
 
 class Request(NamedTuple):
-    """A line of the log. Its texts are percent-encoded words, or NOTHING."""
+    """A parsed log line. Each string is percent-encoded, or NOTHING if the value is empty."""
 
     time: datetime
     client: str
     method: str
-    # Without the query and the parameters; `group` also has a * for each ID.
+    # The path without the query and ;parameters. `group` is the same path with a * for each ID.
     path: str
     group: str
     status: int
     seconds: float
-    # Without the time for which a stream or a download was open.
+    # How long the visitor waited, excluding the time spent on a stream or a download.
     wait_seconds: float
-    # The last one that was tried, which has answered.
+    # The last upstream that nginx tried, which determined the response.
     upstream: str
     was_retried: bool
 
 
 def requests_after(since: float, lines: Iterable[bytes]) -> Iterator[Request]:
-    """Yield the requests after a Unix time, without damaged lines and the kit's own requests."""
+    """Yield the requests after a Unix time. Skip malformed lines and the kit's own requests."""
     for line in lines:
         try:
             request = _parse(line)
@@ -63,7 +63,7 @@ def _parse(line: bytes) -> Request | None:
     status = int(fields.get(b"status", b""))
     path = QUERY.split(_unescaped(fields.get(b"uri", b"")), maxsplit=1)[0]
     earlier, _, upstream = fields.get(b"upstream", b"").rpartition(b" ")
-    # A WebSocket has not waited.
+    # For a WebSocket, nginx logs the lifetime of the connection, which is not a response time.
     seconds = 0 if status == WEBSOCKET else float(fields.get(b"seconds", 0))
     return Request(
         time=datetime.fromisoformat(time[1].decode()),
@@ -80,12 +80,12 @@ def _parse(line: bytes) -> Request | None:
 
 
 def _streaming_seconds(fields: Mapping[bytes, bytes]) -> float:
-    """Return for how long the app has sent its response. Holds and failed attempts come before."""
+    """Return how long the app spent streaming the response, in nginx's last attempt."""
     try:
         whole = float(fields[b"upstream_seconds"].rpartition(b" ")[2])
         header = float(fields[b"upstream_header_seconds"].rpartition(b" ")[2])
     except (KeyError, ValueError):
-        # No app has responded, or the line has the format of an earlier kit.
+        # No upstream has responded, or the line has the log format of a previous kit version.
         return 0
     # An app may send the header of an event stream only with the first event.
     is_event_stream = fields.get(b"content_type", b"").startswith(b"text/event-stream")

@@ -1,1 +1,1 @@
-"""The site that was set up by hand, while the kit takes its place."""
+"""The host's part of an adoption, in which the kit takes over a site that was set up by hand."""

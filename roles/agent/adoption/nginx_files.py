@@ -1,4 +1,7 @@
-"""Puts the old site's nginx files back; roles/lb/old_files.py says how they were taken out."""
+"""Restores the nginx files of a hand-made site that the kit has adopted (taken over).
+
+roles/lb/old_files.py describes how the adoption removes or rewrites these files.
+"""
 
 from collections.abc import Mapping
 from os.path import basename, dirname
@@ -17,7 +20,11 @@ def rewritten_mark(adopted: str) -> str:
 
 
 class NginxPaths(NamedTuple):
-    """The adoption's folder, the one for copies, and the kit's files as nginx reads them."""
+    """The paths needed to restore the old nginx files.
+
+    `adopted` contains the originals, and `edited_files` receives backups of overwritten files. The
+    remaining fields are the paths at which nginx includes the kit's files.
+    """
 
     adopted: str
     edited_files: str
@@ -27,7 +34,7 @@ class NginxPaths(NamedTuple):
 
 
 def kept_paths(machine: Machine, adopted: str) -> list[str]:
-    """Return the paths of the files whose originals the adoption has kept."""
+    """Return the paths of the nginx files whose originals the adoption has backed up."""
     listed = machine.commands.output(
         "find", f"{adopted}/nginx", "!", "-type", "d", "-printf", r"/%P\0"
     )
@@ -35,13 +42,14 @@ def kept_paths(machine: Machine, adopted: str) -> list[str]:
 
 
 def put_back(machine: Machine, nginx: NginxPaths, revised: Mapping[str, bytes]) -> None:
-    """Replace nginx_site with the old files, unless nginx rejects them; raises FailedError.
+    """Replace the file of the `nginx_site` setting with the old site's nginx files.
 
-    Files in `revised` get that content instead of their original one (roles/lb/leaving.py).
+    A path in `revised` gets the given content instead of the original (roles/lb/leaving.py). If
+    nginx rejects the result, undo the change and raise FailedError.
     """
     files, kept, paths = machine.files, f"{nginx.adopted}/nginx", kept_paths(machine, nginx.adopted)
     missing = [path for path in paths if not files.status(path, follow_link=False)]
-    # They may have been edited since the adoption.
+    # Back up the files that will be overwritten, which may have been edited since the adoption.
     copies = {
         path: f"{nginx.edited_files}/{path.removeprefix('/etc/nginx/').replace('/', '-')}"
         for path in paths
@@ -60,7 +68,8 @@ def put_back(machine: Machine, nginx: NginxPaths, revised: Mapping[str, bytes]) 
             files.write(path, revised[path], original.mode & 0o777 if original else 0o600)
     tested = machine.commands.run("nginx", "-tq")
     if tested.code and copies:
-        # The original nginx.conf may include only one of these, and they need each other.
+        # The kit's site file and upstream file depend on each other, but the original nginx.conf
+        # may include only one of the two. Retry without both.
         hidden += _hide(files, nginx.site_link, nginx.upstream_file)
         tested = machine.commands.run("nginx", "-tq")
     if tested.code:
@@ -75,7 +84,7 @@ def put_back(machine: Machine, nginx: NginxPaths, revised: Mapping[str, bytes]) 
 
 
 def _hidden_name(path: str) -> str:
-    """nginx's wildcards skip hidden files."""
+    """Return a hidden name for a file, so that nginx's wildcard includes skip the file."""
     return f"{dirname(path)}/.{basename(path)}.aside"
 
 

@@ -1,12 +1,12 @@
-"""Finds, stops and starts the app that was started by hand. Its own files never change.
+"""Finds, stops and restarts the old app when the kit adopts (takes over) a hand-made site.
 
-The folder `adopted` has:
+The old app's own files are never changed. The folder `adopted` contains:
 
-state            `trial RUN` while that run may still go back to the old site, and then `done`
-nginx/           its nginx files, under their full paths
-PORT/            how to start the app of that port again: its unit, or else its command and user
-PORT/draining    it keeps its visitors, until they have left
-PORT/stopped     the kit has stopped it
+state            `trial ID` while the deploy with that ID may still roll back, and then `done`
+nginx/           the old site's nginx files, under their full paths
+PORT/            how to restart the app on that port: its unit, or else its command and user
+PORT/draining    exists while the old app serves only its remaining visitors
+PORT/stopped     exists if the kit has stopped the old app
 """
 
 import re
@@ -18,8 +18,9 @@ from roles.agent.earlier_formats.single_unit import PORT_OPTION
 from roles.agent.limits import OLD_STOP_SECONDS
 from roles.agent.machine.machine import Machine
 
-# Runs in the app's folder, and reads the variables from there, so that no process list shows them.
-# They are the user's, and could have LD_PRELOAD: no program may get them while it is root.
+# Restarts an old app that has no unit. The script runs in the folder PORT/ and reads the app's
+# environment from a file, so that no process list shows the values. The app's user controls that
+# environment and could set LD_PRELOAD, so the script applies it only after dropping root.
 LAUNCHER = """import os, pwd, signal
 for each in signal.SIGPIPE, signal.SIGXFSZ: signal.signal(each, signal.SIG_DFL)
 def read(name): return open(name, "rb").read()
@@ -38,7 +39,7 @@ os.execvpe(command[0], command, variables)
 
 
 def process_at(machine: Machine, port: int) -> int | None:
-    """Return None if something else than a JAR that was started by hand has the port."""
+    """Return the PID that listens on a port; None unless it runs a JAR started without the kit."""
     for process in machine.network.listeners(port)[:1]:
         arguments = machine.processes.arguments(process)
         # -jar may be in an @file.
@@ -49,7 +50,7 @@ def process_at(machine: Machine, port: int) -> int | None:
 
 
 class OldApp(NamedTuple):
-    """The app at a port."""
+    """The old app on one port, and the files that record its state."""
 
     machine: Machine
     adopted: str
@@ -69,7 +70,7 @@ class OldApp(NamedTuple):
         return process_at(self.machine, self.port) is not None
 
     def record(self) -> None:
-        """Note how to start it again, if it runs."""
+        """If the app is running, save what is needed to start it again."""
         machine, files = self.machine, self.machine.files
         if not (process := process_at(machine, self.port)):
             return
@@ -104,7 +105,7 @@ class OldApp(NamedTuple):
         self._disable()
         if self.unit:
             machine.systemd.stop(self.unit)
-        # A unit's own way to stop may miss the JVM.
+        # Stopping the unit may have left the JVM running.
         if process := process_at(machine, self.port):
             machine.processes.send(process, signal.SIGTERM)
             if not machine.clock.wait_for(

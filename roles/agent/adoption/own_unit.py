@@ -1,7 +1,7 @@
-"""Decides whether the systemd unit in which an app lives is that app's own.
+"""Decides whether a systemd unit exists only to run an app, so that the kit may stop the unit.
 
-An app that a CI agent, cron or cloud-init has started stays in their unit. If it is uncertain, the
-unit is not the app's: the kit then ends only the JVM.
+An app that was started by a CI agent, cron or cloud-init runs inside that program's unit. When in
+doubt, the kit leaves the unit alone and stops only the JVM.
 """
 
 import re
@@ -11,16 +11,16 @@ from signal import SIGHUP
 from roles.agent.machine.machine import Machine
 
 SERVICE = r"^\d*:(?:name=systemd)?:(.*/([^/]*\.service))(?:/.*)?$"
-# Programs that start another one, and wait for it.
+# Programs that only start a child process and wait for it.
 WRAPPER = re.compile(
     r"(|ba|da|k|z)sh|busybox|sudo|su|runuser|flock|time|timeout|screen|tmux|tini|dumb-init"
 )
-# With these, a script does nothing while its app runs.
+# Programs that a start script runs only to stay alive while the app runs.
 IDLE = ("sleep", "tail")
 
 
 def service_around(machine: Machine, process: int) -> tuple[str, str]:
-    """Return the control group and the name of the service that a process lives in, or twice ""."""
+    """Return the control group and name of the service that contains a process, or ("", "")."""
     found = re.search(SERVICE, machine.files.text(f"/proc/{process}/cgroup"), re.MULTILINE)
     return (found[1], found[2]) if found else ("", "")
 
@@ -61,23 +61,27 @@ def _ancestors(parents: dict[int, int], process: int) -> list[int]:
 
 
 def _program(machine: Machine, process: int) -> str:
-    """A script's own name says nothing: agent.sh may be anything, and start may be Python."""
+    """Return the name of a process's executable, which for a script is the interpreter.
+
+    The name of a script would not show whether it is a shell wrapper or, say, a Python program.
+    """
     return basename(machine.files.link_target(f"/proc/{process}/exe")).removesuffix(" (deleted)")
 
 
 def _stops_its_processes(machine: Machine, unit: str) -> bool:
-    """Return False for a unit without a main process that has only left something behind."""
+    """Return whether a unit is active, and either kills its processes or has an ExecStop."""
     systemd = machine.systemd
     kills = systemd.value(unit, "KillMode") in ("control-group", "mixed")
     return systemd.is_active(unit) and (kills or bool(systemd.value(unit, "ExecStop")))
 
 
 def _accompanies(machine: Machine, other: int, process: int) -> bool:
-    """Return whether another process only writes the app's log, or passes its script's time."""
+    """Return whether `other` only reads the app's output, or keeps the start script alive."""
     link = machine.files.link_target
     source = link(f"/proc/{other}/fd/0")
     if source.startswith("pipe:") and source in (link(f"/proc/{process}/fd/{n}") for n in (1, 2)):
         return True
-    # With nohup, the app was meant to outlive its script, which may be waiting for the next job.
+    # An app started with nohup is meant to outlive the script, which may be sleeping until its next
+    # job.
     is_idle = machine.files.line(f"/proc/{other}/comm") in IDLE
     return is_idle and not machine.processes.ignores(process, SIGHUP)

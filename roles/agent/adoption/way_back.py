@@ -1,4 +1,7 @@
-"""Brings the old site back: for a run whose adoption has failed, and for the guard."""
+"""Rolls back an adoption (the takeover of a hand-made site) by restoring the old site.
+
+Called by a deploy whose adoption has failed, and by services/guard.py if the deploy has died.
+"""
 
 from collections.abc import Mapping
 from typing import NamedTuple
@@ -54,7 +57,10 @@ def start_old_apps(machine: Machine, layout: Layout, adoption: Adoption) -> None
 def restore_nginx(
     machine: Machine, layout: Layout, adoption: Adoption, revised: Mapping[str, bytes]
 ) -> None:
-    """The kit's own server block stays for requests under way, if the old files include it."""
+    """Restore the old site's nginx files, and reload nginx.
+
+    The kit's own server block remains for in-flight requests, if the old files include it.
+    """
     files, kept, link = machine.files, f"{adoption.adopted}/nginx", adoption.own_site_link
     if not files.exists(kept) and not files.exists(link):
         return

@@ -1,7 +1,8 @@
-"""Converts the state of version 0.1.0: the folders `healthy` and `previous`, and lists of releases.
+"""Converts the state of kit version 0.1.0 into revisions (releases stored with their settings).
 
-If that version has deployed after a newer one, its `previous` is the newer one's `healthy`, and the
-lists name both releases and revisions.
+Version 0.1.0 kept the folders `healthy` and `previous`, and lists of releases. If it has deployed
+after a newer kit, `previous` is the newer kit's `healthy` link, and the lists contain both releases
+and revisions.
 """
 
 from os.path import basename
@@ -40,7 +41,10 @@ def _make_revision(files: Files, layout: Layout, folder: str) -> str:
 
 
 def _give_settings(files: Files, layout: Layout, release: str, newest: str) -> None:
-    """That version kept no settings of older releases: they get those of the newest."""
+    """Create a revision for an older release, with the settings of the newest revision.
+
+    Version 0.1.0 did not store the settings of older releases.
+    """
     has_revision = any(name.startswith(f"{release}.") for name in files.names(layout.revisions))
     if has_revision or not files.exists(f"{layout.releases}/{release}/SHA256SUMS"):
         return

@@ -1,4 +1,7 @@
-"""Moves the JVMs of formats 1 and 2 into slots, without a restart: they can't save sessions."""
+"""Moves the running JVMs of state formats 1 and 2 into slots (the blue and green units).
+
+These JVMs can't save their sessions, so they must not be restarted.
+"""
 
 import signal
 from collections.abc import Iterator
@@ -18,7 +21,7 @@ ACCEPT_SECONDS = 10
 
 
 def leave_old_unit(machine: Machine, layout: Layout) -> list[OldJvm]:
-    """Record each JVM as a slot, and stop the unit without its processes."""
+    """Record each JVM as a slot, and stop the old unit while leaving the JVMs running."""
     files = machine.files
     machine.systemd.stop(f"session-cluster-{layout.app_name}-previous")
     found = instances(machine, layout)
@@ -26,11 +29,11 @@ def leave_old_unit(machine: Machine, layout: Layout) -> list[OldJvm]:
         files.remove(dirname(slot.path("checked")))
         files.copy_folder(slot.files, slot.path("checked"))
         with_record(files, slot._replace(files=slot.path("checked")), slot.record)
-    # The candidate of an interrupted run.
+    # Kill any other JVM of the app: it runs the unchecked release of an interrupted deploy.
     jvms = machine.commands.output("pgrep", "-u", layout.app_name, "-f", "--", PORT_OPTION)
     for stray in set(map(int, jvms.split())) - {each.process for each in found}:
         machine.processes.send(stray, signal.SIGKILL)
-    # Format 1 has a private /tmp, which systemd would delete.
+    # In format 1 the JVM has a private /tmp. Rename it, or systemd would delete it with the stop.
     for name in files.names("/tmp"):
         if fnmatch(name, f"systemd-private-*-{layout.unit}-*"):
             files.move(f"/tmp/{name}", f"/tmp/{name}.kept")
@@ -39,14 +42,14 @@ def leave_old_unit(machine: Machine, layout: Layout) -> list[OldJvm]:
     files.link(layout.active_link, found[-1].slot.name)
     old_files = (f"{layout.state}/{name}" for name in ("old-instance", "starting", "started-from"))
     files.remove(f"{layout.configuration}/instance.env", *old_files)
-    # Only the names of revisions contain a dot.
+    # Drop the names of plain releases from the history. Only the names of revisions contain a dot.
     revisions = [name for name in read_list(files, layout, "history") if "." in name]
     write_list(files, layout, "history", revisions)
     return [OldJvm(read_slot(files, layout, slot.name), process) for slot, process in found]
 
 
 def move_into_slot(machine: Machine, slot: Slot, process: int) -> None:
-    """Start the unit with a placeholder, and then make the JVM its main process."""
+    """Start the slot's unit with a placeholder, then make the JVM the unit's main process."""
     systemd, placeholder_command = machine.systemd, "ExecStart=/bin/sleep infinity"
     with _overridden(machine, slot.unit, "ExecStart=", placeholder_command, "NotifyAccess=all"):
         systemd.require_start(slot.unit)

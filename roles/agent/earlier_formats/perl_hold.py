@@ -1,4 +1,7 @@
-"""Ends the hold.pl of an earlier kit, which doesn't notice that it has been replaced."""
+"""Stops hold.pl, with which previous kit versions delayed requests during a restart.
+
+Unlike services/hold.py, hold.pl does not exit when a new process takes over its socket.
+"""
 
 import os
 import signal
@@ -9,7 +12,7 @@ from roles.agent.machine.machine import Machine
 
 
 class EarlierService:
-    """The process that had the socket before. It still answers the requests that it holds."""
+    """The previous owner of the socket, which must still respond to its waiting requests."""
 
     def __init__(self, machine: Machine, process: int, socket_file: str) -> None:
         self._machine, self._process, self._socket_file = machine, process, socket_file
@@ -21,7 +24,8 @@ class EarlierService:
         if not self.is_running or abs(now - self._last_look) < HOLD_REST_SECONDS:
             return
         self._last_look, self.is_running = now, self._is_there()
-        # The kernel lists its listener and its connections; later ones were bound to another name.
+        # Only hold.pl's listener and connections are listed under this path, because newer services
+        # bind to a temporary name. So a single entry means that hold.pl is idle.
         sockets = self._machine.files.text("/proc/net/unix").count(f" {self._socket_file}\n")
         if self.is_running and sockets <= 1:
             with suppress(ProcessLookupError):

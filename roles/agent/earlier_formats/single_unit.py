@@ -1,4 +1,7 @@
-"""Reads app servers of formats 1 and 2, whose one unit has a main JVM and perhaps an older one."""
+"""Reads an app server in state format 1 or 2, and presents its JVMs as slots (blue and green).
+
+These formats have a single systemd unit, with a main JVM and possibly an older, draining JVM.
+"""
 
 from os.path import basename
 from typing import NamedTuple
@@ -12,12 +15,12 @@ from roles.agent.slots.names import State
 from roles.agent.slots.revisions import healthy_revision, visible_names
 from roles.agent.slots.slot import Record, Slot
 
-# On the command line of each JVM that the kit has started, since format 2.
+# Since format 2, this option is on the command line of each JVM that the kit starts.
 PORT_OPTION = "-Dsession-cluster.port="
 
 
 class OldJvm(NamedTuple):
-    """A JVM, and the slot that it would have."""
+    """The PID of a JVM, and the slot that the JVM corresponds to in the current format."""
 
     slot: Slot
     process: int
@@ -62,7 +65,7 @@ def _as_slot(files: Files, layout: Layout, state: State, folder: str, record: Re
     environment = files.text(f"{folder}/environment")
     first_port = value_in(files.text(f"{layout.healthy}/environment"), "SERVER_PORT")
     is_second = str(record.port) != first_port
-    # The IDs are those in the visitors' affinity cookies.
+    # The slot's ID must equal the value that visitors already have in their affinity cookies.
     address = value_in(environment, "SERVER_ADDRESS")
     identity = f"{address}:{record.port}" if is_second else address
     record = record._replace(profile=profile_in(environment), id=sum_of(identity)[:8])
@@ -73,7 +76,7 @@ def _as_slot(files: Files, layout: Layout, state: State, folder: str, record: Re
 
 
 def installed_fingerprint(files: Files, layout: Layout, unit_file: str) -> str:
-    """Return the fingerprint of the files at the paths that operators know."""
+    """Return the checksum of the installed environment, properties, unit and current release."""
     paths = (layout.environment_file, layout.properties_file, unit_file)
     environment, properties, unit = map(files.text, paths)
     release = basename(files.link_target(layout.current))
@@ -81,7 +84,7 @@ def installed_fingerprint(files: Files, layout: Layout, unit_file: str) -> str:
 
 
 def runs_healthy_revision(files: Files, layout: Layout) -> bool:
-    """Return False if an interrupted run has restarted the app with an unchecked release."""
+    """Return False if an interrupted deploy has restarted the app with an unchecked release."""
     installed = installed_fingerprint(files, layout, layout.unit_file)
     is_unchanged = installed == files.line(f"{layout.healthy}/fingerprint")
     return is_unchanged or files.exists(f"{layout.state}/starting")

@@ -1,1 +1,1 @@
-"""Requests the site on a load balancer, where visitors enter it."""
+"""Sends test requests to nginx on a load balancer, and evaluates the responses."""

@@ -13,7 +13,7 @@ AS_BROWSER = ("--header", "Accept: text/html,*/*;q=0.8")
 
 
 class Entrance(NamedTuple):
-    """A host name at an address and port of nginx. An IPv6 address has brackets."""
+    """Where to reach the site: a host name, and nginx's address (IPv6 in brackets) and port."""
 
     host: str
     address: str
@@ -29,13 +29,13 @@ class Entrance(NamedTuple):
 
 
 class Request(NamedTuple):
-    """A request without cookies. Only one `as_browser` is redirected to a login."""
+    """A request without cookies. Apps redirect it to a login page only with `as_browser`."""
 
     entrance: Entrance
     path: str
     method: str = "GET"
     as_browser: bool = False
-    # The seconds to wait before it, because of a rate limit.
+    # Seconds to wait before sending the request, to avoid a rate limit.
     pause: float = 0
 
     @property
@@ -44,14 +44,14 @@ class Request(NamedTuple):
 
 
 class Patience(NamedTuple):
-    """The time for each request, and after which no further one begins."""
+    """The timeout of each request, and the total time after which no more requests are sent."""
 
     request_seconds: int
     round_seconds: int
 
 
 def request_from(fields: Sequence[Any]) -> Request:
-    """Return a request that has travelled as JSON."""
+    """Rebuild a request from its JSON array."""
     entrance, *others = fields
     return Request(Entrance(*entrance), *others)
 
@@ -59,9 +59,9 @@ def request_from(fields: Sequence[Any]) -> Request:
 def responses(
     machine: Machine, requests: Sequence[Request], patience: Patience
 ) -> Iterator[tuple[int, Response]]:
-    """Yield each request's number and response, until the time is over.
+    """Send the requests, and yield each index and response until `round_seconds` have passed.
 
-    Requests to an address that this host doesn't have are left out.
+    Requests to an address that this host doesn't have are skipped.
     """
     end = machine.clock.now() + patience.round_seconds
     addresses = {each.entrance.address for each in requests}

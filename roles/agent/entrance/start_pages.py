@@ -1,4 +1,7 @@
-"""Decides whether a start page fails, and reads the record of those that have worked."""
+"""Decides whether a start page, such as /, has a worse status than before.
+
+Each deploy records the statuses of the start pages on the load balancers, for later comparison.
+"""
 
 import json
 from collections.abc import Iterable
@@ -10,7 +13,7 @@ from urllib.parse import unquote
 from roles.agent.entrance.requests import Request, request_from
 from roles.agent.machine.network import TIMED_OUT, Response
 
-# In the app's state folder on a load balancer.
+# The name of the file with the recorded statuses, in the app's state folder.
 RECORD = "start-pages"
 TOO_MANY_REQUESTS, UNAVAILABLE = 429, 503
 
@@ -25,16 +28,16 @@ class Condition(IntEnum):
 
 
 class StartPage(NamedTuple):
-    """A page whose `name` stays the same if the site gets another port, scheme or host name."""
+    """A page to probe. `name` identifies it even if the port, scheme or host name changes."""
 
     name: str
     request: Request
-    # In a record: the status that it has had.
+    # The previously recorded status, if any.
     status: int = 0
 
 
 class Excuses(NamedTuple):
-    """The settings that let a page refuse its visitors."""
+    """The settings under which an error status is expected, and is not a failure."""
 
     maintenance: bool
     removed_pages: Iterable[str]
@@ -49,13 +52,13 @@ def condition_of(status: int) -> Condition:
 
 
 def is_loop(request: Request, response: Response) -> bool:
-    """A page that sets a cookie first may lead to itself once."""
+    """Return whether a page redirects to itself without setting a cookie that may end the loop."""
     is_redirect = 300 <= response.status < 400
     return is_redirect and response.location == request.url and not response.cookies
 
 
 def status_of(request: Request, response: Response) -> int:
-    """Return 508, which means Loop Detected, for a redirect to the page itself."""
+    """Return the response's status, or 508 (Loop Detected) for a redirect loop."""
     return 508 if is_loop(request, response) else response.status
 
 
@@ -64,7 +67,7 @@ def shown(request: Request, response: Response) -> str:
 
 
 def has_failed(page: StartPage, response: Response, excuses: Excuses) -> bool:
-    """Return whether a page works less well than with its earlier status."""
+    """Return whether a response is worse than the page's recorded status."""
     status, path = status_of(page.request, response), page.request.path.partition("?")[0]
     if TOO_MANY_REQUESTS in (status, page.status):
         return False
@@ -80,7 +83,7 @@ def record_text(pages: Iterable[StartPage]) -> str:
 
 
 def recorded_pages(text: str) -> list[StartPage]:
-    """A damaged record counts as none, and the next deploy replaces it."""
+    """Parse the recorded pages. Return [] for a corrupt file, which the next deploy replaces."""
     try:
         rows = json.loads(text)
         return [StartPage(name, request_from(request), status) for name, request, status in rows]

@@ -1,1 +1,1 @@
-"""The health and drift of a host, for the status, the verification and the metrics."""
+"""Evaluates a host's health and configuration drift, for `status`, `verify` and the metrics."""

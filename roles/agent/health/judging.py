@@ -1,7 +1,7 @@
-"""The one definition of a host's health and drift, as a pure function of its facts.
+"""Computes a host's health and configuration drift, as a pure function of the host's facts.
 
-`status` and `verify` call it on the control machine, and the metrics timer calls it on the host.
-The facts are the lines that session_cluster/shared/run/scripts/facts.sh prints.
+`status` and `verify` use this module on the control machine, and the metrics timer uses it on the
+host. The facts are the lines that session_cluster/shared/run/scripts/facts.sh prints.
 """
 
 from base64 import b64decode
@@ -25,13 +25,13 @@ class Expected(NamedTuple):
 
 
 class Health(NamedTuple):
-    """The problems of a host in one role, as sentences; "" stands for none."""
+    """The problems of a host in one role, as sentences; "" means no problem."""
 
     # Why the host serves no visitors.
     outage: str
-    # Why the host could not take over from another one.
+    # Why the host could not take over in a failover.
     failover_problem: str
-    # What the probes have found; unless a symptom `is_down`, only some visitors get errors.
+    # The problems that the health checks have found.
     symptoms: Sequence[Symptom]
     # How the host differs from its last deploy.
     drift: Sequence[str]
@@ -54,7 +54,7 @@ def health_of(role: str, facts: ReportedFacts, expected: Expected) -> Health:
 
 
 def is_other_certificate(served: bytes | None, installed: bytes | None) -> bool:
-    """Compare the first certificates of two PEM chains; return False if one is unknown."""
+    """Return whether two PEM chains begin with different certificates; False if either is empty."""
     first, second = (
         b"".join((pem or b"").split()).partition(b"-----END")[0] for pem in (served, installed)
     )
@@ -73,7 +73,10 @@ def _outage(role: str, facts: ReportedFacts) -> str:
 
 
 def _serves_site(facts: ReportedFacts) -> bool:
-    """A server whose requests are held for a restart counts, although nginx marks it down."""
+    """Return whether nginx runs, has the site enabled, and has a usable upstream server.
+
+    A restarting server is marked down, but counts as usable while nginx delays its requests.
+    """
     backends = backends_in("".join(f"# Backend: {line}\n" for line in facts.all("backend")))
     has_server = any(each.endswith(" up") for each in facts.all("upstream"))
     is_enabled = facts["nginx"] == "active" and bool(facts["site_enabled"])

@@ -1,4 +1,4 @@
-"""Puts into words what the probes of a host's health have printed, and the host's warnings."""
+"""Turns the `symptom` and `warning` lines that a host prints into messages for the user."""
 
 from typing import NamedTuple
 
@@ -61,7 +61,7 @@ def parse_warning(value: str) -> str:
 
 
 class Symptom(NamedTuple):
-    """A role's problem on a host. Unless it `is_down`, only some visitors get errors."""
+    """A problem of one role on a host. `is_down` is False if only some visitors get errors."""
 
     role: str
     is_down: bool

@@ -1,4 +1,5 @@
-"""The logic of services/hold.py, which tells nginx when and where to send a held request.
+"""The logic of services/hold.py, which holds (delays) requests while their JVM restarts.
 
-holds.py and choosing.py decide, and get the time and the probes as arguments.
+The service tells nginx when and where to send each held request. holds.py and choosing.py make the
+decisions, and receive the time and the network probes as arguments.
 """

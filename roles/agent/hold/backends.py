@@ -6,12 +6,12 @@ from typing import NamedTuple
 from roles.profile import Profile
 
 LINE = re.compile(r"^# Backend: ([^\s+]+)(\S*) (\S+) (\S+) (\S+) (\d+) ?(\S*)$", re.MULTILINE)
-# The state of a slot that shares the active one's sessions, and gets its requests if that is down.
+# The state of a JVM that shares the active JVM's sessions, and serves as its fallback.
 STANDBY = "standby"
 
 
 class Backend(NamedTuple):
-    """A slot of an app server."""
+    """One of the two JVM instances of an app server, as listed in the upstream file."""
 
     id: str
     address: str

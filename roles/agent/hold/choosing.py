@@ -1,4 +1,8 @@
-"""Decides where a request goes."""
+"""Chooses the backend for a request that nginx has referred to the hold service.
+
+Each backend is a slot, one of the two JVM instances of an app server. A slot is "held" while it
+restarts, which means that its requests must wait.
+"""
 
 import re
 from collections.abc import Collection, Sequence
@@ -8,31 +12,34 @@ from roles.agent.hold.backends import STANDBY, Backend
 from roles.agent.hold.holds import Moment
 from roles.agent.hold.routes import BALANCED, BY_ADDRESS, IN_REDIS, Route
 
-# The answer that leaves the choice to nginx.
+# In place of an address: nginx chooses the backend itself.
 ANY = ""
 SLOT_ID = re.compile("[0-9a-f]{8,10}")
 
 
 class Question(NamedTuple):
-    """The ID of a visitor's slot, and whether nginx has failed to connect there."""
+    """A query from nginx: the ID of the visitor's slot, and whether connecting to it failed."""
 
     slot: str
     has_failed: bool = False
-    # The Cookie header, if the worker's routing is outdated, so that `slot` may be wrong.
+    # The Cookie header. Only an nginx worker with outdated routes sends it, as `slot` may be wrong.
     cookies: str = ""
 
 
 def rerouted(
     question: Question, routes: Sequence[Route], backends: Sequence[Backend]
 ) -> Question | None:
-    """Correct an outdated worker's question by the newest routing; None leaves nginx its choice."""
+    """Apply the newest routes to a query from an outdated nginx worker.
+
+    Return the corrected query, or None if nginx should choose the backend itself.
+    """
     matching = (each.target for each in routes if re.search(each.pattern, question.cookies))
     target = next(matching, BALANCED)
     for each in backends:
         if each.id == target:
             return Question(each.id)
         if target == IN_REDIS and each.profile.in_redis and each.state != "out":
-            # As after a failure, the slot is probed, and another one with Redis may stand in.
+            # With `has_failed`, the slot is probed first, and other Redis slots are fallbacks.
             return Question(each.id, has_failed=True)
     return None if question.slot in (BALANCED, BY_ADDRESS) else Question(question.slot)
 
@@ -40,7 +47,10 @@ def rerouted(
 def address_for(
     question: Question, backends: Sequence[Backend], held: Collection[Backend], moment: Moment
 ) -> str | None:
-    """Return a request's address, or None while it must wait. Of equal backends, the first wins."""
+    """Return the address to send a request to, or None while the request must wait.
+
+    If several backends qualify, the first in `backends` is chosen.
+    """
     own = _own(question.slot, backends, moment.now)
     if own and own not in held and (not question.has_failed or moment.is_open(own.address)):
         return own.address
@@ -57,7 +67,7 @@ def address_for(
 def _own(slot: str, backends: Sequence[Backend], now: int) -> Backend | None:
     present = [each for each in backends if each.state != "removed" or now <= each.until]
     exact = [each for each in present if each.id == slot]
-    # nginx's old workers may ask for a slot that has handed its sessions over since.
+    # An old nginx worker may name a slot whose sessions have since moved to a successor.
     heirs = [each for each in present if slot.startswith(each.families)]
     return next(iter(exact + heirs), None)
 
@@ -65,7 +75,8 @@ def _own(slot: str, backends: Sequence[Backend], now: int) -> Backend | None:
 def _with_session(
     question: Question, own: Backend | None, backends: Sequence[Backend]
 ) -> list[Backend]:
-    # A slot that has restarted for a swap has another ID, and its sessions are in Redis.
+    # Assume that a slot with an unknown ID has restarted with a new session profile, which changes
+    # the ID, and that its sessions are now in Redis.
     has_swapped = own is None and bool(SLOT_ID.fullmatch(question.slot))
     if has_swapped or (own and own.profile.in_redis):
         return [each for each in backends if each.profile.in_redis]

@@ -1,4 +1,8 @@
-"""Decides which backends are restarting, so that their requests must wait."""
+"""Tracks which backends are restarting, so that their requests must be held (delayed).
+
+A backend restarts for one of two reasons. Either a run (one execution of a kit command) has marked
+it with `held_by`, or its drain time, the `linger` setting, has ended.
+"""
 
 from collections.abc import Callable, Iterable, Mapping
 from typing import NamedTuple
@@ -8,7 +12,7 @@ from roles.agent.limits import STOP_SECONDS
 
 
 class Hold(NamedTuple):
-    """A backend's restart. `has_stopped` means that its old process was seen to be gone."""
+    """The state of a backend's restart. `has_stopped` means that its port was seen closed."""
 
     since: int
     has_stopped: bool = False
@@ -16,10 +20,10 @@ class Hold(NamedTuple):
 
 
 class Moment(NamedTuple):
-    """What a load balancer can find out; `is_alive` takes the ID of a run."""
+    """The current time, and the checks that decisions need. `is_alive` takes the ID of a run."""
 
     now: int
-    # Tells whether an address accepts connections.
+    # Returns whether an address accepts connections.
     is_open: Callable[[str], bool]
     is_alive: Callable[[str], bool]
 
@@ -30,12 +34,12 @@ Holds = Mapping[Backend, Hold]
 def next_holds(
     backends: Iterable[Backend], holds: Holds, moment: Moment, start_seconds: int
 ) -> Holds:
-    """Return the holds after another look. `start_seconds` is the limit for a slot's start."""
+    """Return the updated holds. `start_seconds` is the timeout for the start of a JVM."""
     found = {}
     for each in backends:
         if each.held_by:
             found[each] = _for_run(each, holds.get(each), moment, start_seconds)
-        # Also if a run has held it: after its death, that mark stays until the next run.
+        # Check this even if `held_by` is set, because a dead run's mark remains until the next run.
         if each.state == "draining" and 0 < each.until <= moment.now:
             plain = _unmarked(each)
             found[plain] = _after_linger(each, holds.get(plain), moment, start_seconds)
@@ -54,14 +58,15 @@ def _unmarked(backend: Backend) -> Backend:
 def _for_run(backend: Backend, hold: Hold | None, moment: Moment, start_seconds: int) -> Hold:
     if hold is None or moment.is_alive(backend.held_by):
         return Hold(moment.now)
-    # After the run's death, the app server replaces its unchecked candidate.
+    # The run has died. Give the app server time to kill the JVM with the unchecked release, whose
+    # open port would otherwise end the hold.
     if moment.now < hold.since + STOP_SECONDS:
         return hold
     return _until_started(backend, hold, moment, start_seconds)
 
 
 def _after_linger(backend: Backend, hold: Hold | None, moment: Moment, start_seconds: int) -> Hold:
-    """A slot that still runs at the end of `linger` restarts with the active revision."""
+    """Update the hold of a draining backend, which restarts if it still runs when `linger` ends."""
     is_due = moment.now < backend.until + STOP_SECONDS
     if hold is None:
         return Hold(moment.now, is_over=not (is_due and moment.is_open(backend.address)))

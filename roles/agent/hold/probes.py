@@ -1,4 +1,4 @@
-"""Finds out whether backends accept connections, and have taken the last released requests."""
+"""Probes backends for the hold service, which delays requests while their JVM restarts."""
 
 import socket
 from collections.abc import Set
@@ -11,7 +11,10 @@ from roles.agent.machine.clock import Clock
 
 
 class Probes:
-    """All requests wait for a probe, so a host that doesn't answer is left alone for a while."""
+    """Checks whether backends accept connections.
+
+    A probe blocks the whole service, so an unreachable address is not retried for a while.
+    """
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
@@ -31,11 +34,11 @@ class Probes:
 
 
 class Queues:
-    """The empty connections, with the time at which each was opened.
+    """Paces the release of waiting requests, so that a backend's accept queue doesn't overflow.
 
-    A full queue drops connections, and nginx would take the backend for dead. So an empty
-    connection joins the queue with each group, and the next group leaves when the backend has
-    closed it.
+    A full queue drops connections, and nginx would then consider the backend dead. So each batch of
+    requests is accompanied by an empty marker connection. The next batch is released when the
+    backend has closed the marker.
     """
 
     def __init__(self, clock: Clock) -> None:
@@ -43,7 +46,7 @@ class Queues:
         self._marks: dict[str, tuple[socket.socket, float]] = {}
 
     def with_room(self, addresses: Set[str]) -> set[str]:
-        """Return those that get a group now, of all for which requests wait."""
+        """Return which of the addresses with waiting requests can take another batch now."""
         for address in self._marks.keys() - addresses:
             self._marks.pop(address)[0].close()
         return {each for each in addresses if each == ANY or self._has_room(each)}
@@ -52,7 +55,7 @@ class Queues:
         if address in self._marks:
             mark, since = self._marks[address]
             if _is_waiting(mark):
-                # nginx deals with a backend that hangs or has disappeared.
+                # After the timeout, release anyway and let nginx handle the hung or lost backend.
                 return abs(self._clock.now() - since) > QUEUE_SECONDS
             self._marks.pop(address)[0].close()
         with suppress(OSError):

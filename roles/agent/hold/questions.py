@@ -1,7 +1,8 @@
-"""Takes nginx's questions at a Unix socket, and answers them.
+"""The Unix socket server through which nginx learns when and where to send a delayed request.
 
-nginx asks with GET /ID, or /ID/failed if it could not connect there, and gets the address in a
-header. Of the visitor's request it sends only the cookies, and only if its routing is outdated.
+nginx sends GET /ID with the ID of the visitor's backend, or GET /ID/failed if it could not connect
+to that backend. The response has the address to use in a header. nginx passes on nothing of the
+visitor's request, except that a worker with outdated routes sends the cookies.
 """
 
 import os
@@ -38,7 +39,7 @@ class Questions:
         return bool(self._received)
 
     def receive(self) -> None:
-        """Wait for news from nginx, but not beyond the time for the next look at the backends."""
+        """Accept and read nginx's connections, blocking until the next backend check at most."""
         seconds = HOLD_LOOK_SECONDS if self._waiting else HOLD_REST_SECONDS
         for key, _ in self._selector.select(seconds):
             if key.data is self._listener:
@@ -47,9 +48,9 @@ class Questions:
                 self._read(key.data)
 
     def answer(self, address_for: Callable[[Question], str | None]) -> None:
-        """Answer those that have an address. Those that had to wait leave in small groups."""
+        """Respond to the queries that can be routed now. Release delayed ones in small batches."""
         now = self._clock.now()
-        # The clock may be set back.
+        # Without abs(), setting the clock back would stall the waiting requests.
         if abs(now - self._last_release) >= HOLD_LOOK_SECONDS:
             self._last_release = now
             self._release(address_for)
@@ -71,7 +72,7 @@ class Questions:
             self._send(connection, address)
 
     def _accept(self) -> None:
-        # Until none is left, or this process has no more files.
+        # accept() raises when no connection is pending, or when file descriptors run out.
         with suppress(OSError):
             while True:
                 connection, _ = self._listener.accept()
@@ -103,7 +104,7 @@ class Questions:
 
 
 def listen(path: str) -> socket.socket:
-    """Take a socket's path over, without a moment in which nobody listens there."""
+    """Listen on a Unix socket, replacing any existing one atomically so that no connect fails."""
     listener, new = socket.socket(socket.AF_UNIX), f"{path}.new"
     with suppress(FileNotFoundError):
         os.unlink(new)

@@ -4,13 +4,14 @@ import re
 from typing import NamedTuple
 
 ROUTE_LINE = re.compile(r"^# Route: (\w+) (.*)$", re.MULTILINE)
-# The targets that are not a slot's ID: nginx's balancing for new visitors, the oldest slot of the
-# server that the visitor's address hashes to, and any slot that uses Redis.
+# Special targets, in place of a backend's ID. BALANCED is nginx's load balancing for new visitors.
+# BY_ADDRESS is the oldest JVM of the server that the visitor's address hashes to. IN_REDIS is any
+# JVM that keeps its sessions in Redis.
 BALANCED, BY_ADDRESS, IN_REDIS = "any", "address", "redis"
 
 
 class Route(NamedTuple):
-    """Where a request goes if its Cookie header matches; nginx and Python both run the pattern."""
+    """The target for Cookie headers that match `pattern`, a regex used by both nginx and Python."""
 
     target: str
     pattern: str

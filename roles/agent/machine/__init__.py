@@ -1,1 +1,1 @@
-"""What the agent knows of its host. All other code reaches the host only through these."""
+"""Wrappers for the host's clock, files, commands, systemd and network, which tests replace."""

@@ -1,9 +1,9 @@
-"""Tells the time, and waits."""
+"""Provides the current time, sleeping and polling."""
 
 import time
 from collections.abc import Callable
 
-# The pause between two checks, unless they are slow.
+# The range of the polling interval in seconds. `rest` adds more time after a slow check.
 LEAST_PAUSE, MOST_PAUSE = 0.02, 0.2
 
 
@@ -18,7 +18,7 @@ class Clock:
         time.sleep(seconds)
 
     def wait_for(self, condition: Callable[[], object], seconds: float) -> bool:
-        """Return whether a condition has become true in time; it is tried at least once."""
+        """Poll a condition, at least once; return False if it is still false after `seconds`."""
         deadline = self.now() + seconds
         while True:
             began = self.now()
@@ -29,7 +29,10 @@ class Clock:
             self.rest(began)
 
     def rest(self, check_began: float) -> None:
-        """Sleep until the next check. Slow checks would take CPU time from what they wait for."""
+        """Sleep between two checks, and longer after a slow check.
+
+        Otherwise expensive checks would take CPU time from the process that is being awaited.
+        """
         took = self.now() - check_began
         pause = min(LEAST_PAUSE + 10 * took, MOST_PAUSE)
         self.sleep(pause + (3 * took if took >= 0.1 else 0))

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from roles.agent.machine.errors import FailedError
 
-# The exit codes that a shell and `timeout` give.
+# The same exit codes as in a shell and in timeout(1).
 NOT_FOUND, TIMED_OUT = 127, 124
 
 
@@ -18,7 +18,7 @@ class Ended(NamedTuple):
 
 
 class Commands:
-    """The host's programs. Process lists show their arguments, so none may be a secret."""
+    """Runs programs on the host. Never pass a secret as an argument: process lists show it."""
 
     def run(self, *command: str, timeout: float | None = None) -> Ended:
         try:

@@ -1,5 +1,5 @@
-"""The failure of an entry point."""
+"""The exception for expected failures of the kit's code on a host."""
 
 
 class FailedError(Exception):
-    """The work can't go on. The message is printed, and the exit code is 1."""
+    """Aborts an entry point. entry.py prints the message, and returns the exit code 1."""

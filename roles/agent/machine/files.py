@@ -1,4 +1,4 @@
-"""Reads and changes files. A file that doesn't exist is no error, unless a change needs it."""
+"""Reads and changes the host's files. Reading or removing a missing file is not an error."""
 
 import fcntl
 import os
@@ -12,7 +12,7 @@ MISSING = (FileNotFoundError, NotADirectoryError, ProcessLookupError)
 
 
 class Status(NamedTuple):
-    """What `stat` tells of a file; `changed` also counts changes of its name, owner or mode."""
+    """The result of `stat`. `modified` is the mtime, and `changed` is the ctime."""
 
     mode: int
     inode: int
@@ -41,7 +41,7 @@ class Files:
         return None
 
     def read_untrusted(self, path: str, limit: int) -> bytes:
-        """Read a file that another user controls: not through a link, and not from a pipe."""
+        """Read a file that another user controls; return b"" for a link, a pipe or any error."""
         with suppress(OSError):
             descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
             try:
@@ -101,7 +101,7 @@ class Files:
         return found
 
     def write(self, path: str, content: str | bytes, mode: int = 0o600, group: str = "") -> None:
-        """Replace a file atomically. A missing folder is made, for root only."""
+        """Replace a file atomically. A missing parent folder is created with mode 0700."""
         content = as_bytes(content) if isinstance(content, str) else content
         new = f"{path}.new"
         os.makedirs(os.path.dirname(path), mode=0o700, exist_ok=True)
@@ -110,7 +110,8 @@ class Files:
             file.write(content)
         _sync(new)
         self.permit(new, mode, group)
-        # An unchanged file keeps its time: systemd uses it to decide if units need a daemon-reload.
+        # Keep the mtime of an unchanged file, or systemd would report that it needs a
+        # daemon-reload.
         if self.read(path) == content:
             old = os.stat(path)
             os.utime(new, ns=(old.st_atime_ns, old.st_mtime_ns))
@@ -138,7 +139,7 @@ class Files:
         os.replace(source, destination)
 
     def copy_folder(self, source: str, destination: str) -> None:
-        """Replace a folder with a copy of another, with its modes and times."""
+        """Replace `destination` with a copy of `source`, preserving modes and times."""
         self.remove(destination)
         shutil.copytree(source, destination, symlinks=True, copy_function=_copy)
 
@@ -150,9 +151,9 @@ class Files:
 
     @contextmanager
     def lock(self, path: str) -> Iterator[Callable[[], bool]]:
-        """Yield a function that tries to lock a file, until the end of the block."""
+        """Yield a function that tries to lock a file. The lock is released when the block ends."""
         os.makedirs(os.path.dirname(path), exist_ok=True)
-        # lock.sh makes a folder for this purpose, which O_CREAT would refuse.
+        # mark_format.sh turns the step lock into a folder, and O_CREAT fails on a folder.
         descriptor = os.open(path, os.O_RDONLY | (0 if os.path.exists(path) else os.O_CREAT), 0o644)
         try:
             yield lambda: _try_to_lock(descriptor)
@@ -161,7 +162,7 @@ class Files:
 
 
 def _sync(path: str) -> None:
-    """After a power cut, a file could otherwise have its final name, but no content."""
+    """Flush a file to disk, so that a power cut after its renaming can't leave it empty."""
     with open(path, "rb") as file:
         os.fsync(file.fileno())
 

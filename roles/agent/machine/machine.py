@@ -1,4 +1,4 @@
-"""All that the agent can reach of its host, in one value."""
+"""Bundles access to the host into one object, which tests can replace."""
 
 from collections.abc import Callable
 from typing import NamedTuple
@@ -12,7 +12,7 @@ from roles.agent.machine.systemd import Systemd
 
 
 class Machine(NamedTuple):
-    """A host; `say` prints a line for the run, or for a service's log."""
+    """Access to a host. `say` prints a line to the control machine, or to a service's log."""
 
     clock: Clock
     files: Files
@@ -26,7 +26,7 @@ class Machine(NamedTuple):
 def machine_of(
     clock: Clock, files: Files, commands: Commands, say: Callable[[str], None]
 ) -> Machine:
-    """Return a host whose other parts are reached through its files and commands."""
+    """Build a Machine that uses `files` and `commands` for systemd, the network and processes."""
     return Machine(
         clock, files, commands, Systemd(commands), Network(commands), Processes(files), say
     )

@@ -1,4 +1,4 @@
-"""Finds out who listens at the host's ports and which requests wait, and sends requests."""
+"""Inspects the host's TCP sockets with `ss`, and sends HTTP requests with curl."""
 
 import re
 from collections.abc import Iterable, Sequence
@@ -7,35 +7,35 @@ from urllib.parse import urljoin
 
 from roles.agent.machine.commands import Commands
 
-# Marks the kit's own requests, whose sessions don't keep a release from using a slot.
+# Marks the kit's own requests. Their sessions don't prevent a deploy from replacing a JVM.
 TEST_HEADER = "Session-Cluster-Test"
 # TEST_HEADER's value for a client that keeps no cookies. If such a request creates a session, the
 # kit's Java library doesn't save that session in Redis.
 PROBE = "probe"
-# The start of a connection with the PROXY protocol, version 1. UNKNOWN means that the client's
-# address is the one that connects.
+# The header of the PROXY protocol, version 1. With UNKNOWN, nginx uses the connection's own source
+# address as the client address.
 PROXY_PROTOCOL = b"PROXY UNKNOWN\r\n"
-# The statuses of a connection that was refused or closed, and of one that stayed silent.
+# Stand-ins for an HTTP status: the connection was refused or closed, or the request timed out.
 NO_RESPONSE, TIMED_OUT = 0, 1
 CURL_TIMED_OUT = 28
 CURL = (
     *("curl", "--disable", "--silent", "--globoff", "--path-as-is", "--noproxy", "*"),
-    # The request has no secret, and the verification checks the certificate.
+    # These requests carry no secret, and `verify` checks the certificate separately.
     "--insecure",
-    # Many sites refuse curl by its name.
+    # Many sites block curl's default User-Agent.
     *("--user-agent", "Mozilla/5.0 (compatible; session-cluster)"),
     *("--header", f"{TEST_HEADER}: {PROBE}"),
 )
 HEADER = re.compile(r"^([\w-]+):[ \t]*([^\r\n]*)", re.MULTILINE)
-# Pretends that the visitor uses TLS, so that an app that redirects http to https answers too.
+# Pretends that the client uses TLS, so that the app doesn't just redirect to https.
 BEHIND_TLS = ("-H", "X-Forwarded-Proto: https")
-# Without it, Spring Security would create a session to continue the request after a login.
+# Without this header, Spring Security would create a session to resume the request after a login.
 NO_SESSION = ("-H", "X-Requested-With: XMLHttpRequest")
 Side = Literal["server", "client"]
 
 
 class Response(NamedTuple):
-    """The `location` is a whole URL, and may have secrets. Each cookie is `name=value`."""
+    """An HTTP response. `location` is absolute and may contain secrets. Cookies are name=value."""
 
     status: int
     location: str = ""
@@ -54,7 +54,7 @@ class Response(NamedTuple):
 
 
 def probe(commands: Commands, url: str, seconds: int, *options: str) -> Response:
-    """Send a request without cookies, and follow no redirect. `options` are curl's."""
+    """Send a request without cookies, and follow no redirect. `options` are passed to curl."""
     printing = ("--output", "/dev/null", "--dump-header", "-", "--write-out", r"\n%{http_code}")
     ended = commands.run(*CURL, *printing, "--max-time", str(seconds), *options, "--url", url)
     head, _, status = ended.output.decode("latin-1").rpartition("\n")
@@ -99,7 +99,7 @@ class Network:
         return self._ask_app(url, 2)
 
     def ask_from_loopback(self, url: str, method: str = "GET") -> Response:
-        """Send a request that the supervisor doesn't take for a visitor's."""
+        """Send a request from the loopback address, so that it doesn't count as visitor traffic."""
         return self._ask_app(url, 4, "-X", method, *_from_loopback(url))
 
     def page_from_loopback(self, url: str) -> str:
@@ -108,7 +108,7 @@ class Network:
         )
 
     def _ask_app(self, url: str, seconds: int, *options: str) -> Response:
-        """For an app, a time-out counts as no response."""
+        """Send a request directly to the app, and report a timeout as NO_RESPONSE."""
         response = probe(self._commands, url, seconds, *BEHIND_TLS, *options)
         return Response(NO_RESPONSE) if response.status == TIMED_OUT else response
 
@@ -118,15 +118,18 @@ def _from_loopback(url: str) -> tuple[str, ...]:
 
 
 def waiting_requests(commands: Commands, side: Side, ports: Iterable[int]) -> list[float]:
-    """Return for how many seconds each connection to the server's ports has waited."""
+    """Return how many seconds each pending request to the given ports has waited for a response.
+
+    `side` is this host's end of the connections.
+    """
     end = "sport" if side == "server" else "dport"
-    # On a server, also those whose client has given up.
+    # On a server, close-wait adds the requests whose client has already disconnected.
     states = ("state", "established", "state", "close-wait")
     matches = " or ".join(f"{end} = :{port}" for port in ports)
     sockets = commands.output("ss", "-HOtin", *states, f"( {matches} )")
     waits = []
     for line in sockets.splitlines():
-        # ss leaves out what is 0.
+        # ss omits counters that are 0.
         found = {name: int(value) for name, value in re.findall(r" (\w+):(\d+)\b", line)}
         received = found.get("data_segs_in", 0), found.get("lastrcv", 0)
         sent = found.get("data_segs_out", 0), found.get("lastsnd", 0)

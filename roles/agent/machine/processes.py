@@ -1,4 +1,4 @@
-"""Reads the host's memory, and reads and changes its processes."""
+"""Reports the host's available memory, and inspects and controls its processes."""
 
 import os
 import re
@@ -8,7 +8,7 @@ from roles.agent.machine.files import Files
 
 
 class Processes:
-    """The host's /proc. A process may end at any moment, and then has no values."""
+    """Access to /proc. For a process that has exited, the methods return empty values or 0."""
 
     def __init__(self, files: Files) -> None:
         self._files = files
@@ -28,7 +28,7 @@ class Processes:
         return dict(each.split("=", 1) for each in variables if "=" in each)
 
     def status(self, process: int, name: str) -> str:
-        """Return the first word of a line in its /proc/PID/status."""
+        """Return the first word of a field in /proc/PID/status."""
         text = self._files.text(f"/proc/{process}/status")
         found = re.search(rf"^{name}:\s*(\S+)", text, re.MULTILINE)
         return found[1] if found else ""
@@ -43,11 +43,11 @@ class Processes:
         return self.status(process, "State") in ("", "Z")
 
     def is_stopped(self, process: int) -> bool:
-        """Return whether a signal has stopped it; a debugger doesn't count."""
+        """Return whether a signal, rather than a debugger, has stopped a process."""
         return self._statistics(process)[:1] == ["T"]
 
     def ticks(self, process: int) -> int:
-        """Return a number that grows while a process runs, or is read back from swap."""
+        """Return a counter that grows while a process uses the CPU or is paged in from swap."""
         return sum(map(int, self._statistics(process)[9:13]))
 
     def has_replaced_program(self, process: int) -> bool:
@@ -61,7 +61,7 @@ class Processes:
             os.kill(process, signal)
 
     def join_unit(self, process: int, unit: str, member: int) -> None:
-        """Move a process into the control groups that a member of a unit has."""
+        """Move a process into a unit's control groups. `member` is a PID already in that unit."""
         for line in self._files.text(f"/proc/{member}/cgroup").splitlines():
             _, controllers, group = line.split(":", 2)
             for root in (controllers.removeprefix("name="), "unified"):
@@ -71,7 +71,7 @@ class Processes:
                         file.write(str(process))
 
     def set_oom_score(self, process: int, score: int) -> None:
-        """If memory runs out, the kernel ends the process with the higher score."""
+        """Set oom_score_adj. The OOM killer prefers processes with a high score."""
         with suppress(OSError), open(f"/proc/{process}/oom_score_adj", "w") as file:
             file.write(str(score))
 

@@ -1,8 +1,8 @@
-"""Starts, stops and asks systemd's units, and reads their logs."""
+"""Starts, stops and queries systemd units, and reads their logs."""
 
 from roles.agent.machine.commands import Commands
 
-# systemd logs this ID whenever it restarts a service by itself.
+# The MESSAGE_ID that systemd logs when it restarts a service automatically.
 RESTART_MESSAGE = "5eb03494b6584870a536b337290809b3"
 
 
@@ -60,12 +60,12 @@ class Systemd:
         return self.number(unit, "MainPID")
 
     def log(self, unit: str, since: float) -> list[str]:
-        """Return a unit's log, without stack frames: they would displace the messages."""
+        """Return a unit's log without Java stack frames, which would crowd out the messages."""
         lines = self._journal(since, "-a", "-u", unit)
         return [line for line in lines if not line.lstrip().startswith("at ")]
 
     def restarts(self, unit: str, since: float) -> int:
-        """Return how often systemd has restarted a unit by itself."""
+        """Return how often systemd has restarted a unit automatically since a Unix time."""
         return len(self._journal(since, f"UNIT={unit}", f"MESSAGE_ID={RESTART_MESSAGE}"))
 
     def _journal(self, since: float, *matches: str) -> list[str]:

@@ -1,4 +1,4 @@
-"""Notices the requests to a port, from the connections that the kernel reports when they end."""
+"""Detects traffic on a port with `ss -E`, which reports each TCP connection when it closes."""
 
 import re
 import subprocess
@@ -10,7 +10,7 @@ LOOPBACK = re.compile(rb"127\.0\.0\.1[]:]|\[::1]")
 
 
 class Traffic:
-    """Watches each port from the first question about it, until `stop`."""
+    """Monitors each port from the first call of `idle_seconds` for that port until `stop`."""
 
     def __init__(self, clock: Clock, counts_loopback: bool) -> None:
         self._clock, self._counts_loopback = clock, counts_loopback
@@ -18,10 +18,13 @@ class Traffic:
         self._last_request: dict[int, float] = {}
 
     def idle_seconds(self, port: int) -> float:
-        """Return how long no connection has ended. Ask every few seconds: that reads the news."""
+        """Return the seconds since a connection to the port last closed.
+
+        Call this every few seconds, because events get their time only when a call reads them.
+        """
         watcher = self._watchers.get(port)
         if watcher is None or watcher.poll() is not None:
-            # A port that nobody has watched must not look idle.
+            # The port may have had requests while it wasn't monitored, so reset the idle time.
             self._watchers[port] = _watch(port)
             self._last_request[port] = self._clock.now()
         elif self._has_news(watcher):

@@ -1,4 +1,4 @@
-"""Entry points that change nothing, and print `key value` lines.
+"""Entry points that report a host's state, mostly as `key value` lines.
 
-On a host without Python, they run on the control machine (roles/engine/without_python.py).
+If a host has no Python, they run on the control machine (roles/engine/without_python.py).
 """

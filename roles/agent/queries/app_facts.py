@@ -1,4 +1,8 @@
-"""Prints what an app server runs, and the revisions that it has kept (roles/app/facts.py)."""
+"""Prints an app server's facts, which roles/app/facts.py parses.
+
+The facts describe the two slots (the blue and green JVM instances), the installed releases, and the
+stored revisions (each a release plus its settings).
+"""
 
 import re
 from collections.abc import Iterator
@@ -42,12 +46,12 @@ from roles.agent.slots.revisions import (
 )
 from roles.agent.slots.slot import Slot, is_suspended, read_slots, user_in
 
-# Names and values. None and False aren't printed.
+# Pairs of name and value. A fact whose value is None or False isn't printed.
 Facts = Iterator[tuple[str, object]]
 
 
 class AppQuestion(NamedTuple):
-    """Today's URLs of Actuator, the files that both slots use, and the release of this run."""
+    """The configured Actuator URLs, the files that both slots use, and the release to deploy."""
 
     url_address: str
     readiness: str
@@ -97,7 +101,7 @@ def _warnings(machine: Machine, slot: Slot, process: int) -> Facts:
 
 
 def _is_fresh(files: Files, slot: Slot) -> bool:
-    """Return whether a slot has started from its current files; systemd notes their checksum."""
+    """Return whether a slot's files still have the checksum that was recorded at its start."""
     current = sum_of(*map(files.text, (slot.environment, slot.properties, slot.unit_file)))
     return files.line(slot.runtime(".sum")).startswith(current) and has_its_app_files(files, slot)
 
@@ -107,12 +111,13 @@ def _running(
 ) -> Facts:
     files, counts = machine.files, _counts(machine, slot, asked)
     release, unit = files.line(f"{slot.files}/release"), files.text(slot.unit_file)
-    # A unit of format 2 needs no restart if its command is the same.
+    # For a unit of state format 2, compare only ExecStart: other differences need no restart.
     if "\nExecReload=" in unit:
         unit = "".join(re.findall("^ExecStart=.*\n", unit, re.MULTILINE))
     environment, properties = files.text(slot.environment), files.text(slot.properties)
     left = staying(files, slot)
-    # The installed environment may be that of a candidate, which a revert would replace.
+    # Read the checked revision. The installed environment may belong to a revision that has yet to
+    # pass its health checks, and may be rolled back.
     store = session_store_in(files.text(f"{slot.files}/environment"))
     own = {
         **slot.record._asdict(),
@@ -148,7 +153,7 @@ def _running(
 
 
 def _counts(machine: Machine, slot: Slot, asked: AppQuestion) -> Counts:
-    """For a JVM without a report, ask Actuator, if the app exposes its metrics."""
+    """Count a slot's sessions. If the JVM writes no report, fall back to Actuator's metric."""
     counts = count_sessions(machine, slot)
     if counts.live is not None or counts.are_hidden or slot.record.profile.in_redis:
         return counts
@@ -173,7 +178,8 @@ def _active(machine: Machine, slot: Slot, asked: AppQuestion, process: int) -> F
     yield "running_user", user
     opened = machine.processes.open_files(process)
     if user in ("", layout.app_name):
-        # Other files in the state folder than logs are an obstacle anyway.
+        # Treat any open file in the state folder as a log. Other files in that folder would also
+        # prevent two JVMs from running side by side.
         own = (f"{layout.app_logs}/", f"{layout.app_state}/")
         logs = [path for path in opened if path.startswith(own)]
     else:
@@ -191,7 +197,7 @@ def _settings(environment: str) -> Facts:
 def _revision_facts(files: Files, layout: Layout) -> Facts:
     yield "healthy", files.line(f"{layout.healthy}/fingerprint")
     yield "revision", healthy_revision(files, layout)
-    # In version 0.1.0, it is a folder.
+    # In kit version 0.1.0, `previous` is a folder.
     previous = f"{layout.state}/previous"
     yield "previous", None if files.names(previous) else files.line(previous)
     if moved := files.status(f"{layout.state}/moved"):

@@ -1,4 +1,7 @@
-"""Tests each slot that has visitors, and prints symptoms (roles/agent/health/symptoms.py)."""
+"""Runs health checks on each slot (blue or green JVM) that serves visitors.
+
+Prints a `symptom` line for each problem, which roles/agent/health/symptoms.py parses.
+"""
 
 from collections.abc import Iterator
 from typing import NamedTuple
@@ -14,7 +17,7 @@ from roles.agent.slots.slot import Slot, is_standby, is_suspended, read_slots
 
 
 class Pages(NamedTuple):
-    """What is requested."""
+    """The app's address, and the readiness URL and page to request."""
 
     url_address: str
     readiness: str
@@ -36,7 +39,8 @@ def main(machine: Machine, layout: Layout, pages: Pages) -> None:
 def _has_visitors(files: Files, slot: Slot) -> bool:
     if slot.state != "draining":
         return slot.state == "active"
-    # The supervisor restarts a draining slot at the end of `linger`.
+    # A suspended slot is not a fault: the supervisor service restarts a draining slot when its
+    # drain time (`linger`) ends.
     return not is_standby(files, slot) and not is_suspended(files, slot)
 
 
@@ -51,7 +55,7 @@ def _symptoms(machine: Machine, slot: Slot, pages: Pages) -> Iterator[str]:
     answer = machine.network.ask_from_loopback(page, method)
     if not answer.is_from_app:
         yield f"{degree} app slot_fails {slot.state} {answer.status:03}"
-    # Those of an earlier revision don't count.
+    # Ignore crashes from before the slot got its current release and settings.
     release = machine.files.status(f"{slot.files}/release")
     since = max(release.changed if release else 0, machine.clock.now() - CRASH_SECONDS)
     if (crashes := machine.systemd.restarts(slot.unit, since)) >= MANY_CRASHES:

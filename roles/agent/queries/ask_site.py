@@ -1,4 +1,4 @@
-"""Prints the responses of this load balancer to a list of requests, each with its number."""
+"""Sends a list of requests to this host's nginx, and prints each response with its index."""
 
 import json
 from typing import NamedTuple

@@ -1,4 +1,4 @@
-"""Prints the facts about the slots that only an inspection of their sessions can tell."""
+"""Has each JVM test whether its sessions can be serialized, and prints the results as facts."""
 
 from typing import NamedTuple
 
@@ -10,7 +10,7 @@ from roles.profile import Profile
 
 
 class Destination(NamedTuple):
-    """The profile that the server is about to get."""
+    """The session profile that the server is about to get."""
 
     next_profile: Profile
 

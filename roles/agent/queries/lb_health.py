@@ -12,7 +12,7 @@ PATIENCE = Patience(request_seconds=4, round_seconds=4)
 
 
 class SiteFiles(NamedTuple):
-    """An app's files on a load balancer."""
+    """The site's paths on a load balancer, and the `removed_pages` patterns, one per line."""
 
     site_file: str
     site_link: str
@@ -48,7 +48,7 @@ def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> 
     entrance = Entrance(
         page.site_host, "127.0.0.1", page.visitor_port, page.has_tls, page.has_proxy_protocol
     )
-    # In the access logs of earlier versions, only this header marks the request as the kit's.
+    # In the log format of previous kit versions, only this header identifies the kit's requests.
     mark = ("--header", f"X-Request-ID: {HEALTH_CHECK.decode()}")
     for _ in range(2):
         response = send(
@@ -56,14 +56,14 @@ def _failed_status(machine: Machine, page: HealthPage, in_maintenance: bool) -> 
         )
         if response.is_from_app or (in_maintenance and response.status == 503):
             return ""
-    # Hosts of earlier versions may lack curl.
+    # A host set up by a previous kit version may lack curl, which must not look like an outage.
     if not machine.commands.succeeds("curl", "--version"):
         return ""
     return str(response.status) if response.status > TIMED_OUT else "000"
 
 
 def _check_start_pages(machine: Machine, site: SiteFiles, in_maintenance: bool) -> None:
-    """Print a symptom for each start page that has worked after a deploy, and fails twice now."""
+    """Print a symptom for each start page that worked after a deploy, but now fails twice."""
     pages = recorded_pages(machine.files.text(f"{site.state}/{RECORD}"))
     excuses = Excuses(in_maintenance, site.removed_pages.splitlines())
     for _ in range(2):
@@ -71,7 +71,8 @@ def _check_start_pages(machine: Machine, site: SiteFiles, in_maintenance: bool) 
         failed = [
             (pages[number], response)
             for number, response in found
-            # A deploy waits longer, so the page may always have been this slow.
+            # Ignore timeouts. A deploy allows more time, so the page may always have been this
+            # slow.
             if response.status != TIMED_OUT and has_failed(pages[number], response, excuses)
         ]
         pages = [page for page, _ in failed]

@@ -1,4 +1,7 @@
-"""Prints a slot's process and the sessions that a crash would end, for the watch."""
+"""Prints the PID of a slot (the blue or green JVM), and how many sessions a crash would lose.
+
+A deploy polls this query while it monitors the new release after the cutover.
+"""
 
 from typing import NamedTuple
 
@@ -12,7 +15,10 @@ from roles.agent.slots.slot import read_slot
 
 
 class LookOrder(NamedTuple):
-    """A `thorough` look adds recent crashes, and Actuator's health with the database and Redis."""
+    """The slot to check, and the URL of its Actuator.
+
+    `thorough` adds the recent crashes, and Actuator's health, which covers the database and Redis.
+    """
 
     name: str
     thorough: bool

@@ -33,7 +33,10 @@ HELP = {
 
 
 class MonitoredSite(NamedTuple):
-    """The labels, and the roles of this host and of all. Hosts with backups have `backup_hours`."""
+    """The metrics' labels, this host's `roles`, and the `needed_roles` of the whole site.
+
+    `backup_hours` is the maximum age of a backup, or "" on a host without backups.
+    """
 
     app_name: str
     site: str

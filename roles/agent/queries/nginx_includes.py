@@ -1,4 +1,7 @@
-"""Prints the files that nginx_site includes, as `nginx -T` does once nginx has loaded that file."""
+"""Prints the files that the operator's `nginx_site` file includes, in the format of `nginx -T`.
+
+Unlike `nginx -T`, this works before the `nginx_site` file is installed.
+"""
 
 import re
 from base64 import b64encode

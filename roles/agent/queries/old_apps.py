@@ -8,7 +8,7 @@ from roles.agent.machine.machine import Machine
 
 
 class OldPorts(NamedTuple):
-    """The adoption's folder, and the ports of the old apps."""
+    """The folder with the kit's records of the old apps, and the ports of these apps."""
 
     adopted: str
     old_ports: str

@@ -1,4 +1,7 @@
-"""Prints each nginx file that an adoption has removed or changed: its original and current text."""
+"""Prints the original and current text of each nginx file that an adoption removed or changed.
+
+An adoption is the kit's takeover of a site that was set up by hand.
+"""
 
 import json
 from os.path import dirname, join

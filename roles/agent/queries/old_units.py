@@ -1,4 +1,7 @@
-"""Prints the unit of each Java process with the names of its options, or else where it lives."""
+"""Prints each Java process's own systemd unit, and the names of the unit's options.
+
+For a process inside another program's unit, such as cron's, it prints only that unit's name.
+"""
 
 import re
 

@@ -1,4 +1,4 @@
-"""Prints what a load balancer's access log lacks: nginx logs a request only when it has ended."""
+"""Prints a load balancer's pending requests, which nginx doesn't log until they have ended."""
 
 from typing import NamedTuple
 
@@ -9,7 +9,10 @@ PID_FILE = "/run/nginx.pid"
 
 
 class AppPorts(NamedTuple):
-    """The app's ports, and the seconds that requests which are open now get to end."""
+    """The app's ports, and the socket of the service that delays requests during a restart.
+
+    `patience` is the number of seconds to wait for pending requests to end.
+    """
 
     ports: str
     patience: int
@@ -36,6 +39,6 @@ def main(machine: Machine, asked: AppPorts) -> None:
     for seconds in waits:
         machine.say(f"waits {seconds}")
     machine.say(f"held_requests {len(held())}")
-    # A reload doesn't write it.
+    # A reload doesn't rewrite the PID file, so the file's age is nginx's uptime.
     started = machine.files.status(PID_FILE)
     machine.say(f"nginx_seconds {max(0, int(clock.now() - started.modified)) if started else 0}")

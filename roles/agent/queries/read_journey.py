@@ -1,4 +1,4 @@
-"""Prints the journey that a revision was deployed with, if it has one."""
+"""Prints the journey (a test visitor's scripted requests) that a revision was deployed with."""
 
 from typing import NamedTuple
 
@@ -8,13 +8,13 @@ from roles.agent.slots.slot import read_slots
 
 
 class Revision(NamedTuple):
-    """A revision that the server runs, or has kept."""
+    """The name of a revision (a release plus its settings) that the server runs or has stored."""
 
     revision: str
 
 
 def main(machine: Machine, layout: Layout, asked: Revision) -> None:
-    # A slot may drain for longer than its revision is kept.
+    # A draining JVM may outlast its stored revision, so fall back to the copy in the JVM's slot.
     slots = read_slots(machine.files, layout)
     running = [slot.files for slot in slots if slot.record.revision == asked.revision]
     for folder in (f"{layout.revisions}/{asked.revision}", *running):

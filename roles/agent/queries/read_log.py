@@ -1,4 +1,4 @@
-"""Sums up a part of the access log, so that the log's size doesn't matter.
+"""Aggregates a part of the access log on the host, so that a large log gives a small output.
 
 roles/lb/access_log.py describes the output.
 """
@@ -20,14 +20,15 @@ from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 
 CHUNK, FEW_LINES = 1024 * 1024, 16 * 1024
-# Scanners ask for thousands of paths.
+# Limits the distinct paths in the output, because scanners request thousands.
 MOST_PATHS = 500
 
 
 class Part(NamedTuple):
-    """What follows `position`, an inode and an offset; or with `back`, that many bytes before.
+    """The part of the log to read. By default, everything after `position` ("INODE OFFSET").
 
-    With `until`, a Unix time, these bytes end there instead.
+    With `back`, the part is that many bytes before `position`. If `until`, a Unix time, is also
+    set, the part ends at that time instead of at `position`.
     """
 
     access_log: str
@@ -38,7 +39,7 @@ class Part(NamedTuple):
 
 
 class Reader:
-    """Reads whole lines from the log and its rotated copy; `position` is where they have ended."""
+    """Reads whole lines from the log and its rotated copy. `position` is where to continue."""
 
     def __init__(self, files: Files, part: Part) -> None:
         self._files, self._part, self.position = files, part, part.position
@@ -50,7 +51,7 @@ class Reader:
             status = self._files.status(path)
             if status is None or (status.inode != inode and (back or path != log)):
                 continue
-            # After a rotation, all of the new file is new.
+            # After a rotation, read the new file from the beginning.
             at = offset if status.inode == inode and offset <= status.size else 0
             start, end = (max(0, at - back), at) if back else (at, status.size)
             for line in self._between(path, start, end):
@@ -91,7 +92,7 @@ def main(machine: Machine, part: Part) -> None:
 
 
 def _summed_up(requests: Iterable[Request]) -> list[str]:
-    # Refused ones have their own limit, so that a scanner can't hide the pages that work.
+    # Failed requests have a separate path limit, so that a scanner can't crowd out working pages.
     paths: dict[bool, set[str]] = {True: set(), False: set()}
     sums: dict[tuple[str, bool], tuple[str, int, float, float]] = {}
     for each in requests:

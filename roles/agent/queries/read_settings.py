@@ -1,4 +1,4 @@
-"""Prints the app's settings as lines of a name and a content in base64. They include secrets."""
+"""Prints the name and base64 content of each of the app's settings files, including secrets."""
 
 from typing import NamedTuple
 
@@ -8,7 +8,10 @@ from roles.agent.slots.layout import Layout
 
 
 class Revision(NamedTuple):
-    """A revision that the server has kept; "" is what is installed, with any edits by hand."""
+    """The name of a stored revision (a release plus its settings).
+
+    An empty name selects the installed files, including any manual edits.
+    """
 
     revision: str
 

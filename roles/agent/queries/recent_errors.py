@@ -1,4 +1,4 @@
-"""Prints the symptoms in a load balancer's access log, since the last cutover at most."""
+"""Prints `symptom` lines for recent errors in the access log, ignoring any before the cutover."""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -10,18 +10,19 @@ from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 
 MOST_BYTES = 256 * 1024
-# Samples of earlier requests show which pages have worked. Each lies that many times further back.
+# Samples from older parts of the log show which pages used to work. Each sample is FURTHER times as
+# far from the end of the log as the previous sample.
 SAMPLE_BYTES, FURTHER = 64 * 1024, 4
 FEWEST_ERRORS, LEAST_SHARE = 3, 0.03
-# Errors are over once this many more would have been expected at their rate.
+# An outage counts as over if, at its error rate, this many more errors should have occurred since.
 MISSING_ERRORS = 10
-# An outage that has just begun is still a small share, so this many errors count among the last
-# requests, or in a row for one page.
+# An outage that has just begun is still below LEAST_SHARE. So also report BURST errors within the
+# last LAST_REQUESTS requests, or BURST consecutive errors of one page.
 BURST, LAST_REQUESTS = 5, 25
 
 
 class SiteFiles(NamedTuple):
-    """An app's files on a load balancer."""
+    """The site's paths on a load balancer, and the `removed_pages` patterns, one per line."""
 
     access_log: str
     site_file: str
@@ -97,7 +98,10 @@ def _failing_page(requests: Sequence[Request]) -> Iterator[str]:
 
 
 def _has_reached_no_server(request: Request) -> bool:
-    """That is not the fault of a page. Earlier kits logged the error page instead."""
+    """Return whether a request failed for lack of an upstream, which is not the page's fault.
+
+    For such requests, previous kit versions logged the path of the error page.
+    """
     is_error_page = request.group.startswith("/_errors/")
     is_unanswered = request.was_retried or request.upstream == NOTHING or is_error_page
     return request.status >= 502 and is_unanswered

@@ -1,4 +1,4 @@
-"""Prints the certificate that this load balancer shows for a host name, without its chain."""
+"""Prints the certificate that this load balancer serves for a host name, without the chain."""
 
 import socket
 import ssl
@@ -13,7 +13,7 @@ SECONDS = 2
 
 
 class Handshake(NamedTuple):
-    """nginx's port for HTTPS, and the site's name if it has one."""
+    """nginx's HTTPS port, and the host name to send with SNI, if any."""
 
     shown_at: str
     shown_name: str

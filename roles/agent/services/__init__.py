@@ -1,1 +1,1 @@
-"""Entry points that systemd runs. They act when no run can."""
+"""Entry points that run as systemd services, and so work without the control machine."""

@@ -1,4 +1,8 @@
-"""Brings the old site back if the run of an adoption dies, and ends the old app's draining."""
+"""The guard service of an adoption, in which the kit takes over a site that was set up by hand.
+
+If the deploy dies before it confirms the adoption, the guard restores the old site. After a
+successful adoption, the guard stops the old app once that has drained.
+"""
 
 from typing import NamedTuple
 
@@ -20,7 +24,7 @@ LOOK_SECONDS = 2
 
 
 class DrainLimits(NamedTuple):
-    """The kit's nginx file on a load balancer, their number, and how long a session lives."""
+    """The path of the kit's nginx file, the number of load balancers, and the session timeout."""
 
     site_file: str
     lb_count: int
@@ -50,14 +54,16 @@ def _draining(machine: Machine, adoption: Adoption) -> list[OldApp]:
 
 
 def _go_back(machine: Machine, layout: Layout, adoption: Adoption, site: DrainLimits) -> None:
-    """A failure ends this service, and systemd starts it again."""
+    """Restore the old site. If that fails, this service exits and systemd restarts it."""
     machine.say("the run has ended before it confirmed the adoption: the old site comes back")
-    # Without memory for both, the run has stopped the old app.
+    # If the deploy has stopped the old app, the host lacks memory for both, so stop the new app
+    # first.
     if any(app.has("stopped") for app in old_apps(machine, adoption)):
         stop_slots(machine, layout, adoption)
     start_old_apps(machine, layout, adoption)
     restore_nginx(machine, layout, adoption, revised={})
-    # A load balancer on another host notices the end of the run by itself, perhaps later.
+    # A load balancer on another host may detect the dead deploy later, and needs the new app until
+    # then.
     if site.lb_count != 1 or not machine.files.exists(site.site_file):
         machine.clock.sleep(SILENCE_SECONDS)
     stop_slots(machine, layout, adoption)
@@ -65,7 +71,7 @@ def _go_back(machine: Machine, layout: Layout, adoption: Adoption, site: DrainLi
 
 
 def _stop_if_idle(machine: Machine, app: OldApp, traffic: Traffic, seconds: int) -> None:
-    # nginx ends idle connections after a few seconds, so an open one has a request.
+    # nginx closes idle connections after a few seconds, so an open connection indicates a request.
     if traffic.idle_seconds(app.port) >= seconds and not machine.network.is_connected(app.port):
         machine.say(f"the old app at port {app.port} has had no request for {seconds} s, and stops")
         app.stop()

@@ -1,7 +1,7 @@
-"""Holds a load balancer's requests while their slot restarts.
+"""The service on a load balancer that holds (delays) requests while their JVM restarts.
 
-A start and a reload are the same: the new process takes the socket over. The one before it answers
-the requests that it holds, and then ends.
+Both a start and a reload create a new process, which takes over the socket. The previous process
+responds to the requests that it still holds, and then exits.
 """
 
 import os
@@ -21,7 +21,7 @@ from roles.agent.machine.machine import Machine
 
 
 class HoldSettings(NamedTuple):
-    """An app's files on a load balancer, and the time that its slots may take to start."""
+    """The app's paths on a load balancer, and the timeout for the start of a JVM."""
 
     hold_socket: str
     hold_pid_file: str
@@ -37,7 +37,7 @@ def main(machine: Machine, site: HoldSettings) -> None:
     if process := os.fork():
         machine.files.write(site.hold_pid_file, f"{process}\n", 0o644)
         return
-    # systemd sets this for a reload.
+    # On a reload, systemd sets MAINPID to the previous process.
     earlier = EarlierService(machine, int(os.environ.get("MAINPID", "0")), site.hold_socket)
     questions, probes = Questions(listener, machine.clock), Probes(machine.clock)
     holds: Holds = {}
@@ -52,8 +52,9 @@ def main(machine: Machine, site: HoldSettings) -> None:
 def _look(
     machine: Machine, site: HoldSettings, questions: Questions, probes: Probes, holds: Holds
 ) -> Holds:
-    """Look at the backends once, and answer what can be answered."""
-    # In this order, because a run removes the announcement after it has replaced the upstream file.
+    """Check the backends once, respond to the queries that can be routed, and return the holds."""
+    # The announced file is the next upstream file, and a deploy deletes it after replacing the
+    # upstream file. Reading the two in the opposite order could miss the new routes in both.
     announced = machine.files.text(site.announced_file)
     upstream = machine.files.text(site.upstream_file)
     backends = backends_in(upstream)

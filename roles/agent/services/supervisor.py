@@ -1,4 +1,8 @@
-"""Looks at both slots every second."""
+"""The supervisor service, which checks an app server's two slots (JVM instances) every second.
+
+It ends draining, rolls back restarts that a dead deploy has left unfinished, restarts hung JVMs,
+and closes connections to an unreachable Redis host.
+"""
 
 from threading import Thread
 from typing import NamedTuple
@@ -18,7 +22,10 @@ LOOK_SECONDS = 1
 
 
 class SupervisorSettings(NamedTuple):
-    """A session lives `session_seconds` without a request; the unit follows a failover of Redis."""
+    """The supervisor's settings. `session_seconds` is the session timeout.
+
+    `follower_unit_file` belongs to the service that makes the app reconnect after a Redis failover.
+    """
 
     session_seconds: int
     follower_unit_file: str
@@ -27,13 +34,13 @@ class SupervisorSettings(NamedTuple):
 
 def main(machine: Machine, layout: Layout, checks: Readiness, settings: SupervisorSettings) -> None:
     connections = RedisConnections(machine, layout, settings.follower_unit_file)
-    # A restart of a slot keeps the loop below busy.
+    # Use a thread, because restarting a slot blocks the loop below.
     Thread(target=_watch_connections, args=(machine, connections), daemon=True).start()
-    # The kit's own requests come from loopback.
+    # The kit's own requests come from loopback, and must not keep a draining slot alive.
     traffic = Traffic(machine.clock, counts_loopback=False)
     supervisor = Supervisor(machine, checks, settings.session_seconds, traffic.idle_seconds)
     watchdog, has_work = Watchdog(supervisor, layout), True
-    # A JVM examines its threads for as long as an earlier watchdog's question stays.
+    # A JVM keeps analysing its threads while `.suspect` exists, so remove any leftover file.
     machine.files.remove(*(slot.runtime(".suspect") for slot in read_slots(machine.files, layout)))
     while True:
         has_work = look_at_slots(supervisor, layout, has_work)
@@ -51,16 +58,18 @@ def _watch_connections(machine: Machine, connections: RedisConnections) -> None:
 
 
 def look_at_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> bool:
-    """Return whether they need another look."""
+    """Do any pending work on both slots; return whether the slots must be checked again."""
     files, is_needed = supervisor.machine.files, False
-    # A run that leaves other work than a suspended slot restarts this service.
+    # While idle, check only for suspended slots. For any other work, a deploy restarts this
+    # service.
     if not has_work and not any(files.exists(f"{layout.slots}/{name}/suspended") for name in SLOTS):
         return False
-    # Both first: a revert takes a whole start, and load balancers don't hold requests that long.
+    # Kill the unchecked JVMs of both slots before rolling back either. A rollback takes a whole JVM
+    # start, and the load balancers would meanwhile send requests to the other unchecked JVM.
     for slot in read_slots(files, layout):
         supervisor.end_bad_candidate(slot)
     for name in SLOTS:
         with between_steps(supervisor.machine, layout.state) as is_free:
-            # A step may have changed the slot meanwhile.
+            # Read the slot again under the lock, because a deploy's step may have changed it.
             is_needed |= not is_free or supervisor.look_at(read_slot(files, layout, name))
     return is_needed

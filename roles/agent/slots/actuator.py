@@ -1,8 +1,8 @@
-"""Finds a slot's Actuator.
+"""Builds the Actuator and readiness URLs of a slot (the blue or green JVM).
 
-Its URLs are in the slot's environment, as HOST:PORT/PATH, since the next revision may have others.
-Without a host, it shares the app's address and port. The files of earlier kits lack the URLs: then
-today's settings count.
+The URLs can change with each deploy, so each slot's environment file records them as
+HOST:PORT/PATH. An empty HOST means the app's own address and port. Files from previous kit versions
+lack the URLs, and the current settings are then the fallback.
 """
 
 from roles.agent.machine.files import Files
@@ -12,7 +12,7 @@ from roles.agent.slots.slot import Slot
 
 
 def url_of(files: Files, slot: Slot, name: str, default: str, address: str) -> str:
-    """Return the URL that the environment names "Readiness" or "Actuator"."""
+    """Return the slot's URL for `name`, which is "Readiness" or "Actuator"."""
     environment = files.text(slot.environment)
     place = comment_in(environment, name) or default
     _, slash, path = place.partition("/")
@@ -21,7 +21,7 @@ def url_of(files: Files, slot: Slot, name: str, default: str, address: str) -> s
 
 
 def own_port(place: str, environment: str, slot_port: int) -> int | None:
-    """Return Actuator's port in a slot, if it has its own."""
+    """Return Actuator's separate port in a slot; None if Actuator uses the app's port."""
     host, _, port = place.partition("/")[0].partition(":")
     if not host:
         return None

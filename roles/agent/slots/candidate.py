@@ -1,4 +1,7 @@
-"""Writes the files of a slot's next revision: a new one, or one that the server has kept."""
+"""Writes the files of the revision (a release plus its settings) that a JVM will run next.
+
+The revision is either new, or a copy of a stored revision, as in a rollback.
+"""
 
 from binascii import a2b_base64, b2a_base64
 from collections.abc import Mapping
@@ -11,7 +14,7 @@ from roles.agent.slots.outdated import for_todays_network, with_installed_java
 
 
 class NewRevision(NamedTuple):
-    """The files of a deploy; each of the `file_lines` is a name and a content in base64."""
+    """The content of a new revision. Each line of `file_lines` is a name and base64 content."""
 
     release: str
     environment: str = ""
@@ -24,14 +27,17 @@ class NewRevision(NamedTuple):
 
 
 class RedisToday(NamedTuple):
-    """The password, and the lines of an environment that lead to Redis; both may be empty."""
+    """The current Redis password, and the environment lines with Redis's hosts and TLS settings.
+
+    Both may be empty.
+    """
 
     redis_password: str
     redis_place: str
 
 
 def file_lines(contents: Mapping[str, bytes]) -> str:
-    """Return files as one variable."""
+    """Encode files as one string, with a line of name and base64 content per file."""
     return "".join(f"{name} {b2a_base64(data).decode()}" for name, data in contents.items())
 
 

@@ -1,11 +1,15 @@
-"""The transitions of a slot, for runs and for the supervisor.
+"""The state transitions of a slot (the blue or green JVM), for deploys and the supervisor service.
 
-suspend, begin_candidate, start, then accept    a restart with another revision
-revert                                          back to the checked one, after any of these
-activate                                        the cutover: the other slot drains
-empty                                           the end
+A slot's "checked" revision (a release plus its settings) has passed the health checks. A
+"candidate" revision has yet to pass them.
 
-The unit reads two marks (00-slot.conf): while `.unchecked` exists, it starts only with `.start`.
+suspend, begin_candidate, start, accept    in this order, restart with another revision
+revert                                     roll an unfinished restart back to the checked revision
+activate                                   the cutover, after which the other slot drains
+empty                                      stop the slot permanently
+
+While the marker file `.unchecked` exists, the unit starts only if `.start` exists too
+(00-slot.conf). This prevents systemd from restarting a candidate that has crashed.
 """
 
 from roles.agent.machine.files import Files
@@ -23,14 +27,17 @@ from roles.agent.slots.saved_sessions import (
 )
 from roles.agent.slots.slot import Record, Slot, read_other, read_slot, with_record
 
-# If memory runs out, the kernel ends a slot with this score before the active one.
+# The oom_score_adj that makes the kernel kill a slot before the active slot.
 FIRST_TO_END = 1000
 
 
 def suspend(machine: Machine, slot: Slot, owner: str, exported_ids: str | None = None) -> None:
-    """Stop a slot for a restart, and save its sessions: those in memory, or `exported_ids`."""
+    """Stop a slot for a restart, and save its sessions to disk.
+
+    With `exported_ids`, the JVM saves the listed sessions from Redis instead of from its memory.
+    """
     handover.conclude(machine, slot.layout)
-    # A revert loads the saved sessions again, so no candidate may move any.
+    # A rollback reloads the saved sessions, and would duplicate any that the candidate has moved.
     move_order.pause(machine.files, slot)
     machine.files.write(slot.path("suspended"), f"{owner}\n")
     machine.files.remove(slot.path("saved"))
@@ -41,7 +48,7 @@ def suspend(machine: Machine, slot: Slot, owner: str, exported_ids: str | None =
 
 
 def copy_active_revision(files: Files, slot: Slot, folder: str) -> None:
-    """Copy it for a draining slot, which keeps its session profile."""
+    """Copy the active revision into `folder`, but with the draining slot's session profile."""
     files.copy_folder(f"{slot.layout.active_link}/checked", folder)
     path, own = f"{folder}/environment", files.text(f"{slot.files}/environment")
     files.write(path, with_profile_of(files.text(path), own))
@@ -56,11 +63,12 @@ def begin_candidate(files: Files, slot: Slot, folder: str, record: Record) -> Sl
 
 
 def start(machine: Machine, slot: Slot, checks: Readiness, must_load: int = 0) -> str:
-    """Start a suspended slot once; return how that has failed, or ""."""
+    """Start a suspended slot without retries; return an error message, or "" on success."""
     files = machine.files
     install_slot(files, slot, must_load)
     checked = read_slot(files, slot.layout, slot.name)
-    # A JVM that uses Redis saves sessions only for its successor, which has another ID.
+    # A changed slot ID normally means that the saved sessions aren't for this JVM. But a JVM that
+    # uses Redis saves sessions only for its successor, which always has another ID.
     are_own = checked.record.id == slot.record.id or checked.record.profile.in_redis
     offer_saved(machine, slot, are_own and not slot.record.profile.in_redis)
     machine.systemd.reload()
@@ -91,7 +99,7 @@ def accept(machine: Machine, slot: Slot) -> Slot:
     if not candidate.record.start_mb:
         used = machine.processes.megabytes(machine.systemd.main_process(slot.unit))
         with_record(files, candidate, candidate.record._replace(start_mb=used))
-    # nginx needs the name also while the JVM is down, and after it has stopped.
+    # Store the cookie's name, because nginx needs it even when no JVM is running to report it.
     files.write(f"{candidate.files}/cookie", reported_cookie(files, candidate))
     files.remove(slot.path("lost"), slot.runtime(".hung"))
     if files.exists(slot.path("checked")):
@@ -119,7 +127,7 @@ def activate(machine: Machine, slot: Slot) -> Slot:
 
 
 def revert(machine: Machine, slot: Slot, checks: Readiness) -> str:
-    """Return to the checked revision, with the saved sessions; return how that failed, or ""."""
+    """Restart the checked revision with the saved sessions; return an error message, or ""."""
     kill_candidate(machine, slot)
     if machine.files.exists(slot.path("former")) and not machine.files.exists(slot.path("checked")):
         machine.files.move(slot.path("former"), slot.path("checked"))
@@ -138,13 +146,13 @@ def revert(machine: Machine, slot: Slot, checks: Readiness) -> str:
 
 
 def empty(machine: Machine, slot: Slot) -> SessionCounts | None:
-    """Stop a slot for good; return what has become of the sessions that it shared."""
+    """Stop a slot permanently; return how many sessions the other slot has taken over or lost."""
     if handover.is_shared(machine.files, slot):
-        # It shares its changes until its last request has ended.
+        # Stop the JVM first, because it must share session changes until its last request ends.
         machine.systemd.stop(slot.unit)
         handover.leave(machine.files, slot)
     if slot.record.profile.in_redis:
-        # Otherwise the other JVM would hold requests until this one is back.
+        # Otherwise the other JVM would delay requests, waiting for this slot to restart.
         move_order.forget(machine.files, slot.layout)
     machine.files.remove(slot.path("checked"), slot.path("saved"), slot.path(handover.REFUSED))
     machine.systemd.stop(slot.unit)

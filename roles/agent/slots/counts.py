@@ -1,6 +1,7 @@
-"""Reads how many sessions a slot has (library/README.md).
+"""Reads the session counts of a slot (the blue or green JVM).
 
-The app writes these files, so they are read with care, and only numbers and plain words count.
+The kit's Java library reports the counts from inside the app (library/README.md). The app could
+write anything into these files, so only numbers and printable text are accepted.
 """
 
 import re
@@ -12,40 +13,43 @@ from roles.agent.slots.slot import Slot
 
 MOST_BYTES = 2048
 NUMBER = "(0|[1-9][0-9]{0,9})"
-# A JVM that an earlier kit has started writes one line: loaded, live, expired, unsaveable among
-# the first OLD_SAMPLE, and whether Tomcat saves.
+# The one-line report of a JVM started by a previous kit version. It has the numbers of loaded, live
+# and expired sessions, the number of unsaveable ones among the first OLD_SAMPLE, and whether Tomcat
+# saves sessions.
 OLD_REPORT = f"{NUMBER} {NUMBER} {NUMBER} {NUMBER} (true|false)$"
 OLD_SAMPLE = 200
-# Of the orders and the files in a handover; both JVMs must know it.
+# The protocol version for moving in-memory sessions to the new JVM. Both JVMs must support it.
 HANDOVER_VERSION = 2
-# Such a JVM doesn't notice transient fields and shared objects, and saves no names of singletons.
+# Why the sessions of such an old JVM count as unchecked: it doesn't detect transient fields and
+# shared objects, and doesn't serialize singletons by name.
 OF_EARLIER_KIT = "an earlier version of the kit has started its JVM"
 
 
 class Counts(NamedTuple):
-    """Numbers of sessions; None is unknown. `unsaveable` is also None if saving is off."""
+    """A JVM's session counts; None means unknown. `unsaveable` is also None if saving is off."""
 
     loaded: int | None = None
     live: int | None = None
     expired: int | None = None
     unsaveable: int | None = None
-    # The app keeps sessions of its own, which Tomcat's metrics don't count either.
+    # The app manages sessions outside Tomcat, so neither the library nor Actuator can count them.
     are_hidden: bool = False
-    # Open requests, and the sessions that are no test visitor's.
+    # The number of open requests plus the number of real visitors' sessions.
     visitors: int | None = None
     can_share: bool = False
     reason_to_stay: str = ""
     tests: int = 0
-    # It saves its sessions, but only an inspection tells how many would fail (inspection.py).
+    # The JVM saves its sessions, but `unsaveable` is unknown until inspection.py has tested them.
     needs_inspection: bool = False
-    # The sessions that were too busy or too large for the inspection, or have had none.
+    # The number of sessions that weren't inspected, for example because they were busy or too
+    # large.
     unchecked: int = 0
-    # It can give its sessions to a slot that saves them in Redis (into_redis.py).
+    # The JVM can send its sessions to a slot that stores them in Redis (into_redis.py).
     can_give: bool = False
 
     @property
     def real(self) -> int | None:
-        """The sessions without those of the kit's test visitors."""
+        """The number of live sessions, excluding the kit's test sessions."""
         return None if self.live is None else max(self.live - self.tests, 0)
 
 
@@ -74,7 +78,7 @@ def count_sessions(machine: Machine, slot: Slot) -> Counts:
 
 
 def _unchecked(counts: Counts) -> Counts:
-    """Return the counts of a JVM that an earlier kit has started."""
+    """Count the sessions of a JVM started by a previous kit version as unchecked."""
     if counts.unsaveable is None or not counts.real:
         return counts
     unchecked = max(counts.real - counts.unsaveable, 0)
@@ -82,11 +86,11 @@ def _unchecked(counts: Counts) -> Counts:
 
 
 def is_vacant(machine: Machine, slot: Slot, counts: Counts) -> bool:
-    """Return whether a draining slot has had sessions, and has none of a real visitor."""
-    # If Tomcat has never had a session, the app may keep them elsewhere.
+    """Return whether a draining slot has had sessions, but has no real visitors left."""
+    # If Tomcat has never had a session, the app may store its sessions elsewhere.
     if counts.visitors != 0 or not (counts.live or counts.expired) or not slot.record.until:
         return False
-    # A report from before the cutover may lack a login.
+    # A report from before the cutover may miss a visitor who has just logged in.
     report = machine.files.status(slot.runtime("/sessions"), follow_link=False)
     record = machine.files.status(f"{slot.files}/record")
     is_recent = bool(report and record and report.modified > record.modified)
@@ -94,12 +98,12 @@ def is_vacant(machine: Machine, slot: Slot, counts: Counts) -> bool:
 
 
 def reason_in(report: str) -> str:
-    """Return why sessions can't move."""
+    """Return the reason that a report gives for why sessions can't move, or ""."""
     return text_in(report, "stays|hidden")
 
 
 def text_in(report: str, keys: str) -> str:
-    """Return the value of a line, up to the first character that a terminal might act on."""
+    """Return the value of a report's line, cut at any control character for safe printing."""
     found = re.search(rf"^(?:{keys}) ([\w -~]+)", report, re.MULTILINE)
     return found[1] if found else ""
 
@@ -114,7 +118,10 @@ def numbers_in(report: str) -> dict[str, int]:
 
 
 def _saves_in_slot(machine: Machine, slot: Slot) -> bool:
-    """Return False for a JVM of an earlier kit that reports, but saves where no start looks."""
+    """Return False if a previous kit version's JVM saves sessions outside the slot's folder.
+
+    The next JVM would not find these sessions.
+    """
     variables = machine.processes.environment(machine.systemd.main_process(slot.unit))
     folder = variables.get("SERVER_SERVLET_SESSION_STOREDIR")
     return "SLOT_REPORT" not in variables or folder == slot.sessions_folder

@@ -1,6 +1,6 @@
-"""Reads what the library in a slot's JVM says about the app (library/README.md).
+"""Reads the description of the app that the kit's Java library writes (library/README.md).
 
-The app writes this file, so only lines of plain text count.
+The app could write anything into this file, so only lines of printable text are accepted.
 """
 
 import re
@@ -10,15 +10,20 @@ from roles.agent.machine.files import Files, as_text
 from roles.agent.slots.slot import Slot
 
 MOST_BYTES = 8192
-# A JVM with Spring Session "takes" sessions into Redis and "exports" them. One with sessions in
-# memory "imports" them; it is "memoryonly" if its JAR lacks Spring Session for Redis.
+# A JVM's capabilities. With Spring Session, a JVM "takes" sessions into Redis and "exports" them
+# from Redis. With sessions in memory, a JVM "imports" sessions from Redis. "memoryonly" means that
+# the JAR lacks Spring Session for Redis.
 Flag = Literal["takes", "exports", "imports", "memoryonly"]
-# The name goes into nginx's configuration, where other characters could have a meaning.
+# The name is inserted into nginx's configuration, where other characters could inject syntax.
 COOKIE_NAME = re.compile(r"[\w.-]{1,128}", re.ASCII)
 
 
 class Description(NamedTuple):
-    """`actuator` is :PORT/PATH, or "" without one. Each of the `locations` begins with its tool."""
+    """The app's readiness, web server, session store, Actuator and migration locations.
+
+    `actuator` is :PORT/PATH, or "" without Actuator. Each of the `locations` begins with the name
+    of the migration tool.
+    """
 
     is_ready: bool
     server: str
@@ -43,7 +48,7 @@ def reported_cookie(files: Files, slot: Slot) -> str:
 
 
 def read_description(files: Files, slot: Slot) -> Description | None:
-    """Return None for a JVM without the library, or with that of an earlier kit."""
+    """Parse a JVM's description; return None if the library is missing or too old to write it."""
     lines = _lines(files, slot)
     found = dict(lines)
     if "ready" not in found:

@@ -1,12 +1,12 @@
-"""Reads and adapts the text of a revision's environment (templates/app/etc/app.env.j2)."""
+"""Parses and edits the text of the app's environment file (templates/app/etc/app.env.j2)."""
 
 import re
 
 from roles.agent.slots.session_store import SessionStore
 from roles.profile import Profile
 
-# If "none", the app doesn't configure Redis for Spring Session's indexed repository, for which the
-# kit's Redis is already configured. Spring Boot 3.x reads the first name, 4.x the second.
+# Setting these variables to "none" stops Spring Session's indexed repository from configuring
+# Redis, which the kit has already done. Spring Boot 3.x reads the first name, 4.x the second.
 CONFIGURE_ACTIONS = (
     "SPRING_SESSION_REDIS_CONFIGUREACTION",
     "SPRING_SESSION_DATA_REDIS_CONFIGUREACTION",
@@ -20,7 +20,7 @@ REDIS_PLACE = (
 
 
 def value_in(text: str, name: str) -> str:
-    """Return a variable's value with its escapes; "" if it isn't set."""
+    """Return a variable's value, still escaped; "" if the variable isn't set."""
     return _first(rf'^{name}="((?:[^"\\]|\\[\s\S])*)"$', text)
 
 
@@ -33,11 +33,11 @@ def profile_in(text: str) -> Profile:
 
 
 def with_profile_of(text: str, other: str) -> str:
-    """Return an environment with the session profile of another."""
+    """Return the environment `text`, changed to the session profile of the environment `other`."""
     if profile_in(text) == profile_in(other):
         return text
-    # The Redis variables of `text` come last and win, because they have today's password and hosts.
-    # They must not lead the app away from its sessions.
+    # The Redis variables of `text` have the current password and hosts, so they come last and take
+    # precedence. But drop them if they point to a store that lacks the existing sessions.
     dropped = f"{STORE}|{ANY_REDIS}" if _leaves_sessions_behind(other, text) else STORE
     return "".join([*_with(f"{STORE}|{ANY_REDIS}", other), *_without(dropped, text)])
 
@@ -52,13 +52,13 @@ def without_variable(text: str, name: str) -> str:
 
 
 def with_redis_password(text: str, password: str) -> str:
-    """Redis accepts only today's password."""
+    """Put the current Redis password into an old environment, whose password may be invalid."""
     names = "SPRING_DATA_REDIS_(?:SENTINEL_)?PASSWORD"
     return with_value(text, names, password) if password else text
 
 
 def uses_own_redis(text: str, app_name: str) -> bool:
-    """The kit's own Redis has a user with the app's name."""
+    """Return whether the app uses the kit's own Redis, whose user is named after the app."""
     return value_in(text, "SPRING_DATA_REDIS_USERNAME") == app_name
 
 
@@ -68,21 +68,21 @@ def redis_place_in(text: str) -> str:
 
 
 def with_redis_place(text: str, user: str, place: str) -> str:
-    """Set today's Redis hosts in an older environment: there may be more or fewer of them since."""
+    """Put the current Redis hosts into an old environment, whose hosts may be outdated."""
     today = sorted(_lines(place))
     if not today or not uses_own_redis(text, user) or sorted(_with(REDIS_PLACE, text)) == today:
         return text
     text = "".join([*_without(REDIS_PLACE, text), *today])
     if not value_in(text, "SPRING_REDIS_USERNAME").startswith("${"):
         return text
-    # Spring Boot 2 reads variables that refer to these (roles/app/spring.py).
+    # Also update Spring Boot 2's variables, which refer to SPRING_DATA_* (roles/app/spring.py).
     names = re.findall(f"^SPRING_DATA_({REDIS_HOSTS})=", "".join(today), re.MULTILINE)
     references = (f'SPRING_{name}="${{SPRING_DATA_{name}}}"\n' for name in names)
     return "".join([*_without(f"^SPRING_{REDIS_HOSTS}=", text), *references])
 
 
 def without_redis_setup(text: str) -> str:
-    """Keep Spring Session from reading Redis's configuration; only earlier kits permitted that."""
+    """Stop Spring Session from running Redis's CONFIG, which the kit no longer permits."""
     if not _with("^SPRING_SESSION_REDIS_NAMESPACE=", text):
         return text
     missing = (name for name in CONFIGURE_ACTIONS if not _with(f"^{name}=", text))
@@ -90,7 +90,7 @@ def without_redis_setup(text: str) -> str:
 
 
 def redis_places(text: str) -> list[str]:
-    """Return Redis as ADDRESS:PORT, with an IPv6 address in brackets; several are Sentinels."""
+    """Return ADDRESS:PORT of Redis, or of each Sentinel. IPv6 addresses are in brackets."""
     places = value_in(text, "SPRING_DATA_REDIS_SENTINEL_NODES").replace(",", " ").split()
     if address := value_in(text, "SPRING_DATA_REDIS_HOST"):
         host = f"[{address}]" if ":" in address else address
@@ -99,7 +99,7 @@ def redis_places(text: str) -> list[str]:
 
 
 def session_store_in(text: str) -> SessionStore | None:
-    """Return where an environment keeps its sessions; None if that is not Redis."""
+    """Return the Redis session store of an environment; None if sessions are in memory."""
     return _redis_in(text) if profile_in(text).in_redis else None
 
 

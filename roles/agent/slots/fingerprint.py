@@ -1,4 +1,7 @@
-"""The checksum of all that an app server runs from, for the hosts and the control machine."""
+"""Computes fingerprints: checksums of the app's environment, properties, unit and release.
+
+Both the hosts and the control machine use this module, so their results can be compared.
+"""
 
 from collections.abc import Mapping
 from hashlib import sha256
@@ -13,7 +16,7 @@ def sum_of(*texts: str) -> str:
 
 
 def shared_sum(contents: Mapping[str, bytes | None]) -> str:
-    """Return the checksum of the files that both slots use, from their content by path."""
+    """Return the checksum of the files that both JVMs use. `contents` is keyed by path."""
     return sha256(b"".join(contents[path] or b"" for path in sorted(contents))).hexdigest()
 
 
@@ -22,7 +25,7 @@ def app_fingerprint(environment: str, properties: str, unit: str, release: str) 
 
 
 def write_fingerprint(files: Files, revision: str) -> None:
-    """Store it in a revision's folder."""
+    """Compute the fingerprint of the folder `revision`, and store it in that folder."""
     environment, properties, unit = (files.text(f"{revision}/{name}") for name in REVISION_FILES)
     fingerprint = app_fingerprint(environment, properties, unit, files.line(f"{revision}/release"))
     files.write(f"{revision}/fingerprint", f"{fingerprint}\n")

@@ -1,13 +1,14 @@
-"""Moves sessions between the two running JVMs (library/README.md).
+"""The handover: moves in-memory sessions between a server's two slots (its blue and green JVM).
 
-offer      the receiver loads copies of all sessions, so that a test visitor can try one
-withdraw   the sessions stay where they are; or else
-share      both JVMs serve all sessions, through a folder. Either may then crash or stop
-let_go     one slot gives up its sessions, except those that only it can serve right now
-leave      that slot has stopped
-conclude   the other one loads what is left, and the folder goes
+offer      the receiving JVM loads copies of all sessions, so that the deploy can test a copy
+withdraw   cancels the offer, and the sessions remain in the old JVM
+share      both JVMs serve all sessions through a shared folder, so either may crash or stop
+let_go     one JVM releases its sessions, except for any that the other can't take over yet
+leave      records that this JVM has stopped
+conclude   the remaining JVM loads the last changes, and the shared folder is deleted
 
-The order to the JVMs is the only state. A reboot deletes it, and so ends the sessions as usual.
+The only state is the "order", a file that tells both JVMs the current phase (library/README.md). A
+reboot deletes the order, and the sessions are lost as in any other reboot.
 """
 
 from contextlib import suppress
@@ -23,12 +24,13 @@ from roles.agent.slots.saved_sessions import SessionCounts
 from roles.agent.slots.slot import Slot, is_suspended, read_other, read_slots, user_in, with_record
 
 SHARED_PHASES = ("share", "leave")
-# In a slot's folder: the active revision can't take its sessions, so a restart would not help.
+# A marker file in a slot's folder. The active release can't load the slot's sessions, so restarting
+# the slot with that release would not help.
 REFUSED = "refused"
 
 
 class Order(NamedTuple):
-    """A phase, the name of the handover's folder, and the slots' IDs, the receiver's first."""
+    """The phase, the name of the shared folder, and the slots' IDs, beginning with the receiver."""
 
     phase: str = ""
     folder: str = ""
@@ -36,7 +38,10 @@ class Order(NamedTuple):
 
 
 class Staying(NamedTuple):
-    """The sessions that keep a slot from stopping. Without a reason, they have open requests."""
+    """The number of sessions that prevent a slot from stopping, and the reason.
+
+    An empty reason means that the sessions just have open requests.
+    """
 
     sessions: int = 0
     reason: str = ""
@@ -59,13 +64,13 @@ def is_leaving(files: Files, slot: Slot) -> bool:
 
 
 def offer(machine: Machine, giver: Slot) -> str:
-    """Begin a handover; return why the sessions must stay where they are, or ""."""
+    """Begin a handover; return why the sessions can't move, or "" on success."""
     files, layout, receiver = machine.files, giver.layout, read_other(machine.files, giver)
     conclude(machine, layout)
     if read_order(files, layout).phase:
         return "the last handover has not ended"
     slots = (receiver, giver)
-    # Their shared folder can belong to only one user.
+    # The shared folder can belong to only one user.
     if len({user_in(files.text(slot.unit_file)) for slot in slots}) > 1:
         return "the two slots run as different users"
     for slot in slots:
@@ -88,19 +93,19 @@ def withdraw(files: Files, giver: Slot) -> None:
 
 
 def share(machine: Machine, giver: Slot) -> str:
-    """Go on after `offer`; return why the sessions must stay where they are, or ""."""
+    """Make both JVMs serve the offered sessions; return an error message, or "" on success."""
     order = read_order(machine.files, giver.layout)
     if order.phase != "rehearse":
         return "the server has rebooted during the handover"
-    # There is no way back from here. A JVM that has crashed joins at its start.
+    # This phase can't be undone, so ignore failures. A crashed JVM rejoins when it restarts.
     _give(machine, order._replace(phase="share"), (read_other(machine.files, giver), giver))
     return ""
 
 
 def let_go(machine: Machine, slot: Slot, seconds: int = 0) -> Staying:
-    """Ask a slot that shares its sessions to do without them; return those that it still has."""
+    """Tell a slot to release its shared sessions; return what it still has after `seconds`."""
     files, other = machine.files, read_other(machine.files, slot)
-    # JVMs of an earlier kit don't know this phase.
+    # JVMs started by a previous kit version don't support the phase "leave".
     is_known = all(count_sessions(machine, each).can_share for each in (slot, other))
     if is_known and not is_leaving(files, slot):
         ids = (other.record.id, slot.record.id)
@@ -111,12 +116,15 @@ def let_go(machine: Machine, slot: Slot, seconds: int = 0) -> Staying:
 
 
 def staying(files: Files, slot: Slot) -> Staying:
-    """Return the last answers to `let_go`. Only the other JVM knows what it can't load."""
+    """Return the sessions that a slot still has after `let_go`.
+
+    Both JVMs' responses are needed, because only the receiver knows which sessions it can't load.
+    """
     if not is_leaving(files, slot):
         return Staying()
     order = read_order(files, slot.layout)
     own, other = (_last_answer(files, order, each) for each in (slot, read_other(files, slot)))
-    # A JVM that has crashed has no answer, and no sessions.
+    # If the leaving JVM has crashed, it has no response file and no sessions left.
     counts = [numbers_in(answer).get("staying", 0) for answer in (own, other) if own]
     return Staying(max(counts, default=0), reason_in(own) or reason_in(other))
 
@@ -129,7 +137,7 @@ def call_back(machine: Machine, slot: Slot) -> None:
 
 
 def leave(files: Files, slot: Slot) -> None:
-    """Leave a stopped slot's sessions to the other one, and the IDs by which nginx finds them."""
+    """Assign a stopped slot's sessions, and their routing IDs, to the other slot."""
     other = read_other(files, slot)
     families = families_of(slot.record.ids + other.record.ids)
     prefixes = merged_prefixes(slot.record.prefixes, other.record.prefixes)
@@ -139,7 +147,10 @@ def leave(files: Files, slot: Slot) -> None:
 
 
 def conclude(machine: Machine, layout: Layout) -> SessionCounts | None:
-    """End a handover that has one slot left, as soon as its checked revision runs."""
+    """End a handover that has only one slot left; return the kept and lost sessions, if known.
+
+    Do nothing while the remaining slot is down or restarting.
+    """
     files, order = machine.files, read_order(machine.files, layout)
     slots = tuple(slot for slot in read_slots(files, layout) if slot.record.id in order.ids)
     if not slots or order.phase not in (*SHARED_PHASES, "take"):
@@ -174,7 +185,7 @@ def _answer(machine: Machine, order: Order, slot: Slot) -> str:
     def answer() -> str:
         return _last_answer(machine.files, order, slot)
 
-    # systemd deletes the report of a JVM that ends.
+    # Also stop waiting if the session report is gone: systemd deletes it when the JVM exits.
     def is_over() -> bool:
         return bool(answer()) or count_sessions(machine, slot).visitors is None
 
@@ -188,7 +199,7 @@ def _clear(files: Files, layout: Layout) -> None:
         path = f"{layout.shared_sessions}/{name}"
         if path == layout.copies_in_redis or path.startswith(layout.exported_sessions):
             continue
-        # Renamed first: a JVM takes a file that is missing in its folder for a logout.
+        # Rename the folder first, because a JVM would treat each deleted session file as a logout.
         with suppress(OSError):
             files.move(path, f"{path}-")
             files.remove(f"{path}-")

@@ -1,4 +1,8 @@
-"""Restarts a JVM that hangs. No answer is no proof: it may be busy, or wait for the database."""
+"""Detects and restarts a hung JVM, as part of the supervisor service.
+
+A timeout alone doesn't justify a restart, because the JVM may be busy or waiting for the database.
+So the watchdog also examines the process and its threads.
+"""
 
 from signal import SIGCONT, SIGQUIT
 from typing import NamedTuple
@@ -12,21 +16,25 @@ from roles.agent.slots.layout import Layout
 from roles.agent.slots.slot import Slot, is_suspended, read_slots
 from roles.agent.slots.supervising import Supervisor
 
-# A request that has waited this long is the reason for a probe, which waits 4 s itself.
+# A request that has waited WAITING_SECONDS triggers a probe, whose own timeout is 4 s. The watchdog
+# checks for such requests every REST_SECONDS.
 WAITING_SECONDS, REST_SECONDS = 3, 3
-# Probes are counted instead of seconds, because the whole VM may have been paused. A JVM that still
-# uses the processor gets more of them, for a long garbage collection or a heap dump.
+# How many probes must fail before a restart. Counting seconds would misjudge a VM that was paused.
+# A JVM that still uses the CPU gets more probes, to allow for a long garbage collection or heap
+# dump.
 LEAST_PROBES, PROBES_IF_BUSY = 3, 24
-# For how long no request has moved: the second if one may still wake up, or sessions are at stake.
+# How long all requests must have made no progress. The longer limit applies if a request waits with
+# a timeout, or if a restart could lose sessions.
 STUCK_SECONDS, LONG_STUCK_SECONDS = 8, 60
 DUMP_SECONDS = 2
-# A probe must not make the supervisor miss the end of `linger`.
+# Don't probe this close to the end of a JVM's drain time (`linger`). A probe blocks the supervisor,
+# which could then miss the short window for restarting that JVM.
 BEFORE_LINGER_SECONDS = 10
 FROZEN = "frozen"
 
 
 class Silence(NamedTuple):
-    """A JVM after a probe without an answer; `threads` is its report (library/README.md)."""
+    """A JVM's state after a failed probe. `threads` is its thread report (library/README.md)."""
 
     process: int
     is_stopped: bool
@@ -35,7 +43,7 @@ class Silence(NamedTuple):
 
 
 def cause_of(silences: list[Silence], has_sessions: bool) -> str:
-    """Return a word for why a JVM hangs; "" unless that is certain."""
+    """Return one word for the cause of a hang; "" unless the JVM has certainly hung."""
     if len(silences) < LEAST_PROBES:
         return ""
     recent, threads = silences[-LEAST_PROBES:], silences[-1].threads
@@ -52,7 +60,7 @@ def cause_of(silences: list[Silence], has_sessions: bool) -> str:
 
 
 class Watchdog:
-    """Sends no request while those of visitors get their answers."""
+    """Monitors both JVMs, and sends probes only after a request has waited too long."""
 
     def __init__(self, supervisor: Supervisor, layout: Layout) -> None:
         self._supervisor, self._machine, self._layout = supervisor, supervisor.machine, layout
@@ -80,13 +88,14 @@ class Watchdog:
         if slot.name not in self._silences and max(waits, default=0) < WAITING_SECONDS:
             return False
         readiness = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
-        # At the visitors' port, since Actuator's own has other threads. A GET may create a session.
+        # Probe the visitors' port, because a separate Actuator port has its own thread pool. Use
+        # OPTIONS, because a GET may create a session.
         url = f"http://{checks.url_address}:{port}/{readiness.split('/', 3)[3]}"
         answer = machine.network.ask_from_loopback(url, "OPTIONS")
         return not answer.status and machine.network.listens(port)
 
     def _examine(self, slot: Slot) -> bool:
-        """Return whether it was restarted."""
+        """Record a failed probe, and restart the JVM if it has hung; return whether it has hung."""
         machine, processes = self._machine, self._machine.processes
         machine.files.write(slot.runtime(".suspect"), "")
         process = machine.systemd.main_process(slot.unit)
@@ -105,7 +114,7 @@ class Watchdog:
     def _dump_threads(self, slot: Slot, process: int, cause: str) -> None:
         machine = self._machine
         machine.say(f"{slot.name} is {cause}, and restarts after a thread dump")
-        # An unchanged file would keep its time.
+        # Include the PID, because rewriting the same content would not update the file's mtime.
         machine.files.write(slot.runtime(".hung"), f"{cause}\n{process}\n")
         for signal in (SIGQUIT, SIGCONT):
             machine.processes.send(process, signal)
@@ -116,7 +125,8 @@ class Watchdog:
         with between_steps(machine, self._layout.state) as is_free:
             if machine.systemd.main_process(slot.unit) != process:
                 return
-            # A run copes with a crash, but has planned without another's restart.
+            # During a deploy, just kill the JVM. The deploy can handle a crash, but its plan
+            # doesn't allow for a restart by the supervisor.
             is_alone = is_free and not has_live_run(machine, self._layout.lock_file)
             if has_sessions and can_save and is_alone:
                 self._supervisor.restart(slot, "it has hung")

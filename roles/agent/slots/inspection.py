@@ -1,6 +1,6 @@
-"""Asks a JVM whether its sessions can be serialized (library/README.md).
+"""The inspection: makes a JVM test whether its sessions can be serialized (library/README.md).
 
-That runs the app's code, so it happens only right before the sessions might have to move.
+Serialization runs the app's code, so the kit inspects only when sessions may be about to move.
 """
 
 import re
@@ -20,14 +20,14 @@ from roles.agent.slots.slot import Slot
 
 
 class RedisFit(NamedTuple):
-    """Why Redis can't keep an attribute, and the size of all sessions."""
+    """Why Redis can't store some session attribute ("" if it can), and the size of all sessions."""
 
     redis_obstacle: str = ""
     kilobytes: int = 0
 
 
 def inspect_for_redis(machine: Machine, slot: Slot) -> tuple[Counts, RedisFit]:
-    """Also find out whether the app would work with these sessions in Redis."""
+    """Inspect a JVM's sessions, and also test whether they could be stored in Redis."""
     counts = count_sessions(machine, slot)
     if not counts.can_give:
         return inspect_sessions(machine, slot), RedisFit()
@@ -38,7 +38,10 @@ def inspect_for_redis(machine: Machine, slot: Slot) -> tuple[Counts, RedisFit]:
 
 
 def inspect_sessions(machine: Machine, slot: Slot) -> Counts:
-    """Return a slot's counts with the result. The JVMs of earlier kits report it unasked."""
+    """Inspect a JVM's sessions, and return the session counts including the result.
+
+    A JVM started by a previous kit version already has the result in its regular report.
+    """
     counts = count_sessions(machine, slot)
     if not counts.needs_inspection:
         return counts
@@ -56,13 +59,14 @@ def _with_answer(counts: Counts, answer: str) -> Counts:
 
 
 def _ask(machine: Machine, slot: Slot, topic: str = "") -> str:
-    """Return the JVM's answer; "" if it gives none in time."""
+    """Request an inspection, and return the JVM's response; "" after a timeout."""
     files, question = machine.files, slot.runtime(".inspect")
     asked_at = int(machine.clock.now() * 1000)
 
     def answer() -> str:
         text = read_report(files, slot.runtime("/inspection"))
-        # Plans need no lock, so another one may have replaced the question with a later one.
+        # Also accept the response to a later request. Planning takes no lock, so a concurrent
+        # command may have overwritten the request file.
         answered = re.match("[0-9]+", text)
         return text if answered and int(answered[0]) >= asked_at else ""
 

@@ -1,4 +1,4 @@
-"""Installs a slot's revision where systemd and the app read it."""
+"""Installs a revision (a release plus its settings) for a slot (the blue or green JVM)."""
 
 import re
 from os.path import dirname
@@ -12,9 +12,12 @@ JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
 
 
 def install_slot(files: Files, slot: Slot, must_load: int = 0) -> None:
-    """The next start ends before it opens its port, unless it loads `must_load` sessions."""
+    """Write a slot's environment, properties, unit and files where systemd and the app read them.
+
+    If the next JVM loads fewer than `must_load` saved sessions, it exits before opening its port.
+    """
     layout, release = slot.layout, files.line(f"{slot.files}/release")
-    # The files of the active revision are at the paths that operators know.
+    # Install the active revision at the documented paths, which have no slot name in them.
     if slot.state == "active" and slot.files == slot.path("checked"):
         _install_settings(files, slot, layout.environment_file, layout.properties_file)
         files.link(slot.environment, layout.environment_file)
@@ -28,7 +31,7 @@ def install_slot(files: Files, slot: Slot, must_load: int = 0) -> None:
 
 
 def install_variables(files: Files, slot: Slot, must_load: int = 0) -> None:
-    """Write the variables in which the two slots differ; they override the revision's."""
+    """Write the slot-specific variables, which override the revision's environment."""
     layout, record, environment = slot.layout, slot.record, files.text(slot.environment)
     own_files = f"file:{layout.app_files_folder}/," if _has_app_files(files, slot) else ""
     own_options = value_in(environment, JAVA_OPTIONS) or _options_of_drop_ins(files, slot)
@@ -68,7 +71,10 @@ def _has_app_files(files: Files, slot: Slot) -> bool:
 
 
 def _options_of_drop_ins(files: Files, slot: Slot) -> str:
-    """Return the value that the operator has set with Environment=, which any file overrides."""
+    """Return the JDK_JAVA_OPTIONS that the operator has set with Environment= in a drop-in.
+
+    The slot's EnvironmentFile= overrides Environment=, so the file must repeat these options.
+    """
     folders = (f"{slot.layout.unit_file}.d", f"{slot.unit_file}.d")
     paths = (f"{folder}/{name}" for folder in folders for name in files.names(folder))
     text = "\n".join(files.text(path) for path in paths if path.endswith(".conf"))
@@ -78,7 +84,7 @@ def _options_of_drop_ins(files: Files, slot: Slot) -> str:
 
 
 def _install_settings(files: Files, slot: Slot, environment: str, properties: str) -> None:
-    # Both may contain passwords.
+    # Both files may contain passwords.
     files.write(environment, files.text(f"{slot.files}/environment"))
     files.write(properties, files.text(f"{slot.files}/properties"), 0o640, slot.layout.app_name)
 
@@ -88,15 +94,15 @@ def _install_unit(files: Files, slot: Slot, release: str) -> None:
     files.write(slot.unit_file, unit, 0o644)
     files.make_folder(f"{slot.unit_file}.d")
     options = [f"SyslogIdentifier={slot.name}/{release}"]
-    # Units of format 1 find their JAR through the link.
+    # Units of state format 1 use the `current` link, which may point to the other slot's release.
     if f"WorkingDirectory={layout.current}" in unit.splitlines():
         options.append(f"WorkingDirectory={layout.releases}/{release}")
     _write_drop_in(files, f"{slot.unit_file}.d/00-release.conf", options)
-    # Not in the unit itself, because 00-slot.conf resets its mounts.
+    # The mounts need a later drop-in, because 00-slot.conf resets the mounts of the unit itself.
     mounts = [f"BindPaths={each}" for each in re.findall("^# Mounts: (.*)", unit, re.MULTILINE)]
     if _has_app_files(files, slot):
         mounts.insert(0, f"BindReadOnlyPaths={slot.app_files}:{layout.app_files_folder}")
-    # The group of an existing user may have other members, such as nginx. They get no sessions.
+    # An existing user's group may have other members, such as nginx, which must not read sessions.
     is_shared_group = user_in(unit) not in ("", layout.app_name)
     modes = ["StateDirectoryMode=0700", "CacheDirectoryMode=0700"] if is_shared_group else []
     _write_drop_in(files, f"{slot.unit_file}.d/10-mounts.conf", mounts + modes)
@@ -116,7 +122,7 @@ def _install_app_files(files: Files, slot: Slot) -> None:
     group = slot.layout.app_name
     if not files.exists(slot.layout.app_files_folder):
         files.make_folder(slot.layout.app_files_folder)
-    # The folder itself stays, because a running slot has mounted it.
+    # Don't replace the folder itself, because a running slot has bind-mounted it.
     files.make_folder(slot.app_files, 0o750, group)
     if not has_its_app_files(files, slot):
         files.remove(*(f"{slot.app_files}/{name}" for name in files.names(slot.app_files)))

@@ -1,8 +1,11 @@
-"""Moves sessions from a JVM's memory into Redis, in a swap (library/README.md).
+"""Moves sessions from a JVM's memory into Redis, when the session profile becomes `clustered`.
 
-try_sample   before the cutover: the new slot tests whether Redis could keep a sample
-move         after the watch: the old slot gives it all sessions, and forwards their requests
-load         after a restart in place: the new JVM saves the sessions that the old one has saved
+try_sample   before the cutover, the new JVM tests whether Redis could store a sample
+move         once the release has proved healthy, the old JVM sends all sessions to the new JVM,
+             and forwards their requests
+load         after a restart in place, the new JVM stores the sessions that the old JVM has saved
+
+library/README.md describes the JVMs' side.
 """
 
 from roles.agent.machine.files import Files
@@ -22,25 +25,29 @@ def can_take(files: Files, slot: Slot) -> bool:
 
 
 def try_sample(machine: Machine, giver: Slot) -> str:
-    """Return why the app would not work with its sessions in Redis, or ""."""
+    """Test a sample of the sessions; return why they would not work in Redis, or ""."""
     receiver = read_other(machine.files, giver)
     if machine.files.exists(receiver.path("candidate")):
         receiver = read_slot(machine.files, giver.layout, receiver.name, "candidate")
     if not can_take(machine.files, receiver):
-        # The move finds that too, and the slot drains.
+        # Not an error yet: `move` detects the same condition later, and the old JVM then drains.
         return ""
     earlier = move_order.read(machine.files, giver.layout)
     tried = move_order.await_answer(
         machine, giver, move_order.give(machine, "try", giver, receiver)
     )
     if earlier:
-        # Visitors of an unfinished swap to `sticky` must still wait while the Redis slot restarts.
+        # Resume forwarding for an unfinished change to `sticky`, whose visitors must still wait
+        # whenever the JVM that uses Redis restarts.
         move_order.pause(machine.files, giver)
     return tried.reason
 
 
 def move(machine: Machine, giver: Slot) -> Moved:
-    """The JVMs go on with the sessions that stay, and the supervisor stops the emptied slot."""
+    """Move all sessions of `giver` into Redis, and wait for the result.
+
+    If sessions remain, the JVMs keep trying, and the supervisor service stops the emptied JVM.
+    """
     files, receiver = machine.files, read_other(machine.files, giver)
     if not can_take(files, receiver):
         return Moved(reason=CANNOT_TAKE)
@@ -49,9 +56,9 @@ def move(machine: Machine, giver: Slot) -> Moved:
 
 
 def load(machine: Machine, candidate: Slot) -> Moved:
-    """Move all saved sessions or none. Call `keep_copies` once the candidate is accepted."""
+    """Move all saved sessions into Redis, or none. Call `keep_copies` after accepting the JVM."""
     moved = _load(machine, candidate)
-    # The file may hold only test visitors' sessions, which never fail a move.
+    # Ignore a failure if the file contains only the kit's test sessions.
     return Moved() if has_saved_none(machine.files, candidate) and moved.reason else moved
 
 
@@ -64,11 +71,15 @@ def _load(machine: Machine, candidate: Slot) -> Moved:
     earlier = move_order.read(files, candidate.layout)
     order = move_order.give(machine, "load", candidate, candidate)
     moved = move_order.await_answer(machine, candidate, order)
-    # The other slot may still have to forward visitors to this one.
+    # Restore the previous order, because the other JVM may still have to forward requests.
     move_order.write(files, candidate.layout, earlier)
     return moved
 
 
 def keep_copies(files: Files, layout: Layout) -> None:
-    """Otherwise the next release would take them for those of a failed move, and delete them."""
+    """Make the result of `load` permanent, by deleting the list of the copied sessions.
+
+    Otherwise the next JVM would treat these sessions as leftovers of a failed move, and delete
+    them.
+    """
     files.remove(layout.copies_in_redis)

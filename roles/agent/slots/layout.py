@@ -1,4 +1,4 @@
-"""Where an app server has its files; roles/app/paths.py has the values."""
+"""The paths of the app's files on an app server. roles/app/paths.py supplies the values."""
 
 from typing import NamedTuple
 
@@ -59,7 +59,7 @@ class Layout(NamedTuple):
 
     @property
     def exported_sessions(self) -> str:
-        """The path of such a file ends with the ID of the slot that has written it."""
+        """The path of a file with sessions exported from Redis, without the final slot ID."""
         return f"{self.shared_sessions}/exported-"
 
     @property

@@ -1,6 +1,7 @@
-"""The file that tells a server's JVMs what to do in a swap, and their answers (library/README.md).
+"""Writes the "order" file that tells a server's JVMs to move sessions, and reads their responses.
 
-into_redis.py and out_of_redis.py give the orders. An order outlasts a reboot, as the swap does.
+into_redis.py and out_of_redis.py issue the orders when the session profile changes. That change may
+span a reboot, so the file is persistent. library/README.md describes the protocol.
 """
 
 import os
@@ -16,7 +17,10 @@ from roles.agent.slots.slot import Slot, read_other
 
 
 class MoveOrder(NamedTuple):
-    """The slot `slot_id` acts. The `secret` lets the two JVMs trust each other's requests."""
+    """An order for the slot (the blue or green JVM) with the ID `slot_id`.
+
+    `secret` authenticates the requests between the two JVMs.
+    """
 
     phase: str
     attempt: str
@@ -28,7 +32,10 @@ class MoveOrder(NamedTuple):
 
 
 class Moved(NamedTuple):
-    """The sessions that have moved, and those that stay. Without a reason, these are just busy."""
+    """The numbers of moved and remaining sessions.
+
+    An empty `reason` means that the remaining sessions just have open requests.
+    """
 
     sessions: int = 0
     staying: int = 0
@@ -44,7 +51,7 @@ def give(machine: Machine, phase: str, slot: Slot, redis_slot: Slot) -> MoveOrde
         attempt=f"{phase}-{os.urandom(4).hex()}",
         slot_id=slot.record.id,
         redis_slot_port=str(redis_slot.record.port),
-        # Requests with the earlier secret may be on their way.
+        # Keep the secret, because requests between the JVMs may be in flight.
         secret=earlier.secret if earlier else os.urandom(16).hex(),
         cookie=machine.files.line(f"{redis_slot.files}/cookie"),
     )
@@ -53,7 +60,7 @@ def give(machine: Machine, phase: str, slot: Slot, redis_slot: Slot) -> MoveOrde
 
 
 def pause(files: Files, slot: Slot) -> bool:
-    """Let a slot move no more sessions, and only forward; return False if it has no order."""
+    """Tell a slot to stop moving sessions but keep forwarding; return False if it has no order."""
     order = read(files, slot.layout)
     if not order or order.slot_id != slot.record.id:
         return False
@@ -62,7 +69,7 @@ def pause(files: Files, slot: Slot) -> bool:
 
 
 def adjust_to_active(machine: Machine, active: Slot) -> None:
-    """End a move away from a slot that becomes active, and keep the forwarding that is needed."""
+    """Stop moving sessions away from a newly active slot, but keep any necessary forwarding."""
     files, other = machine.files, read_other(machine.files, active)
     if not active.record.profile.in_redis:
         if not pause(files, active):
@@ -70,7 +77,8 @@ def adjust_to_active(machine: Machine, active: Slot) -> None:
         return
     order = read(files, active.layout)
     is_importing = bool(order and order.phase == "take")
-    # nginx sends a slot with prefixes all cookies that match, also those of new sessions in Redis.
+    # nginx routes every session ID with one of the other slot's prefixes to that slot, including
+    # new sessions in Redis. So the other slot must forward these requests.
     if other.record.profile.saves_sessions and (other.record.prefixes or is_importing):
         give(machine, "follow", other, active)
 
@@ -94,7 +102,7 @@ def write(files: Files, layout: Layout, order: MoveOrder | None) -> None:
 def await_answer(
     machine: Machine, slot: Slot, order: MoveOrder, seconds: int = MOVE_SECONDS
 ) -> Moved:
-    # systemd deletes the description of a JVM that ends.
+    # Also stop waiting if the app's description is gone: systemd deletes it when the JVM exits.
     def is_over() -> bool:
         has_answered = _answer(machine.files, slot, order) is not None
         return has_answered or read_description(machine.files, slot) is None

@@ -1,13 +1,14 @@
-"""The slots of an app server, their states, IDs and ports."""
+"""The names, states, IDs and ports of the slots, which are an app server's two JVM instances."""
 
 from collections.abc import Iterable
 from typing import Literal
 
 SLOTS = ("blue", "green")
-# The active slot gets new visitors. The other one keeps its own while it drains.
+# The active slot gets new visitors. A draining slot serves only its existing visitors.
 State = Literal["empty", "active", "draining"]
-# The IDs of a server's successive slots begin alike. So one pattern in nginx finds the sessions
-# that a slot has taken over, however many releases ago they began.
+# The IDs of a server's successive slots share a prefix of this length, called the family. So one
+# nginx pattern matches all sessions that a slot has taken over, however many releases ago they
+# began.
 FAMILY_LENGTH = 6
 
 
@@ -16,7 +17,7 @@ def other_slot(name: str) -> str:
 
 
 def second_port_of(port: int) -> int:
-    """Return the port that the other slot uses instead."""
+    """Return the second slot's port, given the first slot's port."""
     return port + 10_000 if port < 22_768 else port - 10_000
 
 
@@ -25,5 +26,5 @@ def families_of(ids: Iterable[str]) -> tuple[str, ...]:
 
 
 def merged_prefixes(*prefixes: str) -> str:
-    """Join sets of first characters of session IDs (rollout/plan/id_prefixes.py)."""
+    """Merge sets of one-character session ID prefixes (rollout/plan/id_prefixes.py)."""
     return "".join(sorted(set("".join(prefixes))))

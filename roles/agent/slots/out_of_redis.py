@@ -1,10 +1,11 @@
-"""Moves sessions from Redis into a JVM's memory, in a swap (library/README.md).
+"""Moves sessions from Redis into a JVM's memory, when the session profile becomes `sticky`.
 
-assign         the server gets its share of the sessions: those whose IDs have certain prefixes
-move           the `sticky` slot takes them, through the draining slot that uses Redis
-order_export   before a restart in place: the old JVM moves them into a file when it stops
+assign         gives the server its share of the sessions, defined by prefixes of their IDs
+move           the new slot (JVM instance) fetches that share through the old slot that uses Redis
+order_export   for a restart in place, tells the old JVM to move the share into a file at shutdown
 
-The run lists the session IDs, because the app's Redis user may not.
+The control machine supplies the session IDs, because the app's Redis user isn't allowed to list
+keys. library/README.md describes the JVMs' side.
 """
 
 from roles.agent.limits import HANDOVER_SECONDS
@@ -24,7 +25,7 @@ LACKS_SPRING_SESSION = "the active release has no Spring Session for Redis"
 
 
 def assign(machine: Machine, slot: Slot, prefixes: str, families: str) -> str:
-    """Prepare a slot for the requests of its share of the sessions in Redis; return why not."""
+    """Prepare a slot for requests to its share of the sessions; return an error message, or ""."""
     files, other = machine.files, read_other(machine.files, slot)
     if other.record.profile.in_redis and not slot.record.profile.in_redis:
         if not has_flag(files, slot, "imports"):
@@ -33,14 +34,17 @@ def assign(machine: Machine, slot: Slot, prefixes: str, families: str) -> str:
         if reason := move_order.await_answer(machine, slot, order, HANDOVER_SECONDS).reason:
             return reason
         with_record(files, other, other.record._replace(prefixes=prefixes))
-    # The record comes last, because a later run takes it for proof that this step is complete.
+    # Write the record last, because a later deploy infers from it that this step is complete.
     _write_prefixes(files, slot.layout, prefixes)
     with_record(files, slot, slot.record._replace(prefixes=prefixes, families=families))
     return ""
 
 
 def move(machine: Machine, redis_slot: Slot, id_lines: str) -> Moved:
-    """The JVMs go on with the sessions that stay, also if the run dies."""
+    """Move the listed sessions from Redis into the other slot, and wait for the result.
+
+    If sessions remain, the JVMs keep trying, even if the deploy dies.
+    """
     files, importer = machine.files, read_other(machine.files, redis_slot)
     if not has_flag(files, importer, "imports"):
         return Moved(reason=CANNOT_IMPORT)
@@ -74,7 +78,7 @@ def reason_to_keep_release(files: Files, redis_slot: Slot) -> str:
 def tidy_up(files: Files, layout: Layout) -> None:
     """Delete the files that belong to a JVM or a slot that is gone."""
     records = [slot.record for slot in read_slots(files, layout)]
-    # A slot that uses Redis may have outdated prefixes, so those of the other slot come first.
+    # A slot that uses Redis may have outdated prefixes, so prefer the other slot's prefixes.
     records.sort(key=lambda record: record.profile.in_redis)
     _write_prefixes(files, layout, next((each.prefixes for each in records if each.prefixes), ""))
     if (order := move_order.read(files, layout)) and order.phase == "save":

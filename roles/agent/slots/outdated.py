@@ -1,4 +1,7 @@
-"""What an old revision assumes about its host, compared with the revision that runs there now."""
+"""Adapts an old revision (a release plus its settings) to later changes of the host.
+
+Used for rollbacks. Each `running` parameter is the corresponding file of the current revision.
+"""
 
 import re
 
@@ -10,7 +13,10 @@ ACCESS = re.compile(r'^(?!\w*REDIS)(\w*(?:PASSWORD|SECRET|TOKEN|KEY|URL))="', re
 
 
 def for_todays_network(environment: str, running: str, address: str) -> str:
-    """The host may have another address, other load balancers, or no HTTPS any more."""
+    """Update an old environment's address, trusted proxies and secure-cookie flag.
+
+    The host's address and load balancers may have changed, and HTTPS may have been turned off.
+    """
     environment = with_value(environment, "SERVER_ADDRESS", address)
     if (proxies := value_in(running, PROXIES)) not in ("", value_in(environment, PROXIES)):
         environment = f'{without_variable(environment, PROXIES)}{PROXIES}="{proxies}"\n'
@@ -25,7 +31,7 @@ def java_in(unit: str) -> str:
 
 
 def missing_java(files: Files, unit: str) -> str:
-    """Return a unit's Java if it is gone, as after an upgrade of the distribution."""
+    """Return the path of a unit's Java if it no longer exists, as after an OS upgrade; else ""."""
     return java if (java := java_in(unit)) and not files.exists(java) else ""
 
 
@@ -35,7 +41,10 @@ def with_installed_java(files: Files, unit: str, running: str) -> str:
 
 
 def other_access(environment: str, running: str) -> list[str]:
-    """Return the names of passwords and URLs that have changed; only the user knows which work."""
+    """Return the names of the variables with credentials or URLs whose values have changed.
+
+    The kit doesn't update these variables, because only the user knows which values are valid.
+    """
     names = ACCESS.findall(environment)
     return [
         name for name in names if value_in(running, name) not in ("", value_in(environment, name))

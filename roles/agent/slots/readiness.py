@@ -1,4 +1,4 @@
-"""The health checks on an app server itself. Each returns how it has failed, or "" if it passed."""
+"""The readiness checks that run on an app server. Each returns an error message, or ""."""
 
 from typing import NamedTuple
 
@@ -10,17 +10,18 @@ from roles.agent.slots.description import read_description
 from roles.agent.slots.environment import comment_in
 from roles.agent.slots.slot import Slot
 
-# Generous, because a busy server isn't dead.
+# A generous timeout, so that a busy server isn't mistaken for a dead one.
 PROBE_SECONDS = 10
-# Spring opens its port only when the app has started completely, so waiting doesn't change an
-# answer. These seconds are for apps that let something else answer while they start.
+# How long to retry after an unexpected status below 500. Spring opens its port only when the app
+# has started, so such a status is normally final. The retries allow for apps that serve a
+# placeholder during their start.
 FINAL_SECONDS = 3
 OF_ACTUATOR = "/health/readiness"
 READY, NOT_READY = Response(200), Response(503)
 
 
 class Readiness(NamedTuple):
-    """Today's settings for a start."""
+    """The currently configured readiness URL and start timeouts."""
 
     url_address: str
     readiness: str
@@ -29,13 +30,17 @@ class Readiness(NamedTuple):
 
 
 def readiness_of(files: Files, slot: Slot, url: str, answer: Response) -> Response:
-    """Return the answer from the readiness URL, or the JVM's own state if Actuator can't tell."""
+    """Return `answer`, the response from the readiness URL, or a fallback for it.
+
+    If the default URL is used, but Actuator is missing or protected, the fallback is the readiness
+    state that the kit's Java library reports.
+    """
     app, environment = read_description(files, slot), files.text(slot.environment)
     default = comment_in(environment, "Actuator") + OF_ACTUATOR
     if not app or comment_in(environment, "Readiness") != default or answer.status in (0, 503):
         return answer
     is_guarded = answer.is_from_app and answer.status != 200
-    # An Actuator at another place must fail the check, because nginx doesn't hide it there.
+    # An Actuator at an unexpected URL must fail the check, because nginx doesn't block that URL.
     if app.actuator and not (is_guarded and url.endswith(app.actuator + OF_ACTUATOR)):
         return answer
     return READY if app.is_ready else NOT_READY
@@ -69,7 +74,10 @@ def await_readiness(machine: Machine, slot: Slot, checks: Readiness) -> str:
 
 
 def probe(machine: Machine, slot: Slot, checks: Readiness) -> str:
-    """Check that a running slot answers, perhaps without the path that is configured now."""
+    """Check that a running JVM responds with any status below 500.
+
+    The running release may not have the readiness path that is configured now.
+    """
     url = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
     answers: list[Response] = []
 

@@ -1,7 +1,7 @@
-"""Closes the connections to a Redis host that has disappeared, so that the app connects again.
+"""Closes the connections to an unreachable Redis host, so that the app reconnects.
 
-Linux would retry for 15 minutes. Spring Boot has no property for that limit, and the kernel's own
-(net.ipv4.tcp_retries2) would also cut off visitors, SSH and the database.
+Linux would retransmit for 15 minutes. Spring Boot has no property for that timeout, and lowering
+net.ipv4.tcp_retries2 would also cut off visitors, SSH and the database.
 """
 
 import re
@@ -12,15 +12,15 @@ from roles.agent.slots.environment import redis_places, value_in
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.slot import read_slots
 
-# With a look each second, a connection ends about 6 s after its first lost packet.
+# With one check per second, a connection is closed about 6 s after its first lost packet.
 SILENT_SECONDS = 5
-# In the output of `ss`: the kernel has already repeated a packet.
+# Matches the output of `ss` if the kernel has retransmitted at least once.
 RETRYING = re.compile(r"timer:\((on|persist),[^,]*,[1-9]")
 ADDRESS = re.compile(r"[\d.]+|\[.*\]")
 
 
 class RedisConnections:
-    """Remembers since when each connection has waited for an acknowledgement."""
+    """Tracks how long each connection to Redis has waited for a TCP acknowledgement."""
 
     def __init__(self, machine: Machine, layout: Layout, follower_unit_file: str) -> None:
         self._machine, self._layout, self._follower_unit_file = machine, layout, follower_unit_file
@@ -36,7 +36,7 @@ class RedisConnections:
             _, unacknowledged, source, target, *_ = line.split()
             if unacknowledged == "0":
                 continue
-            # Any progress makes another key, which begins anew.
+            # The key includes bytes_acked, so any progress restarts the timer.
             key = (source, target, *re.findall(r"bytes_acked:\d+", line))
             since = before.get(key, now)
             if now - since >= SILENT_SECONDS and RETRYING.search(line):
@@ -45,7 +45,7 @@ class RedisConnections:
                 self._waiting_since[key] = since
 
     def _has_had_traffic(self) -> bool:
-        """An idle host shouldn't start a process each second."""
+        """Return whether the TCP counters have changed, so that an idle host needn't run `ss`."""
         before = self._counters
         self._counters = re.findall("Tcp: .*", self._machine.files.text("/proc/net/snmp"))
         return self._counters != before
@@ -57,7 +57,7 @@ class RedisConnections:
         return self._machine.commands.output(*listing).splitlines()
 
     def _filters(self) -> Iterator[str]:
-        """Yield a filter for each Redis and Sentinel that a slot uses on another host."""
+        """Yield an `ss` filter for each remote Redis and Sentinel that either JVM uses."""
         files = self._machine.files
         # With Sentinel, the app's environment doesn't have the port of Redis itself.
         other_ports = re.findall(r"REDIS_PORT=(\d+)", files.text(self._follower_unit_file))
@@ -69,7 +69,8 @@ class RedisConnections:
                 if host.strip("[]") in local:
                     continue
                 for port in (own_port, *other_ports):
-                    # After a failover, a name no longer leads to the host that has disappeared.
+                    # For a host name, match only the port. After a failover, the name no longer
+                    # resolves to the unreachable host.
                     yield f"dst {host}:{port}" if ADDRESS.fullmatch(host) else f"dport = :{port}"
 
     def _close(self, source: str, target: str) -> None:

@@ -1,17 +1,17 @@
-"""The revisions of an app server: releases with the settings with which they passed the checks.
+"""Stores an app server's revisions: releases, each with the settings that passed health checks.
 
-In the state folder:
+The state folder contains:
 
-revisions/NAME/  its environment, properties, unit, release and fingerprint; perhaps its journey,
-                 its migrations and their locations, and the name of its session cookie
-healthy          a link to the last one that passed the health checks
-history          their names in the order of their deploys
+revisions/NAME/  environment, properties, unit, release and fingerprint; optionally the journey
+                 (scripted test requests), migrations, their locations, and the cookie's name
+healthy          a link to the last revision that passed the health checks
+history          the revisions' names in the order of their deploys
 rolled-back      the revisions that were rolled back
 previous         the revision before the last change
-before/          copies of these lists from before the last change, to undo it
-moved            exists until the run that made that change has ended
+before/          copies of the three files above, for undoing the last change
+moved            exists until the command that made the last change has finished
 
-An unpacked release has a file SHA256SUMS, which release.sh writes last.
+A release is completely unpacked if it has the file SHA256SUMS, which release.sh writes last.
 """
 
 from collections.abc import Iterable
@@ -34,7 +34,7 @@ def healthy_revision(files: Files, layout: Layout) -> str:
 
 
 def visible_names(files: Files, folder: str) -> list[str]:
-    """Return a folder's entries, without those that are still being written."""
+    """Return a folder's entries, except hidden ones, which are temporary."""
     return [name for name in files.names(folder) if not name.startswith(".")]
 
 
@@ -59,7 +59,11 @@ def matches_its_sums(machine: Machine, folder: str) -> bool:
 
 
 def is_whole(machine: Machine, folder: str) -> bool:
-    """Checksums take CPU time from the site, so only missing or touched files make it compare."""
+    """Return whether a release's JARs are intact.
+
+    Checksums take CPU time from the site, so they are compared only if a file is missing or
+    touched.
+    """
     untouched = ("-name", "*.[jw]ar", "!", "-newercc", f"{folder}/SHA256SUMS", "-printf", r"./%P\n")
     found = set(machine.commands.output("find", folder, *untouched).splitlines())
     return found == set(jar_sums(machine.files, folder)) or matches_its_sums(machine, folder)
@@ -73,7 +77,7 @@ def has_whole(machine: Machine, layout: Layout, revision: str) -> bool:
 
 
 def keep_as_healthy(files: Files, slot: Slot, how: str) -> None:
-    """Store the revision that has just passed, in a "deploy", "rollback" or "restore"."""
+    """Store a slot's revision as the healthy one. `how` is "deploy", "rollback" or "restore"."""
     layout, revision = slot.layout, slot.record.revision
     was = healthy_revision(files, layout)
     new, old, kept = (f"{layout.revisions}/{name}" for name in (".new", ".old", revision))
@@ -106,7 +110,7 @@ def _record_change(files: Files, layout: Layout, was: str, now: str, is_rollback
         left = history[history.index(now) + 1 :]
         rolled_back = [*(name for name in rolled_back if name not in left), *left]
     else:
-        # A revision from another server was never deployed here.
+        # The revision was copied from another server, and was never deployed on this server.
         history.append(now)
     write_list(files, layout, "history", history[-LONGEST_LIST:])
     write_list(files, layout, "rolled-back", rolled_back[-LONGEST_LIST:])
@@ -141,7 +145,7 @@ def remove_old(files: Files, layout: Layout, keep_releases: int) -> None:
 
 
 def remove_unused_releases(files: Files, layout: Layout, *needed: str) -> None:
-    """Among them are those that have failed their health checks."""
+    """Delete the releases that nothing refers to, including any that failed their health checks."""
     users = [f"{layout.revisions}/{name}" for name in visible_names(files, layout.revisions)]
     users += (
         f"{layout.slots}/{name}/{each}" for name in SLOTS for each in ("checked", "candidate")

@@ -1,10 +1,11 @@
-"""Carries the sessions that Tomcat saves from a slot's stop to its next start.
+"""Preserves in-memory sessions across the restart of a slot (the blue or green JVM).
 
-SESSIONS.ser   Tomcat writes it when it stops, and deletes it when it has loaded it
-saved.ser      the same file, kept until the restart has ended, for a return to the old revision
-next.ser       a link to it, which the unit renames to SESSIONS.ser
+SESSIONS.ser   written by the JVM at shutdown, and deleted by the next JVM after loading
+saved.ser      SESSIONS.ser renamed, and kept for a rollback until the restart has ended
+next.ser       a hard link to saved.ser, which the unit renames to SESSIONS.ser at the start
 
-The app can change this folder, so root only renames, links and deletes entries, and follows none.
+The app can write to the folder of these files. So this code, which runs as root, only renames,
+links and deletes them, and never follows a symbolic link.
 """
 
 import re
@@ -21,7 +22,7 @@ DROPPED = r"Cannot serialize session attribute .* for session \[([^]]*)"
 
 
 class SessionCounts(NamedTuple):
-    """What a restart has done to the sessions."""
+    """How many sessions were kept and lost in a restart, or in a move between JVMs."""
 
     kept: int
     lost: int
@@ -37,7 +38,8 @@ def stop_and_save(machine: Machine, slot: Slot) -> None:
     if count := numbers_in(read_report(files, f"{folder}/SESSIONS.count")):
         saved, damaged = count.get("saved", 0), count.get("damaged", 0)
     elif before.real is not None:
-        # It was killed, saves nothing, or an earlier kit has started it.
+        # The JVM wrote no count, so estimate it. The JVM was killed, has saving turned off, or was
+        # started by a previous kit version.
         dropped = re.findall(DROPPED, "\n".join(machine.systemd.log(slot.unit, began)))
         saved, damaged = before.real, max(before.unsaveable or 0, len(set(dropped)))
     else:
@@ -46,7 +48,7 @@ def stop_and_save(machine: Machine, slot: Slot) -> None:
 
 
 def offer_saved(machine: Machine, slot: Slot, are_own: bool) -> None:
-    """Let the next start load the saved sessions, if they are its own and recent."""
+    """Let the next JVM load the saved sessions, if they are recent and meant for it (`are_own`)."""
     _delete(machine.files, slot, "next.ser")
     saved = f"{slot.sessions_folder}/saved.ser"
     status = machine.files.status(saved, follow_link=False)
@@ -75,7 +77,7 @@ def has_saved_none(files: Files, slot: Slot) -> bool:
 
 
 def outcome(machine: Machine, slot: Slot) -> SessionCounts | None:
-    """Compare what a start has loaded with what was saved; None if that is unknown."""
+    """Return how many saved sessions the new JVM has loaded and lost; None if unknown."""
     if not (numbers := machine.files.line(slot.path("saved")).split()):
         return None
     saved, damaged = map(int, numbers)

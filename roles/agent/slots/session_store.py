@@ -1,10 +1,10 @@
-"""The Redis and the namespace in which a revision keeps its sessions."""
+"""Identifies the Redis and the key namespace in which the app stores its sessions."""
 
 from typing import NamedTuple
 
 
 class SessionStore(NamedTuple):
-    """Each of the `addresses` is HOST:PORT; several are Sentinels."""
+    """A namespace in a Redis. `addresses` has HOST:PORT of Redis itself, or of each Sentinel."""
 
     namespace: str
     addresses: tuple[str, ...]
@@ -20,10 +20,10 @@ class SessionStore(NamedTuple):
         return len(self.addresses) > 1
 
     def has_same_sessions_as(self, other: "SessionStore") -> bool:
-        """Redis keeps its data as long as one of its hosts stays."""
+        """Return whether two stores have the same data. One common Redis host is enough."""
         if self.namespace != other.namespace or self.hosts.isdisjoint(other.hosts):
             return False
-        # Sentinel and TLS have their own ports. Otherwise another port means another Redis.
+        # Sentinel and TLS use other ports of the same Redis. Without them, the ports must match.
         if self.uses_sentinel or other.uses_sentinel or self.uses_tls != other.uses_tls:
             return True
         return self.addresses == other.addresses

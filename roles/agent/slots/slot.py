@@ -1,13 +1,15 @@
-"""Reads the two slots of an app server. Their folder has:
+"""Reads the state of an app server's slots: its two JVM instances, blue and green.
 
-active            a link to the slot that gets new visitors; the other one is draining, or empty
-NAME/checked/     the revision that passed the health checks there, and the slot's record
-NAME/suspended    exists while that revision is stopped for a restart; has the ID of the run
-NAME/saved        the numbers of sessions that it has saved, and of damaged ones among them
-NAME/candidate/   the revision that runs instead, and has yet to pass
-NAME/former/      the checked revision, for the moment in which the candidate takes its place
-NAME/refused      exists if the active revision has refused its sessions
-NAME/lost         the number of sessions that ended while no run was there to report it
+Each slot runs a revision, which is a release plus its settings. The slots' folder contains:
+
+active            a link to the slot that gets new visitors; the other slot is draining or empty
+NAME/checked/     the revision that has passed the health checks in this slot, and the `Record`
+NAME/suspended    exists during a restart, and contains the ID of the deploy that began it
+NAME/saved        how many sessions the stopped JVM has saved, and how many of them are damaged
+NAME/candidate/   the new revision, until it has passed the health checks
+NAME/former/      the old checked revision, briefly, while the candidate is renamed to checked/
+NAME/refused      exists if the active revision could not take over this slot's sessions
+NAME/lost         how many sessions the supervisor service has seen lost, for a later report
 """
 
 import re
@@ -21,11 +23,13 @@ from roles.profile import Profile
 
 
 class Record(NamedTuple):
-    """What a slot runs.
+    """The persistent state of a slot.
 
-    The run `drained_by` lets it drain `until` a Unix time, which `is_past` once the host has acted.
-    It has taken over the sessions of the slots whose IDs begin with one of the `families`.
-    Sessions from Redis belong to it if their own IDs begin with a character in `prefixes`.
+    `until` is the Unix time at which draining ends, and `drained_by` is the ID of the deploy that
+    set it. `is_past` is true once the supervisor service has handled that deadline.
+
+    The slot has taken over the sessions of earlier slots whose IDs begin with one of `families`. It
+    also owns the sessions from Redis whose IDs begin with a character in `prefixes`.
     """
 
     revision: str = ""
@@ -59,7 +63,10 @@ def parse_record(text: str) -> Record:
 
 
 class Slot(NamedTuple):
-    """A slot with the revision in the folder `files`, and the paths where that is installed."""
+    """A slot, with its revision in the folder `files`.
+
+    `unit_file`, `environment` and `properties` are the paths at which the revision is installed.
+    """
 
     layout: Layout
     name: str
@@ -76,7 +83,7 @@ class Slot(NamedTuple):
         return f"{self.layout.slots}/{self.name}/{name}"
 
     def runtime(self, suffix: str) -> str:
-        """Return the path of a file that a reboot deletes."""
+        """Return the path of one of the slot's runtime files, which a reboot deletes."""
         return f"{self.layout.slot_runtime}@{self.name}{suffix}"
 
     @property
@@ -108,13 +115,13 @@ def read_other(files: Files, slot: Slot) -> Slot:
 
 
 def with_record(files: Files, slot: Slot, record: Record) -> Slot:
-    """Write a slot's record; return the slot with it."""
+    """Write a slot's record, and return the updated slot."""
     files.write(f"{slot.files}/record", record.text())
     return slot._replace(record=record)
 
 
 def user_in(unit: str) -> str:
-    """Return the user that a unit's text names."""
+    """Return the value of User= in the text of a unit file."""
     found = re.search(r"^User=(.*)", unit, re.MULTILINE)
     return found[1] if found else ""
 
@@ -124,7 +131,10 @@ def is_suspended(files: Files, slot: Slot) -> bool:
 
 
 def is_standby(files: Files, slot: Slot) -> bool:
-    """Return whether the active slot serves this one's sessions in Redis, so no nginx knows it."""
+    """Return whether a slot is draining, and both slots keep their sessions in Redis.
+
+    The active slot then serves all visitors, and nginx doesn't list the draining slot.
+    """
     if slot.state != "draining" or not slot.record.profile.in_redis:
         return False
     other = read_other(files, slot)

@@ -1,4 +1,8 @@
-"""What can't wait for the next run: ends a slot's draining, and reverts what a run has left."""
+"""The supervisor service's decisions about an app server's slots (its blue and green JVM).
+
+The supervisor stops or restarts a draining slot. It also rolls back a restart that a run (one
+execution of a kit command) has left unfinished.
+"""
 
 from collections.abc import Callable
 from typing import NamedTuple
@@ -16,7 +20,7 @@ from roles.agent.slots.slot import Slot, is_standby, is_suspended, read_other, w
 
 
 class Supervisor(NamedTuple):
-    """`idle_seconds` tells how long a port has had no request of a visitor."""
+    """Acts on the slots. `idle_seconds` returns how long a port has had no visitor traffic."""
 
     machine: Machine
     checks: Readiness
@@ -24,7 +28,10 @@ class Supervisor(NamedTuple):
     idle_seconds: Callable[[int], float]
 
     def end_bad_candidate(self, slot: Slot) -> None:
-        """Called without the lock, because a step may still wait for this candidate."""
+        """Kill a new, unchecked JVM if memory is short, or if the run that started it has died.
+
+        Called without the step lock, because a step may hold that lock while waiting for this JVM.
+        """
         files = self.machine.files
         if not files.exists(slot.path("candidate")):
             return
@@ -36,7 +43,7 @@ class Supervisor(NamedTuple):
             changes.kill_candidate(self.machine, slot)
 
     def look_at(self, slot: Slot) -> bool:
-        """Act on a slot, between the steps of runs; return whether it needs another look."""
+        """Do a slot's pending work, under the step lock; return whether to check the slot again."""
         if is_suspended(self.machine.files, slot):
             if self._is_abandoned(slot):
                 self._revert(slot, "the run that changed it has ended")
@@ -52,7 +59,7 @@ class Supervisor(NamedTuple):
         return False
 
     def restart(self, slot: Slot, reason: str) -> None:
-        """Restart a slot with its sessions."""
+        """Restart a slot, saving and reloading its sessions."""
         changes.suspend(self.machine, slot, "supervisor")
         self._revert(slot, reason)
 
@@ -77,19 +84,23 @@ class Supervisor(NamedTuple):
             if not has_run and (not is_shared or self._has_let_go(slot, other)):
                 self._stop(slot, "stops, because the run that kept it for a rollback has ended")
         elif EARLIEST_RESTART <= late <= LATEST_RESTART and not slot.record.is_past:
-            # A later run has planned with the slot as it is, and may be leaving the active release.
+            # Don't restart during a later run. That run's plan relies on the slot's current state,
+            # and may replace the active release.
             if not has_run or is_alive(machine, slot.layout.lock_file, slot.record.drained_by):
                 self._move_to_active_revision(slot)
-        # A run may want the slot back.
+        # Don't stop the slot during a run, which may reactivate it.
         elif abs(late) > NO_STOP_SECONDS and not has_run and has_no_session(counts, is_idle):
             self._stop(slot, "has no sessions left, and stops")
 
     def _has_let_go(self, slot: Slot, active: Slot) -> bool:
-        # While the active slot is down, its visitors come here.
+        # While the active slot is down, the draining slot is needed as the fallback.
         return self._serves(active) and not handover.let_go(self.machine, slot).sessions
 
     def _move_to_active_revision(self, slot: Slot) -> None:
-        """Restart a slot at the end of `linger`, while the load balancers hold its requests."""
+        """Restart a draining slot with the active release and settings, when `linger` has ended.
+
+        The load balancers know the same deadline, and delay the slot's requests meanwhile.
+        """
         machine, files = self.machine, self.machine.files
         slot = with_record(files, slot, slot.record._replace(is_past=True))
         newer = read_other(files, slot).record.revision
@@ -104,7 +115,8 @@ class Supervisor(NamedTuple):
         slot = changes.begin_candidate(files, slot, folder, slot.record._replace(revision=newer))
         failure = changes.start(machine, slot, self.checks, saved_count(files, slot))
         failure = failure or await_readiness(machine, slot, self.checks)
-        # Once its port is open, it has had requests: the saved sessions are outdated.
+        # Roll back only if the port is closed. Otherwise the new JVM has served requests, and a
+        # rollback would restore outdated sessions.
         if not machine.network.listens(slot.record.port):
             self._revert(slot, failure)
             return
@@ -166,5 +178,5 @@ class Supervisor(NamedTuple):
 
 
 def has_no_session(counts: Counts, is_idle: bool) -> bool:
-    # If Tomcat has never had a session, the app may keep them elsewhere.
+    # If Tomcat has never had a session, the app may store sessions elsewhere, so require `is_idle`.
     return not counts.live and (is_idle or (counts.live == 0 and bool(counts.expired)))

@@ -1,4 +1,7 @@
-"""Carries out one action of an adoption (session_cluster/adoption/actions.py)."""
+"""Carries out one action of an adoption, in which the kit takes over a hand-made site.
+
+session_cluster/adoption/actions.py requests the actions.
+"""
 
 import json
 from typing import NamedTuple
@@ -19,7 +22,7 @@ WAYS_BACK = {"start_old": start_old_apps, "stop_slots": stop_slots}
 
 
 class AdoptionOrder(NamedTuple):
-    """An action, and the files of the guard's service."""
+    """An action, and the files of the guard service, which rolls back if the deploy dies."""
 
     action: str
     lock_id: str
@@ -27,7 +30,7 @@ class AdoptionOrder(NamedTuple):
     guard_program: str
     guard_unit_file: str
     guard_unit_text: str
-    # JSON: by path, the text that the way back restores instead of a file's original, in Latin-1.
+    # A JSON object that maps paths to the Latin-1 text to restore instead of the original content.
     revised_files: str
 
 

@@ -1,4 +1,7 @@
-"""Installs what both slots share, and brings the slots of an earlier kit up to date."""
+"""Installs the files that both slots (the blue and green JVM) share.
+
+Also upgrades the state and the slots that a previous kit version has left on the host.
+"""
 
 from os.path import dirname
 from typing import NamedTuple
@@ -15,7 +18,7 @@ from roles.agent.slots.slot import is_suspended, read_slots
 
 
 class Shared(NamedTuple):
-    """Each line of `texts` is a path and its content in base64."""
+    """The files to install, each as a line of path and base64 content, and the paths to delete."""
 
     texts: str
     earlier_shared_paths: str
@@ -29,7 +32,7 @@ def main(machine: Machine, layout: Layout, shared: Shared) -> None:
         files.make_folder(layout.slots, 0o700)
         instances = leave_old_unit(machine, layout)
     elif not files.exists(layout.slots):
-        # It has never passed a health check.
+        # If the unit runs an app, that app has never passed a health check, so it can be stopped.
         machine.systemd.stop(layout.unit)
     _install(files, layout, shared.texts)
     for slot, process in instances:
@@ -38,7 +41,8 @@ def main(machine: Machine, layout: Layout, shared: Shared) -> None:
             move_into_slot(machine, slot, process)
     if not is_checked:
         files.write(instances[-1].slot.runtime(".sum"), "unknown\n", 0o644)
-    # After a crash or a reboot, the slots must start without the files of an earlier kit.
+    # Update the variables, which may refer to the obsolete files that are deleted below. Otherwise
+    # a slot could not start after a crash or a reboot.
     for slot in read_slots(files, layout):
         if slot.state != "empty" and not is_suspended(files, slot):
             install_variables(files, slot)

@@ -1,4 +1,4 @@
-"""Stores a revision and its release from another server, as if this server had run them."""
+"""Stores a revision (a release plus its settings) that was copied from another app server."""
 
 from typing import NamedTuple
 
@@ -11,7 +11,7 @@ from roles.agent.slots.layout import Layout
 
 
 class Upload(NamedTuple):
-    """A tar from give.sh, and this server's address, which replaces the other one's."""
+    """The tar file that give.sh has made. `address` replaces the source server's address."""
 
     incoming: str
     sha256: str
@@ -39,7 +39,7 @@ def main(machine: Machine, layout: Layout, upload: Upload) -> None:
     release, kept = f"{layout.releases}/{upload.release}", f"{layout.revisions}/{upload.revision}"
     files.remove(release, kept)
     files.move(f"{unpacked}/{upload.release}", release)
-    # The state folder may be on another file system.
+    # Copy instead of renaming, because the state folder may be on another file system.
     files.make_folder(layout.revisions, 0o700)
     files.copy_folder(given, f"{layout.revisions}/.new")
     files.move(f"{layout.revisions}/.new", kept)

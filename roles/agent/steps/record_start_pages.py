@@ -1,4 +1,4 @@
-"""Notes on a load balancer which start pages work, for the status and the next deploy."""
+"""Records the start pages' statuses on a load balancer, for `status` and the next deploy."""
 
 from typing import NamedTuple
 

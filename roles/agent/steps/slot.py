@@ -1,6 +1,7 @@
-"""Carries out one action of a rollout on a slot (session_cluster/rollout/runner.py).
+"""Carries out one action of a rollout on a slot (the blue or green JVM of an app server).
 
-Prints `key value` lines.
+session_cluster/rollout/runner.py requests the actions. The results are printed as `key value`
+lines.
 """
 
 import re
@@ -32,21 +33,21 @@ from roles.agent.slots.saved_sessions import outcome, saved_count, saved_counts
 from roles.agent.slots.slot import Record, Slot, is_suspended, read_other, read_slot, with_record
 from roles.profile import Profile
 
-# Ports, files and memory that two instances can't both have.
+# Log messages which show that the two JVMs compete for a port, a file or memory.
 CONFLICTS = (
     "(?i)(port [0-9]+ was|bind.*: address|database may be) already in use|the file is locked"
     "|OverlappingFileLock|LockObtainFailed|already booted the database|insufficient memory"
     "|cannot allocate memory|OOM killer|lock acquisition failure.*checkHeartbeat"
 )
 UNLOADABLE = "Exception: This release cannot load the saved sessions"
-# Up to the first character that a terminal might act on.
+# The match ends at any control character, so that the text is safe to print.
 NOT_LOADED = r"session-cluster: (not all saved sessions are back, because [\w -~]{1,600})"
 HAVE_OPEN_REQUESTS = "they have open requests there"
 MOST_LOG_LINES = 2000
 
 
 class SlotOrder(NamedTuple):
-    """An action, and the slot as the run wants it; `process` is its JVM when the run planned."""
+    """An action, and the slot's desired state. `process` is the JVM's PID at planning time."""
 
     action: str
     how: str
@@ -60,9 +61,9 @@ class SlotOrder(NamedTuple):
     port: int
     until: int
     process: int
-    # Rather than end sessions, a start or a stop fails.
+    # If true, a start or stop that would lose sessions fails instead.
     can_drain: bool
-    # It restarts in place, and the sessions that it has saved move into Redis.
+    # The slot restarts in place, and the sessions that its previous JVM has saved move into Redis.
     takes_saved: bool
     # The slot restarts in place, and loads the sessions that its previous JVM exports from Redis.
     loads_exported: bool
@@ -70,7 +71,7 @@ class SlotOrder(NamedTuple):
     prefixes: str
     id_lines: str
     keep_releases: int
-    # How far the log goes back.
+    # How many seconds of the log to print, counted back from the start of the action.
     seconds: int
     migration_lines: str
     follower_unit: str
@@ -91,7 +92,7 @@ def main(
 
 
 class Actions:
-    """Each public method is an action; it raises FailedError with the log if it fails."""
+    """Each public method is an action, and raises FailedError if the action fails."""
 
     def __init__(
         self,
@@ -111,7 +112,8 @@ class Actions:
             self._fail(failure)
 
     def suspend(self) -> None:
-        # One that runs sees the suspension by itself.
+        # The supervisor service must be running to roll back if this deploy dies. A running
+        # supervisor detects the suspension without a restart.
         if not self._machine.systemd.is_active(self._slot.layout.supervisor_unit):
             self._supervise()
         exported_ids = self._order.id_lines if self._order.loads_exported else None
@@ -122,14 +124,15 @@ class Actions:
         if order.desired_state == "draining" and order.profile.in_redis and order.can_drain:
             self._require_release_for_redis()
         folder = self._write_revision()
-        # Before a breaking migration, the run has stopped it already.
+        # Before a breaking database migration, this deploy has already suspended the slot.
         if machine.files.line(slot.path("suspended")) != order.lock_id:
             self.suspend()
         if order.loads_exported:
             self._require_export()
         if not machine.systemd.is_active(slot.layout.unit):
             machine.systemd.start(slot.layout.unit, slot.unit)
-        # With loaded sessions, its size would not tell what a start needs.
+        # If the JVM loads saved sessions, keep the previous measurement of the memory that a start
+        # needs, because the sessions would inflate a new measurement.
         start_mb = slot.record.start_mb if machine.files.exists(slot.path("saved")) else 0
         record = Record(
             order.revision, order.profile, order.id, order.port, start_mb, prefixes=order.prefixes
@@ -145,7 +148,7 @@ class Actions:
         if not (is_same and machine.systemd.is_active(slot.unit)):
             self._fail("start: the app has ended since it passed its health checks")
         if has_candidate and order.how == "deploy" and order.desired_state == "active":
-            # By now, the run knows where the app has them.
+            # Rewrite the list, because the app has now reported where its migrations are.
             write_migrations(machine.files, slot.path("candidate"), self._new)
         if has_candidate and order.takes_saved:
             slot = self._accept_with_saved_sessions()
@@ -157,7 +160,8 @@ class Actions:
             return
         keep_as_healthy(machine.files, changes.activate(machine, slot), order.how)
         remove_old(machine.files, slot.layout, order.keep_releases)
-        # It reads the Sentinels from the active environment.
+        # The service that follows Redis failovers reads the Sentinels from the active environment,
+        # which has just changed.
         if machine.files.exists(order.follower_unit_file):
             machine.systemd.restart(order.follower_unit)
 
@@ -220,7 +224,7 @@ class Actions:
         elif is_shared and moved:
             machine.say(f"sessions {moved.kept} {moved.lost}")
         elif is_shared:
-            # The other slot is down. It loads them when it is back.
+            # The other slot is down. The supervisor completes the transfer when that slot is back.
             self._supervise()
 
     def log(self) -> None:
@@ -249,7 +253,11 @@ class Actions:
         self._machine.say(f"cause not all sessions have left Redis, because {reason}")
 
     def _accept_with_saved_sessions(self) -> Slot:
-        """In one step, because a revert would leave each session both in memory and in Redis."""
+        """Move the saved sessions into Redis, and accept the new JVM.
+
+        Both happen in one action, because a rollback in between would leave each session both in
+        memory and in Redis.
+        """
         machine, slot = self._machine, self._slot
         moved = into_redis.load(
             machine, read_slot(machine.files, slot.layout, slot.name, "candidate")
@@ -267,7 +275,10 @@ class Actions:
         return slot
 
     def _let_go(self) -> None:
-        """Fail if the slot still has sessions. The supervisor stops it when it has none."""
+        """Tell the slot to release its shared sessions, and fail if any remain.
+
+        After such a failure, the supervisor stops the slot as soon as it has no sessions.
+        """
         left = handover.let_go(self._machine, self._slot, LET_GO_SECONDS)
         if left.sessions:
             self._supervise()
@@ -275,7 +286,10 @@ class Actions:
             raise FailedError(f"failure {left.reason or HAVE_OPEN_REQUESTS}")
 
     def _write_revision(self) -> str:
-        """Return a folder with the next revision. The slot still runs, so nobody waits for this."""
+        """Write the next revision (a release plus its settings) into a folder, and return the path.
+
+        This happens before the old JVM stops, so that it doesn't add to the visitors' wait.
+        """
         files, slot, revision = self._machine.files, self._slot, self._order.revision
         folder = slot.path(".next")
         files.remove(folder)
@@ -319,7 +333,7 @@ class Actions:
             self._say_sessions()
 
     def _say_obstacles(self) -> None:
-        """Say why another way to release might work."""
+        """Print any causes of a failed start that another rollout strategy might avoid."""
         for line in self._logged(CONFLICTS)[:1]:
             self._machine.say(f"conflict {line}")
         if self._machine.files.exists(self._slot.runtime(".full")):

@@ -1,9 +1,9 @@
-"""Prepares a version of the static files; the next reload of nginx may switch to it.
+"""Prepares a version of the static files, which the next reload of nginx can switch to.
 
-The version that nginx serves is never changed. In a version's folder:
+The version that nginx currently serves is never changed. Each version's folder contains:
 
-files/   what nginx serves: its own files, and links to the assets of the version before it
-own      the names of its own files, each ended by NUL
+files/   what nginx serves: this version's files, and hard links to the previous version's assets
+own      the names of this version's own files, each terminated by NUL
 """
 
 import re
@@ -15,22 +15,25 @@ from roles.agent.machine.errors import FailedError
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 
-# What a page that is still open may load. Bundlers' names follow no rule, so only the type counts.
+# The files that a page in an open browser tab may still load after a deploy. Bundlers have no
+# common naming scheme, so only the extension is checked.
 ASSET = re.compile(
     r"(?P<plain>.*\.([cm]?js|css|json|wasm|woff2?|[ot]tf|eot"
     r"|a?png|jpe?g|gif|svg|webp|avif|ico|mp[34]|webm|ogg|wav))(\.(gz|br|zst))?",
     re.IGNORECASE,
 )
-# Earlier kits linked such names into other versions, and listed a version's own in `hashed`.
+# Previous kit versions linked files with such names between versions, and listed the ones that a
+# version itself contained in the file `hashed`.
 HASHED = re.compile(
     r"(.*[.-][\w-]{8,}|(.*/)?[0-9a-f]{8,})(\.\w+)+(?<!\.html)|_next/static/.*", re.ASCII
 )
 
 
 class Versions(NamedTuple):
-    """The new `version` in the archive `incoming`, the one that is `served`, and others to keep.
+    """The new `version` in the archive `incoming`, the `served` version, and versions to keep.
 
-    `bridge` names a version to make from the served one and the new one's assets; "" is none.
+    `bridge`, unless empty, names an intermediate version with the served files plus the new assets.
+    It lets a load balancer that hasn't switched yet serve the assets of a new page.
     """
 
     state: str
@@ -59,7 +62,7 @@ def main(machine: Machine, versions: Versions) -> None:
             _make_bridge(files, f"{root}/{versions.bridge}", served, new)
     needed = {versions.version, versions.served, versions.bridge, *versions.kept.split()}
     for name in set(files.names(root)) - needed:
-        # Renamed first, so that an interrupted run leaves no partial version.
+        # Rename before deleting, so that an interruption leaves no partial version.
         files.remove(f"{root}/.old")
         if files.exists(f"{root}/{name}"):
             files.move(f"{root}/{name}", f"{root}/.old")
@@ -72,7 +75,8 @@ def _unpack(machine: Machine, versions: Versions, folder: str) -> None:
         raise FailedError("The static files differ from those that were sent: run it again.")
     machine.files.remove(unpacked)
     machine.files.make_folder(unpacked, 0o700)
-    # With the time of today: nginx takes files of the same time and size for the same.
+    # -m sets the mtime to now. nginx gives files with the same mtime and size the same ETag, so
+    # browsers could otherwise miss a change.
     commands.require("tar", "-xzm", "--no-same-owner", "-C", unpacked, "-f", versions.incoming)
     commands.require("chmod", "-R", "u=rwX,go=rX", unpacked)
     commands.require("sync", "-f", unpacked)
@@ -80,7 +84,7 @@ def _unpack(machine: Machine, versions: Versions, folder: str) -> None:
 
 
 def _prepare(files: Files, new: str, served: str) -> None:
-    """Lend a version the assets of the served one, in place of any that it had before."""
+    """Link the served version's assets into the new version, replacing any earlier such links."""
     own = _own_names(files, new)
     _write_own_names(files, new, own)
     _remove_others(files, f"{new}/files", own)
@@ -122,7 +126,8 @@ def _lacking_assets(offered: Iterable[str], present: Set[str]) -> Iterator[str]:
     for name in offered:
         asset, parts = ASSET.fullmatch(name), name.split("/")
         folders = ("/".join(parts[:end]) for end in range(1, len(parts)))
-        # nginx would prefer an old app.js.gz to the new app.js. A file may have a folder's name.
+        # Skip an old app.js.gz if app.js is present, because nginx would prefer the .gz file. Also
+        # skip an asset if a present file has the name of one of the asset's folders.
         if asset and present.isdisjoint((asset["plain"], *folders)):
             yield name
 
@@ -132,7 +137,7 @@ def _remove_others(files: Files, folder: str, kept: Set[str], prefix: str = "") 
         path = f"{folder}/{name}"
         if files.is_folder(path):
             _remove_others(files, path, kept, f"{prefix}{name}/")
-        # For an empty folder, `try_files $uri/` would answer 403.
+        # Remove empty folders too, because `try_files $uri/` would respond with 403.
         if prefix + name not in kept and not files.names(path):
             files.remove(path)
 
