@@ -6,7 +6,7 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 
-/** Tells the app's own classes from those of libraries, which usually take care of their own serialization. */
+/** Distinguishes the app's classes from third-party classes, which usually handle their own serialization. */
 final class AppCode {
 
     private static final Pattern STARTS_THE_APP = Pattern.compile("^(?!sessioncluster\\.|org\\.springframework\\.boot\\.)");
@@ -23,7 +23,7 @@ final class AppCode {
         return type.getClassLoader() == null || type.getClassLoader() == ClassLoader.getPlatformClassLoader();
     }
 
-    /** Takes the class that has called Spring Boot for the main class. */
+    /** Registers the class that has called Spring Boot as a main class of the app. */
     void addCaller() {
         StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
                 .walk(frames -> frames.map(StackWalker.StackFrame::getDeclaringClass)
@@ -44,7 +44,10 @@ final class AppCode {
                 main -> type.getName().startsWith(rootPackage(main)) || Objects.equals(location(type), location(main)));
     }
 
-    /** The app's other modules are JARs like any library: com.acme.web.Main goes with com.acme.orders.Order. */
+    /**
+     * Returns the package prefix of the app's classes, such as "com.acme." for com.acme.web.Main. Only the package
+     * identifies the app's other modules, because they are JARs like any third-party dependency.
+     */
     private static String rootPackage(Class<?> main) {
         String own = main.getPackageName();
         boolean hasParent = own.indexOf('.') != own.lastIndexOf('.');

@@ -16,14 +16,20 @@ final class AppProperties {
         this.environment = environment;
     }
 
-    /** Only the operator can turn saving off. In a JAR, "false" is usually meant for development. */
+    /**
+     * Returns whether sessions may be saved at shutdown. Only the operator can turn saving off: `persistent=false`
+     * inside the JAR is ignored, because it is usually meant for development.
+     */
     boolean allowsSaving() {
         Origin origin = OriginLookup.getOrigin(environment.getPropertySources().get("configurationProperties"), PERSISTENT);
         return String.valueOf(origin).contains("class path resource")
                 || environment.getProperty(PERSISTENT, Boolean.class, true);
     }
 
-    /** The repository can't tell this save mode from its default. Boot 4 has renamed the property. */
+    /**
+     * Returns whether the app explicitly sets the save mode ON_SET_ATTRIBUTE. The repository doesn't show that choice,
+     * because this mode is also its default. Boot 4 has renamed the property.
+     */
     boolean savesOnlyOnSet() {
         return Stream.of("spring.session.redis.save-mode", "spring.session.data.redis.save-mode")
                 .anyMatch(name -> environment.getProperty(name, "").replaceAll("[\\W_]", "").equalsIgnoreCase("onSetAttribute"));

@@ -22,10 +22,12 @@ import org.springframework.cache.CacheManager;
 import org.springframework.util.ClassUtils;
 
 /**
- * The objects that the app holds outside its sessions: in its beans, their static fields, and Spring's caches. A copy of a
- * session that refers to one would be cut off from it.
+ * Collects the objects that the app holds outside its sessions: in beans, static fields, the servlet context and
+ * Spring's caches. If a session that refers to such an object moved to another JVM, the session would get a copy that
+ * the rest of the app doesn't see.
  *
- * <p>It follows the app's own classes and the JDK's collections, takes none of the app's locks, and has a limit.
+ * <p>The search follows the app's classes and the JDK's collections. It takes none of the app's locks, and stops after
+ * a limited number of objects.
  */
 final class AppState {
 
@@ -35,7 +37,7 @@ final class AppState {
     private static final int FREE_BYTES_PER_OBJECT = 256;
 
     private final AppCode code;
-    // Each with a description of the first field or cache on the way to it.
+    // Maps each object to a description of the first field or cache on the path to that object; "" for a bean.
     private final Map<Object, String> holders = new IdentityHashMap<>();
     private final Map<Class<?>, List<Field>> fields = new HashMap<>();
     private final Deque<Object> waiting = new ArrayDeque<>();
@@ -66,7 +68,7 @@ final class AppState {
         return state;
     }
 
-    /** Returns null unless the app holds this very object. */
+    /** Returns a description of the field or cache through which the app holds this instance, or null. */
     String holderOf(Object object) {
         return holders.get(object);
     }
@@ -87,7 +89,8 @@ final class AppState {
         for (String name : manager.getCacheNames()) {
             Cache cache = manager.getCache(name);
             Object store = cache == null ? Map.of() : cache.getNativeCache();
-            // Caffeine has that method. Another library's own map may be on another host.
+            // Caffeine's caches have `asMap`. Other third-party maps are skipped, because their content may be on
+            // another host.
             Object content = ClassUtils.hasMethod(store.getClass(), "asMap") ? Types.call(store, "asMap") : store;
             if (content instanceof Map && (content != store || AppCode.isJdk(store.getClass()))) {
                 addAll(((Map<?, ?>) content).values(), "a cache of Spring");
@@ -115,7 +118,7 @@ final class AppState {
         try {
             objects.stream().limit(limit).forEach(each -> add(each, holder));
         } catch (RuntimeException changing) {
-            // A request is using it. The objects so far still count.
+            // A request is modifying the collection. Keep the objects that were found so far.
         }
     }
 

@@ -11,7 +11,10 @@ import org.apache.catalina.connector.Response;
 import org.apache.catalina.valves.ValveBase;
 import org.springframework.util.ReflectionUtils;
 
-/** Shows each request to the library. The observer sees it when the app has returned from it. */
+/**
+ * The Tomcat valve that runs the library's code before and after each request. It calls `observer` when the app has
+ * returned from the request.
+ */
 final class AroundRequest extends ValveBase {
 
     private static final String NOTE = "session-cluster.request";
@@ -27,7 +30,10 @@ final class AroundRequest extends ValveBase {
         this.observer = observer;
     }
 
-    /** A request for the other JVM must be as nginx has sent it, but RemoteIpValve rewrites it. Tomcat can only append. */
+    /**
+     * Inserts this valve first in the pipeline, by reflection because Tomcat can only append. A request must be
+     * forwarded to the other JVM as nginx has sent it, before RemoteIpValve rewrites it.
+     */
     void putFirstIn(Container engine) {
         Pipeline pipeline = engine.getPipeline();
         Field first = ReflectionUtils.findField(pipeline.getClass(), "first");
@@ -39,7 +45,7 @@ final class AroundRequest extends ValveBase {
 
     @Override
     public void invoke(Request request, Response response) throws IOException {
-        // An asynchronous request comes here again.
+        // An asynchronous request passes this valve again on each dispatch, and then already has the note.
         OpenRequests.Open open = (OpenRequests.Open) request.getNote(NOTE);
         if (open == null && slot.id().isPresent()) {
             SessionIds.resolve(request);
@@ -91,13 +97,13 @@ final class AroundRequest extends ValveBase {
         }
     }
 
-    /** Returns null if the other JVM has answered the request. */
+    /** Registers the request as open. Returns null if the request has been forwarded or refused instead. */
     private OpenRequests.Open admit(Request request) throws IOException {
         int hops = OtherJvm.receive(request);
         SharedSessions sessions = shared.get();
         if (sessions == null) {
             OpenRequests.Open open = slot.swap == null ? slot.requests.begin(request) : slot.swap.admit(request);
-            // A handover that begins after this line finds the request.
+            // A handover of sessions may have begun meanwhile. A handover that begins later sees this open request.
             sessions = shared.get();
             if (sessions == null || open == null) {
                 return open;
@@ -115,7 +121,7 @@ final class AroundRequest extends ValveBase {
         open.leave();
     }
 
-    /** ServletException can't be declared: its package differs between Boot 2 and 3. */
+    /** Throws a checked exception without declaring it. ServletException's package differs between Boot 2 and 3. */
     @SuppressWarnings("unchecked")
     private static <T extends Exception> void rethrow(Exception failure) throws T {
         throw (T) failure;

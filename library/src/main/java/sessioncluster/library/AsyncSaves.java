@@ -8,7 +8,10 @@ import org.apache.catalina.connector.Request;
 import org.apache.catalina.core.AsyncContextImpl;
 import org.springframework.util.ReflectionUtils;
 
-/** Saves the session of a request that ends with AsyncContext.complete(), which doesn't pass Spring Session's filter again. */
+/**
+ * Saves the session of a request that ends with AsyncContext.complete(). Such a request doesn't pass Spring Session's
+ * filter again, so its last changes would be lost.
+ */
 final class AsyncSaves implements InvocationHandler {
     // The filter names its request attributes after this type.
     private static final String REPOSITORY = "org.springframework.session.SessionRepository";

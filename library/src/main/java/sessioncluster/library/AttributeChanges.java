@@ -12,11 +12,14 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Finds the attributes that one request has changed in place, by comparing checksums of their serialized form. */
+/**
+ * Finds the session attributes that one request has changed in place, without calling setAttribute. It compares
+ * checksums of their serialized form.
+ */
 final class AttributeChanges {
     static final String TASK = "find changed attributes with this version of Spring Session";
     private static final String FIELD_PREFIX = "sessionAttr:";
-    // Failures are logged once for each class, because an app can make up any number of attribute names.
+    // The failures that have been logged, by class. Attribute names would let this set grow without limit.
     private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
 
     private final Object session;
@@ -28,7 +31,7 @@ final class AttributeChanges {
         this.serializer = serializer;
     }
 
-    /** Takes the value that the app has just read or set; null if the attribute is gone. */
+    /** Starts tracking a value that the app has just read or set. `value` is null if the attribute is gone. */
     void watch(String name, Object value) {
         if (name == null) {
             return;
@@ -41,7 +44,10 @@ final class AttributeChanges {
         }
     }
 
-    /** With `flush-mode=immediate`, setAttribute has already written the value, so it needs a new checksum. */
+    /**
+     * Tracks a value that the app has just set. With `flush-mode=immediate`, setAttribute has already written the value
+     * to Redis, so the old checksum is discarded.
+     */
     void watchAfterSet(String name, Object value) {
         if (name != null && !delta().containsKey(FIELD_PREFIX + name)) {
             watched.remove(name);
@@ -49,7 +55,7 @@ final class AttributeChanges {
         watch(name, value);
     }
 
-    /** Makes the repository's save write the watched attributes that have changed, and none of the others. */
+    /** Runs the repository's save so that it writes a watched attribute only if the attribute has changed. */
     void saveWith(Runnable save) {
         Map<Watched, Long> written = new HashMap<>();
         Tasks.attempt(TASK, () -> watched.values().forEach(each -> written.put(each, each.prepareSave())));
@@ -79,22 +85,28 @@ final class AttributeChanges {
             stored = delta().containsKey(field) ? null : attempt(() -> serializer.checksumOf(value));
         }
 
-        /** Returns the checksum of what Redis has after the save. */
+        /**
+         * Includes the attribute in the next save only if it has changed. Returns the checksum of the value that Redis
+         * will then have.
+         */
         Long prepareSave() {
             Long current = attempt(() -> serializer.checksumOf(value));
             if (current == null) {
                 return stored;
             }
             if (current.equals(stored)) {
-                // Spring calls setAttribute for every session-scoped bean that a request has read. Writing this unchanged
-                // value would overwrite a change that a concurrent request has saved.
+                // Spring calls setAttribute for every session-scoped bean that a request has read. Writing this
+                // unchanged value would overwrite a change that a concurrent request has saved.
                 delta().remove(field);
                 return stored;
             }
             return delta().get(field) == value || addCopy() ? current : stored;
         }
 
-        /** The copy proves that the next request can read the value, and no other thread can change it during the save. */
+        /**
+         * Adds a copy of the value to the next save; returns false if copying fails. Copying verifies that the next
+         * request can deserialize the value, and no other thread can change the copy during the save.
+         */
         private boolean addCopy() {
             Object copy = attempt(() -> serializer.copyOf(value));
             if (copy != null && watched.get(name) == this) {
@@ -103,7 +115,7 @@ final class AttributeChanges {
             return copy != null;
         }
 
-        /** Returns null if the serializer fails. */
+        /** Returns the result of a serializer call, or null if the call fails. */
         private <T> T attempt(Supplier<T> work) {
             try {
                 return work.get();

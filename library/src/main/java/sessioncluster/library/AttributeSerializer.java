@@ -27,7 +27,7 @@ final class AttributeSerializer {
         toStream = streamingSerializer();
     }
 
-    /** Two CRCs with different polynomials give 64 bits, and the processor computes both. */
+    /** Returns a 64-bit checksum of the serialized value, made of two different hardware-accelerated CRCs. */
     long checksumOf(Object value) {
         CRC32 high = new CRC32();
         CRC32C low = new CRC32C();
@@ -44,7 +44,10 @@ final class AttributeSerializer {
         return ReflectionUtils.invokeMethod(read, serializer, (Object) serialize(value));
     }
 
-    /** The default serializer can write to a stream, which saves copying a large attribute into growing buffers. */
+    /**
+     * Returns a serializer that writes to a stream. The default serializer can do so directly, which avoids copying a
+     * large attribute into growing buffers.
+     */
     @SuppressWarnings("unchecked")
     private Serializer<Object> streamingSerializer() {
         Object converter = serializer.getClass().getName().equals(FOR_JAVA) ? delegateOf(serializer) : null;

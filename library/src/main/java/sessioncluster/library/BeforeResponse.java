@@ -8,8 +8,9 @@ import org.apache.coyote.Response;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Runs a task before a response's first and last bytes leave. Spring sends many responses before it returns to Tomcat.
- * A servlet filter could do the same, but its types differ between Boot 2 and 3.
+ * Runs a task just before Tomcat sends a response's first bytes, and again before the last bytes. Waiting until the app
+ * returns would be too late, because Spring sends many responses earlier. A servlet filter could do the same, but the
+ * Servlet API's types differ between Boot 2 and 3.
  */
 final class BeforeResponse implements ActionHook {
 
@@ -39,14 +40,14 @@ final class BeforeResponse implements ActionHook {
         if (isFirst || code == ActionCode.CLOSE) {
             task.run();
         }
-        // An asynchronous request ends here, and the library hears of it only later.
+        // Remove the hook now, because the library detects the end of an asynchronous request only later.
         if (code == ActionCode.CLOSE || code == ActionCode.CLOSE_NOW) {
             remove();
         }
         tomcat.action(code, parameter);
     }
 
-    /** Tomcat reuses its responses. */
+    /** Restores Tomcat's original hook, because Tomcat reuses the response object for other requests. */
     void remove() {
         task = () -> { };
         synchronized (response) {

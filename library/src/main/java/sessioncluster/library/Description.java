@@ -5,7 +5,10 @@ import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** The file that tells the kit what the app really uses, and whether it is ready. README.md has its lines. */
+/**
+ * Writes the file that tells the kit which web server, session store and other components the app uses, and whether the
+ * app is ready. library/README.md describes the file's lines.
+ */
 final class Description {
 
     static final String TASK = "describe the app";
@@ -16,7 +19,8 @@ final class Description {
     private String server = "";
     private String store = "";
     private String containerCookie = "";
-    // Present if a library has replaced the servlet container's sessions; "" if its cookie is unknown.
+    // The session cookie of Spring Session, WebFlux or Shiro, if one of them manages the sessions. The value is "" if
+    // the cookie's name is unknown.
     private Optional<String> libraryCookie = Optional.empty();
     private String actuator = "";
     private boolean isReady;
@@ -30,13 +34,16 @@ final class Description {
         write();
     }
 
-    /** For sessions that are not in the web server's memory. */
+    /** Records the session store, if the sessions are not in the web server's memory. */
     synchronized void setStore(String name) {
         store = name;
         write();
     }
 
-    /** The first name stays, because Tomcat tells it earlier and more reliably than the Servlet API. */
+    /**
+     * Records the name of the servlet container's session cookie. Only the first call counts, because Tomcat reports
+     * the name earlier and more reliably than the Servlet API.
+     */
     synchronized void setContainerCookie(String name) {
         if (containerCookie.isEmpty()) {
             containerCookie = name;

@@ -9,8 +9,9 @@ import org.apache.catalina.connector.Response;
 import org.apache.catalina.core.AsyncContextImpl;
 
 /**
- * Ends idle streams of server-sent events when the JVM should stop. Spring would wait for them until its time is up,
- * while everybody's requests are held. Browsers reconnect. Other requests, however slow, may finish.
+ * Ends idle streams of server-sent events when the JVM is about to stop; browsers then reconnect. Otherwise Spring's
+ * graceful shutdown would wait for the streams until its timeout, while nginx delays all new requests. Other requests
+ * may finish, however slow they are.
  */
 final class EventStreams {
 
@@ -18,7 +19,7 @@ final class EventStreams {
     static final Duration IDLE = Duration.ofSeconds(3);
     static final String EVENTS = "text/event-stream";
 
-    // Tomcat reuses requests and responses, but not these keys.
+    // The open requests, keyed by their async context because Tomcat reuses request and response objects.
     private final Map<AsyncContextImpl, Open> open = new ConcurrentHashMap<>();
     private final LongSupplier nanoseconds;
     private boolean isShuttingDown;
@@ -27,7 +28,10 @@ final class EventStreams {
         this.nanoseconds = nanoseconds;
     }
 
-    /** Takes any asynchronous GET, because its content type may not be known yet. Browsers repeat no other method. */
+    /**
+     * Tracks every asynchronous GET request, because the content type may not be known yet. Other methods are skipped,
+     * because browsers only reconnect a GET.
+     */
     void add(Request request, Response response) {
         AsyncContextImpl async = request.getAsyncContextInternal();
         if (async != null && "GET".equals(request.getMethod())) {
@@ -78,7 +82,7 @@ final class EventStreams {
             return nanoseconds.getAsLong() - writtenAt >= IDLE.toNanos();
         }
 
-        /** Spring may set the content type only with the first event. */
+        /** Checks the content type, or else the Accept header: Spring may not set the type until the first event. */
         boolean isEventStream() {
             String type = response.getContentType();
             return type == null ? asksForEvents : type.startsWith(EVENTS);
@@ -86,13 +90,13 @@ final class EventStreams {
 
         void end(AsyncContextImpl async) {
             try {
-                // Browsers don't reconnect after a response of another type.
+                // Browsers reconnect only if the response has the type text/event-stream.
                 if (response.getContentType() == null) {
                     response.setContentType(EVENTS);
                 }
                 async.complete();
             } catch (IllegalStateException alreadyEnded) {
-                // The app or the visitor was faster.
+                // The app or the visitor has already ended the request.
             }
         }
     }

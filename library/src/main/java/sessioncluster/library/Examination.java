@@ -3,12 +3,15 @@ package sessioncluster.library;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Reports on the threads while the host suspects that the JVM hangs. That the report changes shows that it runs. */
+/**
+ * Writes a report on the threads every second while the kit suspects that the JVM hangs. A counter in the report shows
+ * that the JVM is still running.
+ */
 final class Examination {
 
     private static final String TASK = "look at the threads";
 
-    // An app may hold requests back until its start-up tasks have ended.
+    // Whether the app has started. Threads aren't analysed earlier, because start-up tasks may block requests.
     volatile boolean isReady;
 
     private Threads threads;

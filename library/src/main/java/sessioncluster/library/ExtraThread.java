@@ -8,15 +8,16 @@ import org.apache.tomcat.util.threads.ThreadPoolExecutor;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Raises the limit of Tomcat's thread pool by one while a request is forwarded. A forwarded stream or long poll blocks its
- * thread until it ends, so a few hundred of them would otherwise leave no thread for the app.
+ * Raises the limit of Tomcat's thread pool by one while a request is forwarded to another JVM. A forwarded stream or
+ * long poll blocks its thread until it ends, so a few hundred of them would otherwise leave no thread for the app.
  *
- * <p>Tomcat's asynchronous mode would avoid blocking a thread. But the app's request listeners would then hear of the end of a
- * request that they have never seen, and Tomcat could reuse the response while another thread still writes to it.
+ * <p>Tomcat's asynchronous mode would avoid blocking a thread. But the app's request listeners would then be notified
+ * of the end of a request that they have never seen, and Tomcat could reuse the response while another thread still
+ * writes to it.
  */
 final class ExtraThread {
 
-    // Null if the pool has not been enlarged.
+    // The enlarged pool; null if no pool has been enlarged.
     private ThreadPoolExecutor pool;
 
     private ExtraThread() {
@@ -38,7 +39,7 @@ final class ExtraThread {
     }
 
     private void addTo(Executor executor) {
-        // Virtual threads have no limit, and an executor of another class is the app's own.
+        // Virtual threads have no limit, and an app's custom executor is left unchanged.
         if (!(executor instanceof ThreadPoolExecutor)) {
             return;
         }
@@ -51,7 +52,10 @@ final class ExtraThread {
         }
     }
 
-    /** A higher maximum only helps requests that arrive later. A higher core size also starts threads for the queue. */
+    /**
+     * Raises the core size briefly, which starts threads for queued requests. A higher maximum alone only helps
+     * requests that arrive later.
+     */
     private void startThreadsForQueuedRequests() {
         int coreSize = pool.getCorePoolSize();
         try {

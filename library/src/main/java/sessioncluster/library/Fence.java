@@ -3,19 +3,21 @@ package sessioncluster.library;
 import sessioncluster.library.MoveReceiver.Question;
 
 /**
- * Keeps the giver's changes of Redis in the order in which it has asked for them. A question that has timed out may still
- * be on its way: a late SAVE would undo a logout, and a late DELETE would end a session that has moved since.
+ * Rejects changes to Redis that arrive out of order from the JVM with in-memory sessions. A request that has timed out
+ * may still arrive. A late SAVE would undo a logout, and a late DELETE would end a session that has moved into Redis
+ * since.
  */
 final class Fence {
 
-    // Its value, a fencing token, grows with each question.
+    // The header with the fencing token, a number that grows with each request.
     static final String HEADER = "Session-Cluster-Sequence";
 
     private long latest = Long.MIN_VALUE;
-    // Version 0.4.0 sends no token. After a DELETE, it sends no further SAVE in the same round.
+    // Whether the last change since the last PING was a DELETE. Kit version 0.4.0 sends no token, but it sends no SAVE
+    // between a DELETE and the next PING, so such a SAVE must be late.
     private volatile boolean hasRoundEnded;
 
-    /** On Linux, this clock counts from the boot, so the tokens also grow across a restart of the giver. */
+    /** Returns a new token. On Linux, nanoTime counts from the boot, so tokens keep growing across a JVM restart. */
     static String nextToken() {
         return Long.toString(System.nanoTime());
     }
@@ -24,7 +26,7 @@ final class Fence {
         hasRoundEnded = false;
     }
 
-    /** Returns false, without running the change, if a later question has overtaken this one. */
+    /** Runs the change and returns true, unless a newer request has already been processed. */
     synchronized boolean runInOrder(Question question, String token, Runnable change) {
         if (token == null ? question == Question.SAVE && hasRoundEnded : Long.parseLong(token) <= latest) {
             return false;

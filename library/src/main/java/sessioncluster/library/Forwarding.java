@@ -21,8 +21,8 @@ import org.apache.coyote.Response;
 import org.apache.tomcat.util.http.MimeHeaders;
 
 /**
- * Passes one request to the other JVM's Tomcat, and its response back as it arrives. The JDK's clients would replace the
- * header Host, and the library can't bring another one into the app.
+ * Proxies one request to the other JVM on this server, and streams the response back. It implements HTTP itself,
+ * because the JDK's clients would replace the Host header, and the library can't add a third-party client to the app.
  */
 final class Forwarding {
 
@@ -54,7 +54,10 @@ final class Forwarding {
         in = new BufferedInputStream(new WhileVisitorWaits(socket.getInputStream()));
     }
 
-    /** Tomcat interrupts its threads when it stops, and waits for them. Only a channel's socket reacts to that. */
+    /**
+     * Returns an interruptible socket. Tomcat interrupts its threads at shutdown and waits for them, but a plain socket
+     * ignores interrupts.
+     */
     static Socket newSocket() throws IOException {
         return SocketChannel.open().socket();
     }
@@ -68,7 +71,8 @@ final class Forwarding {
         try {
             send(mark);
         } catch (IOException cutOff) {
-            // The app may have answered without reading the body. If the visitor is gone, the app learns it like this.
+            // Still read the response, because the app may have responded without reading the body. If the visitor has
+            // disconnected instead, closing the output signals that to the app.
             Tasks.attempt("end a forwarded request", () -> {
                 if (!socket.isClosed()) {
                     socket.shutdownOutput();
@@ -142,7 +146,7 @@ final class Forwarding {
         if (String.valueOf(response.getMimeHeaders().getHeader("Content-Type")).startsWith(EventStreams.EVENTS)) {
             request.setNote(EVENT_STREAM_NOTE, true);
         }
-        // A stream may send its first event much later.
+        // Send the headers now, because a stream's first event may come much later.
         flushToVisitor();
         if (request.getMethod().equals("HEAD")) {
             return;
@@ -159,7 +163,8 @@ final class Forwarding {
 
     private void openTunnel() throws IOException {
         response.setHeader("Connection", "upgrade");
-        // If the visitor has left, Tomcat would never start the tunnel, and nothing would close the socket.
+        // The flush fails if the visitor has disconnected. Tomcat would then never start the tunnel, and nothing would
+        // close the socket.
         flushToVisitor();
         WebSocketTunnel.open(request, socket, in);
         isTunnel = true;
@@ -179,7 +184,7 @@ final class Forwarding {
         }
     }
 
-    /** Tomcat records a failed flush instead of throwing it. */
+    /** Flushes the response, and throws if that fails. Tomcat itself only records the failure. */
     private void flushToVisitor() throws IOException {
         response.action(ActionCode.CLIENT_FLUSH, null);
         if (response.isExceptionPresent()) {
@@ -187,7 +192,10 @@ final class Forwarding {
         }
     }
 
-    /** Tomcat reports a closed connection as available input. nginx sends nothing else between a request and its response. */
+    /**
+     * Returns whether the visitor has disconnected. Tomcat reports a closed connection as available input, and nginx
+     * sends no real input between a request and its response.
+     */
     private boolean hasVisitorLeft() {
         if (!hasReadWholeRequest) {
             return false;
@@ -216,7 +224,10 @@ final class Forwarding {
         return line.toString();
     }
 
-    /** Waits for the other JVM only as long as the visitor does. A silent response has no write that could fail. */
+    /**
+     * Reads from the other JVM, and checks at each read timeout whether the visitor is still connected. While a
+     * response is idle, no failing write would reveal the disconnect.
+     */
     private final class WhileVisitorWaits extends FilterInputStream {
 
         WhileVisitorWaits(InputStream fromOtherJvm) {

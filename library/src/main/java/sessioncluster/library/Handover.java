@@ -13,7 +13,11 @@ import org.apache.catalina.Lifecycle;
 import org.apache.catalina.connector.Connector;
 import org.apache.catalina.session.StandardManager;
 
-/** Follows the kit's orders for a handover, and answers each. README.md describes the phases. */
+/**
+ * Runs this JVM's side of a handover, which moves in-memory sessions between the server's two JVMs (slots). It polls a
+ * file for the kit's order, carries out the ordered phase, and writes the result to another file. library/README.md
+ * describes the phases.
+ */
 final class Handover {
 
     private static final Duration LOOK = Duration.ofMillis(100);
@@ -34,7 +38,7 @@ final class Handover {
         this.streams = streams;
     }
 
-    /** A JVM that restarts during a handover joins it before its port opens. */
+    /** Starts polling for orders. A JVM that restarts during a handover rejoins it now, before the port opens. */
     void start() throws IOException {
         join(order());
         manager.addLifecycleListener(event -> {
@@ -45,13 +49,16 @@ final class Handover {
         Tasks.every(Tasks.IDLE_LOOK, "follow the handover", this::followToTheEnd);
     }
 
-    /** Returns null between handovers; each request asks. */
+    /** Returns the sessions of the current handover, or null if there is no handover. Called for every request. */
     SharedSessions sessions() {
         Sharing current = sharing;
         return current == null ? null : current.sessions;
     }
 
-    /** Returns the phase, the folder's name and the slots, the receiver first; nothing if this one isn't meant. */
+    /**
+     * Returns the order's words: the phase, the folder's name, and the slot IDs, starting with the receiving slot. The
+     * list is empty if no order names this slot.
+     */
     private List<String> order() throws IOException {
         Path file = slot.orderFile().orElseThrow();
         try {
@@ -176,7 +183,7 @@ final class Handover {
         }
     }
 
-    /** Until then, it can't tell the other JVM its port. */
+    /** Returns whether Tomcat's port is open. Before that, this JVM can't publish its port to the other JVM. */
     private boolean isServing() {
         return Arrays.stream(connectors()).anyMatch(connector -> connector.getLocalPort() > 0 && connector.getState().isAvailable());
     }

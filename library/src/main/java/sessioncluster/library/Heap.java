@@ -3,10 +3,10 @@ package sessioncluster.library;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/** Keeps the library's copies from exhausting the heap, which would end the JVM. */
+/** Checks the free heap before the library copies sessions, because running out of heap would end the JVM. */
 final class Heap {
 
-    // After a collection that has not helped.
+    // How long to wait before forcing another garbage collection, if the last collection freed too little.
     private static final Duration REST = Duration.ofSeconds(10);
 
     private final LongSupplier freeBytes;
@@ -21,7 +21,7 @@ final class Heap {
         return jvm.maxMemory() - jvm.totalMemory() + jvm.freeMemory();
     }
 
-    /** For objects that stay: the app keeps a fifth of the heap to work with. */
+    /** Throws unless long-lived objects of this size would leave a fifth of the heap free for the app. */
     void requireBesidesReserve(long bytes) throws Obstacle {
         require(bytes + Runtime.getRuntime().maxMemory() / 5);
     }

@@ -10,11 +10,12 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Keeps new sessions of Spring Session on this server during a swap. nginx then chooses the server by the first character of
- * the session ID, so an ID with another server's prefix would send its visitor to a JVM that may have left Redis already.
+ * Gives Spring Session's new sessions an ID that nginx routes to this server. While sessions move out of Redis, nginx
+ * chooses the server by the first character of the session ID. An ID with another server's prefix would send the
+ * visitor to a JVM that may no longer use Redis.
  */
 final class IdPrefixes {
-    // With one prefix of sixteen, a random ID fails this often in fewer than one of 10^14 cases.
+    // Even if the server has only one of the 16 prefixes, the chance that all attempts fail is below 10^-14.
     private static final int MOST_ATTEMPTS = 500;
     private static final int MOST_REMEMBERED = 10_000;
 

@@ -17,7 +17,7 @@ import org.apache.catalina.session.StandardSession;
 final class Inspection {
 
     static final Duration LONGEST = Duration.ofSeconds(2);
-    // Between two looks at a session that has an open request.
+    // The delay before retrying a session that has an open request.
     static final Duration PAUSE = Duration.ofMillis(10);
 
     private static final int SAMPLE = 200;
@@ -29,7 +29,7 @@ final class Inspection {
     private final Set<Session> unchecked = new HashSet<>();
     private final SharedObjects shared = new SharedObjects();
     private Optional<Obstacle> obstacle = Optional.empty();
-    // Null unless the sessions are about to move into Redis.
+    // The additional checks for Redis; null unless the sessions are about to move into Redis.
     private final RedisFit redis;
 
     Inspection(Slot slot, boolean isForRedis) {
@@ -38,7 +38,7 @@ final class Inspection {
         redis = isForRedis ? new RedisFit(slot.code) : null;
     }
 
-    /** Returns the lines that README.md describes. */
+    /** Inspects the manager's sessions, and returns the result lines that library/README.md describes. */
     String of(Manager manager) {
         List<StandardSession> all = Arrays.stream(manager.findSessions()).filter(session -> !slot.visitors.isTest(session))
                 .map(StandardSession.class::cast).collect(Collectors.toList());

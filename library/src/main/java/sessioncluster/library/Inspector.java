@@ -6,7 +6,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.apache.catalina.Manager;
 
-/** Answers each of the kit's questions with one inspection. Without a question, it doesn't look at any session. */
+/**
+ * Polls the file in which the kit requests an Inspection of the sessions. For each new request, it runs one inspection
+ * and writes the result to another file.
+ */
 final class Inspector {
 
     private final Manager manager;
@@ -21,10 +24,10 @@ final class Inspector {
     }
 
     void start() throws IOException {
-        // It was meant for an earlier JVM.
+        // Ignore a request that already exists, because it was meant for the previous JVM.
         answered = question();
         Tasks.every(Tasks.IDLE_LOOK, "inspect the sessions", () -> {
-            // Here, because another thread that wakes up would cost an idle app as much again.
+            // This thread also polls for Swap, because a second polling thread would double the cost for an idle app.
             if (slot.swap != null) {
                 slot.swap.wakeIfOrdered();
             }

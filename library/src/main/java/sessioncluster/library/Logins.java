@@ -12,8 +12,8 @@ import org.apache.catalina.Session;
 import org.apache.catalina.session.StandardSession;
 
 /**
- * Tells Spring Security's in-memory registries about sessions from another JVM, so that maximumSessions counts them.
- * By reflection, because the app may lack these types.
+ * Registers sessions from another JVM in Spring Security's in-memory session registries, so that maximumSessions counts
+ * them. It uses reflection, because the app may not include Spring Security.
  */
 final class Logins {
 
@@ -22,7 +22,7 @@ final class Logins {
     private final Set<Object> registries = new CopyOnWriteArraySet<>();
     private volatile Manager manager;
 
-    /** Spring may make a registry before or after Tomcat has loaded its sessions. */
+    /** Adds a registry, and registers any sessions that Tomcat has loaded before Spring created the registry. */
     void addRegistry(Object registry) {
         registries.add(registry);
         if (manager != null) {

@@ -20,24 +20,25 @@ import sessioncluster.library.MoveReceiver.Question;
 import sessioncluster.library.Visitors.Travel;
 
 /**
- * In a JVM with sessions in memory: gives them to the other slot, which saves them in Redis. They leave one by one, each
- * while it has no open request, and from then on its requests go to the other slot.
+ * Moves this JVM's in-memory sessions into Redis, by sending them to MoveReceiver in the other slot (the server's
+ * second JVM). Each session moves while it has no open request, and its later requests are forwarded to the other slot.
  *
- * <p>A session is served from memory or from Redis, never from both: otherwise one copy could undo a logout in the other.
+ * <p>A session is served from memory or from Redis, never from both. Otherwise one copy could undo a logout in the
+ * other.
  */
 final class MoveGiver {
     private static final int SAMPLE = 200;
-    // A session's requests wait for its move. After this time, they get status 503.
+    // How long a request waits while its session is being moved. After this time, the request gets status 503.
     private static final Duration RESERVATION = OtherSlot.PATIENCE.multipliedBy(2);
-    // Until it tries again with sessions that have had an obstacle.
+    // The delay before retrying sessions that could not move.
     private static final Duration RETRY = Duration.ofSeconds(30);
-    // Anybody can make test sessions, so they may delay the answer to the kit only this long.
+    // The time limit for moving test sessions. Anybody can create them, and could otherwise stall the move.
     private static final Duration FOR_TESTS = Duration.ofSeconds(3);
     private final StandardManager manager;
     private final Slot slot;
     private final OtherSlot receiver;
     private final Consumer<String> whenMoved;
-    // Redis may have a copy of this session: it is being saved, or that has failed.
+    // The session that Redis may or may not have, because its save is in progress or has failed; otherwise null.
     private volatile StandardSession inDoubt;
     private boolean hasStopped;
     private long moved;
@@ -50,7 +51,7 @@ final class MoveGiver {
         this.whenMoved = whenMoved;
     }
 
-    /** Before the sessions are saved, so that none is both in that file and in Redis. */
+    /** Stops the move. Call this before the save at shutdown, so that no session is both on disk and in Redis. */
     synchronized void stop() {
         hasStopped = true;
         if (inDoubt != null) {
@@ -58,17 +59,23 @@ final class MoveGiver {
         }
     }
 
-    /** Returns the session whose save Redis has not confirmed, and which may therefore exist twice; null if there is none. */
+    /**
+     * Returns the session whose save Redis has not confirmed, and which may therefore exist twice; null if there is
+     * none.
+     */
     Session sessionInDoubt() {
         return inDoubt;
     }
 
-    /** Without an order, no slot of this server is left that could delete the copy. */
+    /** Forgets an unconfirmed save when the kit's order is gone, because no slot is left to delete the Redis copy. */
     void endMove() {
         inDoubt = null;
     }
 
-    /** Call this repeatedly in every phase, because an unconfirmed save must be undone even after the phase `move`. */
+    /**
+     * Carries out the kit's order. Call this repeatedly in every phase, because an unconfirmed save must be undone even
+     * after the phase `move`.
+     */
     void follow(MoveOrder current, boolean isNew) throws IOException {
         if (isNew) {
             moved = 0;
@@ -98,13 +105,13 @@ final class MoveGiver {
         }
     }
 
-    /** Offers each session that has no open request; returns why some can't move, or "". */
+    /** Sends idle sessions to the receiver, to be tested or saved. Returns why some can't move, or "". */
     private String offerAll(MoveOrder current, Question question) throws IOException {
         List<StandardSession> sessions = realSessions();
         if (sessions.isEmpty()) {
             return "";
         }
-        // If Redis is down, no session should come into doubt.
+        // Ping first. If Redis is down, a save would stay unconfirmed, and that session's requests would get 503.
         String answer = receiver.ask(current, Question.PING, new byte[0]);
         if (!answer.equals(DONE) || inDoubt != null) {
             return answer.equals(DONE) ? MoveReceiver.REDIS_FAILS + "has just failed. Deploy again" : answer;
@@ -127,7 +134,7 @@ final class MoveGiver {
         return obstacle;
     }
 
-    /** Saves kept test sessions like real ones, but reports nothing about them. */
+    /** Moves the test sessions that match `isDue` into Redis, without counting them or reporting failures. */
     private void moveTests(MoveOrder current, Predicate<Session> isDue) throws IOException {
         Deque<StandardSession> waiting = new ArrayDeque<>(sessionsThat(isDue));
         if (waiting.isEmpty() || inDoubt != null || !receiver.ask(current, Question.PING, new byte[0]).equals(DONE)) {
@@ -139,13 +146,13 @@ final class MoveGiver {
             StandardSession session = waiting.remove();
             String answer = offerIfIdle(current, Question.SAVE, session, appState);
             if (inDoubt != null) {
-                // The doubt would hold up the real sessions.
+                // Drop the test session, because its unconfirmed save would block the move of the real sessions.
                 release(session);
                 inDoubt = null;
             } else if (!answer.equals(DONE)) {
                 slot.visitors.change(session, Travel.NEVER);
             } else if (isDue.test(session)) {
-                // The session has an open request, so it waits for another turn.
+                // The session has an open request, so retry it later.
                 waiting.add(session);
                 LockSupport.parkNanos(Inspection.PAUSE.toNanos());
             }
@@ -158,14 +165,15 @@ final class MoveGiver {
         try {
             slot.requests.runIfIdle(session, reservedUntil, () -> answer[0] = offer(current, question, session, appState, reservedUntil));
         } catch (Packing.PostponedException changing) {
-            // The next round tries again.
+            // The session is being modified. The next round retries it.
         }
         return answer[0];
     }
 
     private synchronized String offer(MoveOrder current, Question question, StandardSession session, AppState appState, long reservedUntil)
             throws IOException {
-        // Only this JVM knows that Spring Security has logged it out.
+        // End a session that maximumSessions has expired. Only this JVM's registry records that, so moving the session
+        // would revive the login.
         if (slot.logins.isExpired(session.getIdInternal())) {
             session.expire();
         }
@@ -183,7 +191,10 @@ final class MoveGiver {
         return question == Question.SAVE ? save(current, session, packed, reservedUntil) : receiver.ask(current, question, packed);
     }
 
-    /** The doubt begins before the question, because a stall of either JVM can outlast the session's reservation. */
+    /**
+     * Has the receiver save the session, and returns the reply. `inDoubt` is set before sending, because a stall of
+     * either JVM can outlast `reservedUntil`, after which the session's requests no longer wait.
+     */
     private String save(MoveOrder current, StandardSession session, byte[] packed, long reservedUntil) throws Packing.PostponedException {
         inDoubt = session;
         if (System.nanoTime() - reservedUntil >= 0) {
@@ -204,12 +215,15 @@ final class MoveGiver {
         return answer;
     }
 
-    /** The app hears nothing, since the session goes on. The report counts it as expired. */
+    /**
+     * Removes a moved session from Tomcat without notifying the app's listeners, because the session continues in
+     * Redis. Tomcat's counters include it as expired.
+     */
     private void release(StandardSession session) {
         whenMoved.accept(session.getIdInternal());
         manager.remove(session, true);
         slot.visitors.forget(session);
-        // This JVM would never hear of its logout, and might refuse the user's next login.
+        // This JVM won't see the session's logout, so maximumSessions might otherwise refuse the user's next login.
         slot.logins.forget(session.getIdInternal());
     }
 

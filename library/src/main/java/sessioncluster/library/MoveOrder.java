@@ -9,19 +9,22 @@ import java.security.MessageDigest;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The kit's order for a move into Redis, or out of it. Only the two slots can read it, so its secret lets them trust each other. */
+/**
+ * The kit's order to move sessions into or out of Redis, parsed from a file. The server's two JVMs (slots) authenticate
+ * each other's requests with the order's secret, which only they and root can read.
+ */
 final class MoveOrder {
-    // Marks a request of the giver, and the receiver's answer.
+    // The header that carries a control request to MoveReceiver, and the reply.
     static final String HEADER = "Session-Cluster-Move";
     static final String WITHDRAWN = "another run has taken the order back";
     final String phase;
-    // Differs for each attempt.
+    // A unique name for this attempt, which the result file repeats.
     final String attempt;
     // The slot that carries the order out, and the port of the slot with Spring Session.
     final String slotId;
     final int otherPort;
     final String secret;
-    // The name of Spring Session's cookie; "" if it is unknown.
+    // The name of Spring Session's cookie; "" if the name is unknown.
     final String cookie;
 
     private MoveOrder(String[] words) {
@@ -33,7 +36,7 @@ final class MoveOrder {
         cookie = words.length > 5 ? words[5] : "";
     }
 
-    /** Returns null if there is none. */
+    /** Returns the current order, or null if there is no order. */
     static MoveOrder read(Slot slot) throws IOException {
         Path file = slot.moveOrderFile().orElseThrow();
         try {
@@ -43,7 +46,7 @@ final class MoveOrder {
         }
     }
 
-    /** Returns the IDs of the sessions that should leave Redis, each with whether it is a test visitor's. */
+    /** Returns the IDs of the sessions that should leave Redis, each mapped to true if it is a test session. */
     static Map<String, Boolean> readSessionIds(Slot slot) throws IOException {
         Map<String, Boolean> isTestById = new LinkedHashMap<>();
         for (String line : Files.readAllLines(Path.of(slot.moveOrderFile().orElseThrow() + ".ids"))) {
@@ -61,7 +64,7 @@ final class MoveOrder {
         return MessageDigest.isEqual(given.getBytes(StandardCharsets.ISO_8859_1), secret.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** README.md has the lines. An empty reason is left out. */
+    /** Writes the result file for the kit (see library/README.md). An empty reason is left out. */
     void answer(Slot slot, long moved, long staying, String reason) throws IOException {
         String lines = "moved " + moved + "\nstaying " + staying + "\n" + (reason.isEmpty() ? "" : "stays " + reason + "\n");
         Report.replace(slot.runtimeFolder().orElseThrow().resolve("move"), attempt + "\n" + lines);

@@ -21,18 +21,21 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * In a JVM with Spring Session: answers the other slot's questions, and saves that slot's sessions, or those of this slot's
- * previous JVM, in Redis.
+ * Runs in a JVM with Spring Session, and handles control requests from the other slot (the server's second JVM), which
+ * has in-memory sessions. It saves that slot's sessions in Redis, or exports sessions to that slot. After a restart, it
+ * also moves the sessions that the previous JVM saved on disk into Redis.
  */
 final class MoveReceiver {
-    // What the other slot can ask; the last two belong to a move out of Redis. An answer is DONE, NO, or a reason.
+    // The types of control request. EXPORT and RELEASE belong to a move out of Redis. The reply is DONE, NO, or an
+    // error message.
     enum Question { PING, TRY, SAVE, DELETE, FIND, EXPORT, RELEASE }
 
     static final String DONE = "done";
     static final String NO = "no";
-    // The beginning of the reason after which Redis may have a copy or not.
+    // The prefix of a reply that reports a Redis failure. The requested change may or may not have happened.
     static final String REDIS_FAILS = "Redis ";
-    // In the folder of both slots: the ID of a slot that was loading saved sessions, and their IDs in Redis.
+    // A file in the slots' shared folder. It has the ID of the slot that copied saved sessions into Redis, followed by
+    // the IDs of those sessions.
     private static final String COPIES = "copies";
     private final Slot slot;
     private final RedisSessions sessions;
@@ -48,14 +51,14 @@ final class MoveReceiver {
         cookies = new OldCookies(filter, sessions);
     }
 
-    /** Returns null unless Spring Session's filter keeps the sessions in Redis. */
+    /** Returns a receiver for Spring Session's filter, or null if the filter doesn't store sessions in Redis. */
     static MoveReceiver behind(Object filter, Slot slot) {
         Object bean = new DirectFieldAccessor(filter).getPropertyValue("sessionRepository");
         Object repository = StoredSessions.targetOf(bean);
         return RedisSessions.supports(repository) ? new MoveReceiver(slot, filter, repository) : null;
     }
 
-    /** Before the port opens. Tomcat's manager has no sessions here, but can read saved ones. */
+    /** Prepares the receiver before the port opens. Tomcat's manager is only needed to convert moving sessions. */
     void start(Manager tomcats) throws IOException {
         manager = tomcats;
         export = new RedisExport(slot, sessions, manager);
@@ -68,7 +71,7 @@ final class MoveReceiver {
         }
     }
 
-    /** Sees each request before the app; returns true if it has been answered here. */
+    /** Intercepts each request before the app. Returns true if the request is handled and must not reach the app. */
     boolean answers(Request request) throws IOException {
         if (export != null && export.isRestoring()) {
             request.getResponse().setStatus(HttpURLConnection.HTTP_UNAVAILABLE);
@@ -81,7 +84,8 @@ final class MoveReceiver {
             String[] words = String.valueOf(question).split(" ");
             if (words.length == 2 && order.hasSecret(words[0])) {
                 ByteArrayOutputStream body = new ByteArrayOutputStream();
-                // While this slot restarts, the other one must not forward visitors to a revision that has yet to pass its checks.
+                // After a restart, appear unreachable until this JVM has passed its health checks, so that the other
+                // slot forwards no visitors to it.
                 boolean mustWait = !order.phase.equals("try") && slot.isUnchecked();
                 String answer = mustWait ? OtherSlot.NO_ANSWER : answerTo(Question.valueOf(words[1]), request, body);
                 request.getResponse().setHeader(MoveOrder.HEADER, answer.replaceAll("[^ -~]", "?"));
@@ -140,7 +144,7 @@ final class MoveReceiver {
     private String release(String id, Request request) {
         AtomicBoolean hasExisted = new AtomicBoolean();
         String answer = changeRedis(Question.RELEASE, request, () -> hasExisted.set(sessions.remove(id)));
-        // This JVM would never hear of the session's logout, and might refuse the user's next login.
+        // This JVM won't see the session's logout, so maximumSessions might otherwise refuse the user's next login.
         slot.logins.forget(id);
         return answer.equals(DONE) && !hasExisted.get() ? NO : answer;
     }
@@ -149,7 +153,7 @@ final class MoveReceiver {
         return fence.runInOrder(question, request.getHeader(Fence.HEADER), change) ? DONE : OtherSlot.NO_ANSWER;
     }
 
-    /** The exception's message may quote a session's key. */
+    /** Describes a Redis failure without the exception's message, which may contain a session ID. */
     static String reasonOf(RuntimeException failure) {
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
         if (String.valueOf(cause.getMessage()).startsWith("OOM ")) {
@@ -174,7 +178,10 @@ final class MoveReceiver {
         }
     }
 
-    /** All or none, because the kit returns to the saved sessions after a failure. Returns their number. */
+    /**
+     * Moves the sessions that were saved on disk into Redis, and returns their number. It moves all or none, because
+     * after a failure the kit rolls back to the sessions on disk.
+     */
     private int moveSavedSessions(MoveOrder order) throws IOException {
         List<MovingSession> saved = new ArrayList<>();
         List<MovingSession> tests = new ArrayList<>();
@@ -198,14 +205,20 @@ final class MoveReceiver {
         return saved.size();
     }
 
-    /** Returns nothing if no visitor could use the session. Throws an Obstacle if Redis can't keep it. */
+    /**
+     * Converts a saved session for Redis. Returns empty if the session has expired or has a custom ID format. Throws an
+     * Obstacle if Redis can't store the session intact.
+     */
     private Optional<MovingSession> prepare(StandardSession saved) throws IOException {
         MovingSession session = MovingSession.of(saved);
         sessions.roundTrip.require(session.attributes);
         return !session.hasExpired() && SessionIds.canMove(session.id) ? Optional.of(session) : Optional.empty();
     }
 
-    /** The kit withdraws the order when it stops waiting. Visitors then go on, and a late copy would undo their logout. */
+    /**
+     * Saves the sessions in Redis, and throws if the kit times out and withdraws the order. Visitors then use their
+     * sessions again, so a late copy could undo a logout.
+     */
     private void saveWhileOrdered(List<MovingSession> all, MoveOrder order) throws IOException {
         for (MovingSession session : all) {
             sessions.save(session);
@@ -216,7 +229,10 @@ final class MoveReceiver {
         }
     }
 
-    /** The sessions of a failed move have gone on in memory. Their copies would undo a logout there. */
+    /**
+     * Deletes the copies that a failed move has left in Redis. Those sessions have continued in memory, so a stale copy
+     * could undo a logout.
+     */
     private void deleteAbandonedCopies() throws IOException {
         if (Files.exists(copies()) && !Files.readString(copies()).startsWith(slot.ownId() + "\n")) {
             deleteCopies();

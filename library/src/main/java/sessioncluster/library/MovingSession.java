@@ -33,7 +33,7 @@ final class MovingSession {
                 session.getMaxInactiveInterval(), Packing.attributesOf(session));
     }
 
-    /** Returns what `read` takes in the other JVM. */
+    /** Serializes a session for `read` in the other JVM. */
     static byte[] pack(StandardSession session, Packing packing) throws IOException {
         ByteArrayOutputStream buffer = new ByteArrayOutputStream();
         DataOutputStream data = new DataOutputStream(buffer);
@@ -45,7 +45,7 @@ final class MovingSession {
         return buffer.toByteArray();
     }
 
-    /** Throws an Obstacle if this release can't load it. */
+    /** Deserializes the output of `pack`. Throws an Obstacle if this release can't load the session. */
     static MovingSession read(InputStream source, Slot slot, ClassLoader classes) throws IOException {
         DataInputStream data = new DataInputStream(source);
         String id = data.readUTF();
@@ -53,13 +53,16 @@ final class MovingSession {
         Snapshot snapshot = Snapshot.read(data);
         Map<String, Object> attributes = new TreeMap<>();
         for (Part part : snapshot.parts) {
-            // Spring Session calls no activation listener that could restore a field.
+            // Check the skipped fields at once, because Spring Session calls no activation listener to restore them.
             SessionInput.requireRestored(part.unpack(slot, classes, attributes));
         }
         return new MovingSession(id, snapshot.created, lastUsed, snapshot.timeout, attributes);
     }
 
-    /** Returns a session that has not joined the manager. The app's listeners hear nothing, since the session goes on. */
+    /**
+     * Returns an equivalent Tomcat session, not yet added to the manager. The app's listeners aren't notified, because
+     * the session isn't new.
+     */
     StandardSession toTomcat(Manager manager) {
         StandardSession session = (StandardSession) manager.createEmptySession();
         session.setValid(true);

@@ -4,15 +4,15 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 
 /**
- * Why a session would not work as before in another JVM. The message continues "because …", and ends with the remedy.
- * It names classes and fields, and nothing that a visitor has stored.
+ * A reason why a session would not work as before in another JVM. The message is worded to follow "because", and ends
+ * with the remedy. It names classes and fields, but never contains a visitor's data.
  */
 final class Obstacle extends IOException {
 
     enum Kind {
-        // The copy of an attribute would lack something, or there is none.
+        // An attribute can't be copied, or its copy would lose data.
         INCOMPLETE,
-        // The copy is complete, but cut off from something outside the session.
+        // The copy is complete, but loses its link to state outside the session.
         DETACHED,
         NO_ROOM,
     }
@@ -41,7 +41,7 @@ final class Obstacle extends IOException {
     }
 
     static Obstacle changedByRedis(String type, String place, String remedy) {
-        // What Java has copied is Serializable already.
+        // Don't advise "Make it Serializable" for a value that Java has just serialized.
         return new Obstacle(Kind.INCOMPLETE, "the " + type + " in " + place + " would not come back whole from Redis",
                 remedy.equals(FOR_JAVA) ? "Save it in writeObject and restore it in readObject, or keep it out of the session" : remedy);
     }

@@ -10,11 +10,12 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Finds a moved session by the cookie that Tomcat gave its visitor. It wraps the app's resolver of session IDs, so the
- * names and formats of both cookies are the app's own.
+ * Lets Spring Session find a session that has moved into Redis by the visitor's old Tomcat cookie. It wraps the app's
+ * HttpSessionIdResolver, so it works with the cookie names and formats that the app has configured.
  *
- * <p>The visitor keeps the old cookie. A new one could land on any response, and a shared cache that stores the response
- * would give the login to other visitors. The app's Cache-Control can't rule that out, because nginx or a CDN may override it.
+ * <p>The visitor keeps the old cookie. A new cookie could be set on any response, and a shared cache that stores the
+ * response would give the login to other visitors. The app's Cache-Control can't rule that out, because nginx or a CDN
+ * may override it.
  */
 final class OldCookies implements InvocationHandler {
     private static final String RESOLVER = "org.springframework.session.web.http.HttpSessionIdResolver";
@@ -34,7 +35,7 @@ final class OldCookies implements InvocationHandler {
                 java.lang.reflect.Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, this));
     }
 
-    /** Before the app gets a request. Redis is only asked if the app wants the session. */
+    /** Stores the IDs from old cookies in a request attribute. Redis is queried only if the app uses the session. */
     void note(Request request) {
         List<String> ids = movedIds(request);
         if (!ids.isEmpty()) {
@@ -66,7 +67,7 @@ final class OldCookies implements InvocationHandler {
         return SessionIds.movedIntoRedis(request).collect(Collectors.toList());
     }
 
-    /** The visitor of one request, who has an old cookie. */
+    /** The session IDs from the old cookies of one request. */
     private final class Visitor {
         private final List<String> movedIds;
         private List<String> chosen;
@@ -76,8 +77,9 @@ final class OldCookies implements InvocationHandler {
         }
 
         /**
-         * A session of Spring Session's own cookie wins, because it has begun later. A moved ID is returned alone, because
-         * Spring Session may set its cookie if the session that it finds is not the first one listed.
+         * Returns the IDs that Spring Session should look up. A live session from Spring Session's cookie (`own`) takes
+         * precedence, because it is newer. A moved ID is returned alone, because Spring Session may set its cookie if
+         * the session that it finds is not the first one listed.
          */
         synchronized List<String> idsInPlaceOf(List<String> own) {
             if (chosen == null) {

@@ -16,8 +16,8 @@ import org.apache.catalina.core.AsyncContextImpl;
 import org.apache.catalina.session.StandardSession;
 
 /**
- * Keeps the library's work and a session's requests apart. Serializing takes the locks of the app's objects, and would
- * deadlock with a request that takes them in another order.
+ * Tracks open requests, so that the library can serialize a session while no request uses it. Serializing takes the
+ * locks of the app's objects, and would deadlock with a request that takes them in another order.
  */
 final class OpenRequests {
 
@@ -26,11 +26,11 @@ final class OpenRequests {
     }
 
     private final Set<Open> open = ConcurrentHashMap.newKeySet();
-    // Until when the requests of a session wait.
+    // The sessions that the library is working on, each with the nanoTime until which its new requests wait.
     private final Map<Object, Long> reserved = new ConcurrentHashMap<>();
     private volatile Manager manager;
 
-    /** Until this call, requests are not tracked. */
+    /** Starts tracking requests. */
     void trackSessionsOf(Manager sessions) {
         manager = sessions;
         Tasks.everySecond("end finished requests", this::endFinished);
@@ -40,10 +40,11 @@ final class OpenRequests {
         return manager != null;
     }
 
-    /** Waits while the request's session is reserved. */
+    /** Registers a request as open, and waits while the request's session is reserved. */
     Open begin(Request request) throws IOException {
         Open begun = new Open(request, manager.findSession(request.getRequestedSessionId()));
-        // Each side announces itself before it looks for the other, so at least one of them gives way.
+        // A request registers before it checks `reserved`, and `runUnless` reserves before it checks `open`. So in a
+        // race, at least one of the two sees the other.
         open.add(begun);
         while (begun.session != null && isReserved(begun.session)) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
@@ -51,12 +52,18 @@ final class OpenRequests {
         return begun;
     }
 
-    /** Runs the work unless the session may have an open request. New ones wait for it, until the deadline at most. */
+    /**
+     * Runs the work unless the session may have an open request, and returns whether the work ran. New requests for the
+     * session wait until the work ends or the deadline passes.
+     */
     <E extends Exception> boolean runIfIdle(StandardSession session, long deadline, Work<E> work) throws E {
         return runUnless(each -> each.mayUse(session), session, deadline, work);
     }
 
-    /** The same in a request, which knows that no other one has made the session. */
+    /**
+     * Like `runIfIdle`, but called from the request `own`, which is ignored. Only requests that are known to use the
+     * session prevent the work.
+     */
     <E extends Exception> boolean runIfAlone(Open own, StandardSession session, long deadline, Work<E> work) throws E {
         return runUnless(each -> each != own && each.session == session, session, deadline, work);
     }
@@ -65,7 +72,7 @@ final class OpenRequests {
         return open.stream().filter(each -> each.mayUse(session)).collect(Collectors.toList());
     }
 
-    /** Tomcat tells only the app that an asynchronous request has ended. */
+    /** Unregisters completed asynchronous requests. Tomcat notifies only the app of their completion. */
     void endFinished() {
         open.stream().filter(Open::isFinished).forEach(Open::end);
     }
@@ -97,7 +104,7 @@ final class OpenRequests {
 
         private final long began = System.currentTimeMillis();
         private volatile Session session;
-        // While no thread of Tomcat works on it.
+        // The async context while no Tomcat thread is processing the request; otherwise null.
         private volatile AsyncContextImpl async;
         private SharedRequest shared;
         private boolean hasEnded;
@@ -108,7 +115,10 @@ final class OpenRequests {
             requestedId = request.getRequestedSessionId();
         }
 
-        /** Returns its part in a handover, which may have begun after it; null once it has ended. */
+        /**
+         * Returns the request's state in a handover of sessions, or null if the request has ended. The state is created
+         * on demand, because the handover may have begun after the request.
+         */
         synchronized SharedRequest in(SharedSessions sessions) {
             if (!hasEnded && (shared == null || shared.sessions != sessions)) {
                 shared = new SharedRequest(sessions, this);
@@ -116,7 +126,10 @@ final class OpenRequests {
             return hasEnded ? null : shared;
         }
 
-        /** Only while Tomcat has not reused the request. The app may have begun a session, or replaced it. */
+        /**
+         * Returns the request's session, which the app may have created or replaced meanwhile. Don't call this after
+         * Tomcat has recycled the request.
+         */
         Session currentSession() {
             Session current = request.getSessionInternal(false);
             if (current != null) {
@@ -129,7 +142,7 @@ final class OpenRequests {
             async = null;
         }
 
-        /** The app has returned. */
+        /** Ends the request when the app has returned from it, unless the request continues asynchronously. */
         void leave() {
             if (request.isAsync()) {
                 currentSession();
@@ -157,12 +170,18 @@ final class OpenRequests {
             return waiting != null && request.getAsyncContextInternal() != waiting;
         }
 
-        /** It never ends, so for the app's locks it counts like any other background work. */
+        /**
+         * Returns whether the response is a stream of server-sent events. Such a stream never ends, so the library
+         * treats it like the app's background work and doesn't wait for it.
+         */
         private boolean isEventStream() {
             return async != null && String.valueOf(request.getResponse().getContentType()).startsWith(EventStreams.EVENTS);
         }
 
-        /** A session is new until the request that has made it ends. */
+        /**
+         * Returns whether this request uses the session or may have created it. Tomcat marks a session as new until the
+         * request that created it ends.
+         */
         private boolean mayUse(StandardSession other) {
             try {
                 return other == session || (other.getCreationTimeInternal() >= began && other.isNew());

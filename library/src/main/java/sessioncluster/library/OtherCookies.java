@@ -6,7 +6,7 @@ import org.apache.catalina.Context;
 import org.apache.catalina.Manager;
 import org.apache.catalina.connector.Response;
 
-/** Notices sessions of an unknown library: the app sets a session cookie, but Tomcat has never had a session. */
+/** Detects an unknown session store: the app sets a session cookie, but Tomcat has never had a session. */
 final class OtherCookies {
 
     private static final Pattern SESSION_NAME = Pattern.compile("(?i)(?<!as|pos|ob)sess|(?<![a-z])j?sid(?![a-z])");

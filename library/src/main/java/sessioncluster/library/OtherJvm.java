@@ -16,16 +16,19 @@ import org.apache.catalina.connector.Connector;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.util.SessionConfig;
 
-/** The JVM in the other slot of a handover, which gets the requests of the sessions that it is working on. */
+/**
+ * The client for the server's other JVM during a handover, in which both JVMs share their in-memory sessions. A request
+ * is forwarded to the other JVM if that JVM is using the request's session.
+ */
 final class OtherJvm {
 
     static final String HEADER = "Session-Cluster-Forwarded";
 
     private static final int CONNECT_MILLISECONDS = 2000;
-    // Only the other JVM can read it, so no visitor can claim another address.
+    // Authenticates forwarded requests, so that a visitor can't spoof a client address through HEADER.
     private static final String SECRET = UUID.randomUUID().toString();
 
-    // Empty once it has left the handover.
+    // The other JVM's slot ID; "" once that JVM has left the handover.
     volatile String id = "";
 
     private final Path folder;
@@ -38,7 +41,7 @@ final class OtherJvm {
         this.turns = turns;
     }
 
-    /** Makes a forwarded request look as it did in the other JVM; returns how often it has been forwarded. */
+    /** Restores a forwarded request's client address. Returns how many times the request has been forwarded. */
     static int receive(Request request) {
         return receive(request, SECRET);
     }
@@ -55,11 +58,14 @@ final class OtherJvm {
         return Integer.parseInt(words[1]);
     }
 
-    /** Tells it where this JVM listens. The turn on the file's name shows that it still runs. */
+    /**
+     * Writes this JVM's address, port and secret to a file for the other JVM. It also takes a lock named after that
+     * file, by which the other JVM can tell that this JVM is running.
+     */
     void introduce(Connector own) throws IOException {
         Report.replace(folder.resolve(fileOf(ownId)), addressOf(own).getHostAddress() + " " + own.getLocalPort() + " " + SECRET);
         for (int tries = 0; tries < 1000 && !turns.tryToBegin(fileOf(ownId)); tries++) {
-            // The other JVM has it for the moment in which it looks.
+            // The other JVM holds this lock briefly in `isRunning`.
             Thread.yield();
         }
     }
@@ -73,7 +79,7 @@ final class OtherJvm {
         return !id.isEmpty() && turns.isTheOthers(fileOf(id));
     }
 
-    /** Lets it answer a request; returns false if it takes no connection, and nothing has been sent. */
+    /** Forwards a request to the other JVM. Returns false, having sent nothing, if connecting fails. */
     boolean answers(Request request, int hops) throws IOException {
         ExtraThread extra = ExtraThread.addFor(request);
         try (Socket socket = Forwarding.newSocket()) {
@@ -91,7 +97,10 @@ final class OtherJvm {
         }
     }
 
-    /** Makes it drop its copy of a session that an order has ended, so that the user can log in there at once. */
+    /**
+     * Repeats a test visitor's order `end` to the other JVM. That JVM then drops its copy of the session, so the same
+     * user can log in again at once.
+     */
     void repeatEnd(Request request) {
         try {
             String[] words = addressPortAndSecret();
@@ -106,7 +115,7 @@ final class OtherJvm {
             connection.getResponseCode();
             connection.disconnect();
         } catch (IOException | URISyntaxException unreachable) {
-            // Its next sweep finds that the session has ended.
+            // The other JVM's next `Sharing.sweep` detects that the session has ended.
         }
     }
 

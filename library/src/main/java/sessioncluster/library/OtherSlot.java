@@ -23,9 +23,13 @@ import org.apache.catalina.Context;
 import org.apache.catalina.connector.Request;
 import sessioncluster.library.MoveReceiver.Question;
 
-/** The slot with Spring Session, as the slot with sessions in memory reaches it: at the same address, and the order's port. */
+/**
+ * The client with which a JVM with in-memory sessions reaches the other slot, the server's JVM with Spring Session. It
+ * sends control requests to MoveReceiver, and forwards visitors' requests. The other slot listens on the same address
+ * as this JVM, at the port in the MoveOrder.
+ */
 final class OtherSlot {
-    /** Only the answer to EXPORT has a body. */
+    /** The reply to a control request. Only the reply to EXPORT has a body. */
     static final class Reply {
         final String answer;
         final byte[] body;
@@ -38,7 +42,7 @@ final class OtherSlot {
 
     static final String NO_ANSWER = "the slot that uses Redis does not answer. Deploy again when it does";
     static final Duration PATIENCE = Duration.ofSeconds(15);
-    // As long as nginx holds a request for a restart by default.
+    // How long to wait for the other slot to restart. By default, nginx delays requests equally long in a restart.
     private static final Duration RESTART = Duration.ofMinutes(2);
     private static final String END_OF_HEAD = "\r\n\r\n";
     private static final Pattern ANSWER = Pattern.compile("(?im)^" + MoveOrder.HEADER + ": (.*)");
@@ -62,7 +66,10 @@ final class OtherSlot {
         return send(order, Question.EXPORT, id.getBytes(StandardCharsets.UTF_8), "");
     }
 
-    /** Asks whether Redis has a session for the request's cookies. Waits for a restart of the slot while `mayWait` holds. */
+    /**
+     * Queries whether Redis has a session for the request's cookies. If the other slot is unreachable, it retries while
+     * `mayWait` is true.
+     */
     String findSession(Request request, MoveOrder order, BooleanSupplier mayWait) {
         String cookies = SessionIds.cookiesOf(request);
         if (cookies.isEmpty()) {
@@ -83,7 +90,7 @@ final class OtherSlot {
         }
     }
 
-    /** Lets it answer a visitor, also after a restart; returns false if it takes no connection. */
+    /** Forwards a visitor's request, retrying while the other slot restarts. Returns false if the port stays closed. */
     boolean forward(Request request, MoveOrder order) throws IOException {
         ExtraThread extra = ExtraThread.addFor(request);
         try {
@@ -121,8 +128,9 @@ final class OtherSlot {
     }
 
     /**
-     * Connects from loopback, which the JDK's HTTP clients can't. The host stops a draining slot when no other connections reach
-     * it any more, and questions about expired cookies must not keep the slot running.
+     * Sends a control request from a loopback address, which the JDK's HTTP clients can't bind to. The kit stops a
+     * draining slot once only loopback connections reach it, and lookups of expired cookies must not keep that slot
+     * running.
      */
     private Reply send(MoveOrder order, Question question, byte[] body, String cookies) {
         String head = String.join("\r\n",
@@ -161,7 +169,7 @@ final class OtherSlot {
         Matcher length = LENGTH.matcher(head);
         byte[] body = new byte[length.find() ? Integer.parseInt(length.group(1)) : 0];
         response.readFully(body);
-        // If this side closed first, each question would occupy a local port for a minute.
+        // Wait for the server to close first. Otherwise each request would leave a local port in TIME_WAIT.
         response.read();
         return new Reply(answer.group(1), body);
     }

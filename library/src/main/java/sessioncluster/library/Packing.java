@@ -32,40 +32,41 @@ import java.util.zip.CRC32;
 import org.apache.catalina.session.StandardSession;
 
 /**
- * Serializes the attributes of one session, and finds what a copy would lose. The inspection, the handover and a restart
- * all judge a session by it.
+ * Serializes the attributes of one session, and finds what a copy would lose. The library uses this same check whenever
+ * it inspects sessions, saves them for a restart, or moves them to another JVM.
  */
 final class Packing {
 
-    /** The session can't be serialized right now, which says nothing about it. */
+    /** Thrown if the session can't be serialized right now. A later attempt may succeed. */
     static final class PostponedException extends IOException {
         private static final long serialVersionUID = 1;
     }
 
     interface Limit {
         Limit NONE = shape -> true;
-        // Next to a request, which may take the same locks in another order.
+        // For use during a concurrent request, which could deadlock by taking the same locks in another order.
         Limit NO_LOCKS = shape -> !shape.mayLock;
 
-        /** Returns whether the work may go on with an object of this shape. */
+        /** Returns whether serialization may continue with an object of this shape. */
         boolean allows(Shape shape);
     }
 
     private static final Predicate<Object> IS_LISTENER = isA("javax.servlet.http.HttpSessionActivationListener")
             .or(isA("jakarta.servlet.http.HttpSessionActivationListener"));
     private static final Predicate<Object> IS_AUTHORITY = isA("org.springframework.security.core.GrantedAuthority");
-    // The streams remember each object, and a buffer doubles. Together they may use about a quarter of the free heap.
+    // The free heap required per serialized object and byte. The streams keep a reference to each object, and a buffer
+    // grows by doubling. These factors limit both to about a quarter of the free heap.
     private static final int FREE_BYTES_PER_OBJECT = 512;
     private static final int FREE_BYTES_PER_BYTE = 8;
     private static final int OBJECTS_BETWEEN_CHECKS = 1024;
     private static final int BYTES_BETWEEN_CHECKS = 64 * 1024;
     private static final int LONGEST_NAME = 100;
 
-    // Without those that would be incomplete. Here, a part's stamp is its checksum.
+    // The serialized attributes, except those whose copy would be incomplete. Each part's stamp is its checksum.
     final List<Part> parts = new ArrayList<>();
-    // By the names of the attributes that they concern.
+    // The obstacles found, keyed by the names of the affected attributes.
     final Map<List<String>, Obstacle> obstacles = new LinkedHashMap<>();
-    // The objects that a second session must not have too, each with its field or attribute.
+    // The mutable objects, which no other session may share, each with the Field or attribute name that holds it.
     final List<Map.Entry<Object, Object>> state = new ArrayList<>();
 
     private final Slot slot;
@@ -79,7 +80,7 @@ final class Packing {
     private long bytes;
     private long nextCheckAtBytes = BYTES_BETWEEN_CHECKS;
 
-    /** The session must be passivated, if it has listeners. */
+    /** Serializes `values`. If the session has activation listeners, the caller must passivate it first. */
     Packing(Slot slot, AppState appState, StandardSession session, Map<String, Object> values, Limit limit) throws PostponedException {
         this.slot = slot;
         this.appState = appState;
@@ -101,7 +102,7 @@ final class Packing {
         }
     }
 
-    /** Packs a session that no request is using. It hears that it is passivated, and then activated again. */
+    /** Serializes a session that no request is using. The session is passivated before, and activated afterwards. */
     static Packing ofIdle(Slot slot, AppState appState, StandardSession session, Limit limit) throws PostponedException {
         session.passivate();
         try {
@@ -131,7 +132,7 @@ final class Packing {
         return attributes.stream().anyMatch(IS_LISTENER);
     }
 
-    /** Describes a value of `state`. */
+    /** Describes a Field or an attribute name for a message. */
     static String describe(Object place) {
         if (place instanceof Field) {
             return "the field " + Obstacle.nameOf((Field) place);
@@ -169,25 +170,28 @@ final class Packing {
         }
     }
 
-    /** Many apps give all users with the same role one list of authorities. */
+    /**
+     * Returns whether sessions may share the container although each will get a copy. This is true for an empty array,
+     * and for a collection of authorities, which many apps share among all users with the same role.
+     */
     private static boolean isSafeToCopy(Object container) {
         if (container instanceof Object[]) {
             return ((Object[]) container).length == 0;
         }
-        // Other collections may take a lock.
+        // Read only plain java.util collections, because other collections may take a lock.
         boolean isPlain = container instanceof AbstractCollection && !(container instanceof Vector)
                 && container.getClass().getPackageName().equals("java.util");
         return isPlain && ((Collection<?>) container).stream().findFirst().filter(IS_AUTHORITY).isPresent();
     }
 
-    /** One stream with some attributes. */
+    /** An attempt to serialize one attribute, or a group of attributes, into one stream. */
     private final class Attempt {
         final List<String> names;
         Part part;
         Obstacle obstacle;
         List<SessionOutput.Skipped> expected = List.of();
 
-        // The field of the app by which an object was reached.
+        // Maps each object to the field of an app class through which the object was reached.
         private final Map<Object, Field> holders = new IdentityHashMap<>();
         private String attribute;
         private Object last;
@@ -222,7 +226,7 @@ final class Packing {
                 stream.writeObject(values.get(name));
             }
             stream.flush();
-            // Without the skipped fields: a cache that fills is no change.
+            // Take the checksum before the skipped fields, so that filling a transient cache doesn't count as a change.
             long stamp = checksum.getValue();
             expected = stream.writeSkipped().stream().filter(each -> each.singleton == null).collect(Collectors.toList());
             if (stop != null) {
@@ -252,7 +256,7 @@ final class Packing {
         }
 
         private void check(Object object, Shape shape) throws IOException {
-            // A stream that fails writes the exception too.
+            // After a failure, ObjectOutputStream serializes the exception, which is not part of the session.
             if (object instanceof IOException) {
                 return;
             }
@@ -291,7 +295,10 @@ final class Packing {
             }
         }
 
-        /** A login's user is read from its store, wherever that is, so a copy is what apps expect. */
+        /**
+         * Records an obstacle if the app also holds the object outside the session. The security context is exempt: its
+         * user is loaded from a user store, so apps expect a copy even if that store is in memory.
+         */
         private void noteIfHeldByApp(Object object, Object place) {
             String holder = appState.holderOf(object);
             if (holder != null && obstacle == null && !attribute.equals(Logins.CONTEXT)) {
@@ -314,7 +321,10 @@ final class Packing {
             return Obstacle.unserializable(culprit.getClass().getName(), describe(holder == null ? attribute : holder));
         }
 
-        /** Shows whether the classes restore their skipped fields. A listener may do that later, in the next JVM. */
+        /**
+         * Deserializes the part to check that its classes restore the fields that serialization skips. A part with an
+         * activation listener isn't checked, because the listener may restore the fields in the next JVM.
+         */
         private void tryRoundTrip() {
             if (hasListener(names.stream().map(values::get).collect(Collectors.toList()))) {
                 return;
@@ -330,7 +340,10 @@ final class Packing {
             }
         }
 
-        /** The constructor of a superclass that isn't Serializable runs again, and may set other values. */
+        /**
+         * Throws if a field of a non-Serializable superclass differs in the copy. Deserialization runs that
+         * superclass's constructor, which may set another value.
+         */
         private void requireSameIfInherited(SessionOutput.Skipped original, SessionOutput.Skipped copy) throws Obstacle {
             Object value = Shape.read(original.field, original.owner);
             boolean isData = value instanceof Comparable || value instanceof Collection || value instanceof Map;

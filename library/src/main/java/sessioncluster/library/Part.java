@@ -5,12 +5,15 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** An attribute in serialized form, or several that share an object, which must stay one object. */
+/**
+ * A serialized session attribute. Attributes that share an object form one part, so that they still share the object
+ * after deserialization.
+ */
 final class Part {
 
     final List<String> names;
     final byte[] bytes;
-    // Two parts with the same stamp have the same content.
+    // A checksum or version. Two parts with the same stamp have the same content.
     final long stamp;
 
     Part(List<String> names, byte[] bytes, long stamp) {
@@ -19,7 +22,7 @@ final class Part {
         this.stamp = stamp;
     }
 
-    /** Adds the attributes to `values`; returns the skipped fields that the app must restore. */
+    /** Deserializes the attributes into `values`. Returns the unserialized fields that the app must restore. */
     List<SessionOutput.Skipped> unpack(Slot slot, ClassLoader classes, Map<String, Object> values) throws IOException {
         SessionInput stream = new SessionInput(new ByteArrayInputStream(bytes), slot, classes);
         try {

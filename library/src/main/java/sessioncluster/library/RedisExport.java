@@ -16,20 +16,22 @@ import org.apache.catalina.session.StandardSession;
 import sessioncluster.library.Visitors.Travel;
 
 /**
- * In a JVM with Spring Session: reads sessions from Redis for a JVM that keeps them in memory, and may lack a Redis client.
- * That JVM runs in the other slot, or is this slot's next one and gets them in a file.
+ * Runs in a JVM with Spring Session, and reads sessions from Redis for a JVM that keeps sessions in memory and may lack
+ * a Redis client. That JVM either runs at the same time on this server, or replaces this JVM and gets the sessions in a
+ * file.
  */
 final class RedisExport {
     private static final String RESTORE = "put the exported sessions back into Redis";
     // Spring Security sets this attribute when maximumSessions logs a session out.
     private static final String EXPIRED = "org.springframework.session.security.SpringSessionBackedSessionInformation.EXPIRED";
-    // Objects need a multiple of their serialized size.
+    // The estimated heap that deserialized objects need per serialized byte.
     static final int HEAP_BYTES_PER_BYTE = 4;
 
     private final Slot slot;
     private final RedisSessions sessions;
     private final Manager manager;
-    // If the next JVM fails, this revision starts again and puts the sessions in this file back. Otherwise the kit deletes it.
+    // A backup of the exported sessions. If the next JVM fails, the kit rolls back, and `restore` writes the backup to
+    // Redis. Otherwise the kit deletes the file.
     private final Path undoFile;
     private volatile boolean isRestoring;
 
@@ -40,7 +42,7 @@ final class RedisExport {
         undoFile = slot.sharedFolder().resolve("exported-" + slot.ownId());
     }
 
-    /** Call this before the port opens. */
+    /** Restores the backup, if any, and registers the export at shutdown. Call this before the port opens. */
     void start() {
         isRestoring = Files.exists(undoFile);
         if (!Tasks.attempt(RESTORE, this::restore)) {
@@ -54,12 +56,15 @@ final class RedisExport {
         });
     }
 
-    /** Returns whether Redis still lacks sessions, so that a request would wrongly find its session ended. */
+    /** Returns whether the backup has yet to be restored. Until then, a request could find its session missing. */
     boolean isRestoring() {
         return isRestoring;
     }
 
-    /** Returns what MovingSession.read takes, or null if the session has ended. Throws an Obstacle if it can't move. */
+    /**
+     * Serializes a session for MovingSession.read. Returns null if the session has ended, and throws an Obstacle if the
+     * session can't move.
+     */
     byte[] pack(String id) throws IOException {
         StandardSession session = find(id);
         return session == null ? null : MovingSession.pack(session, requireMovable(session));
@@ -125,7 +130,7 @@ final class RedisExport {
         }
         Path unfinished = slot.savedForRedis().resolveSibling("SESSIONS.ser.new");
         Files.copy(undoFile, unfinished, StandardCopyOption.REPLACE_EXISTING);
-        // The next JVM gets the file only when Redis has no copy left, which could undo a logout.
+        // Delete the sessions from Redis before publishing the file, because a leftover copy could undo a logout.
         Stream.concat(real.stream(), tests.stream()).forEach(session -> sessions.remove(session.getIdInternal()));
         Files.move(unfinished, unfinished.resolveSibling("SESSIONS.ser"), StandardCopyOption.ATOMIC_MOVE);
         return "saved " + (real.size() + obstacles.size()) + "\n" + (obstacles.isEmpty() ? "" : "stays " + obstacles.get(0) + "\n");
@@ -139,7 +144,7 @@ final class RedisExport {
         try {
             exported.addAll(SavedSessions.read(undoFile, manager, slot, (test, skipped, travel) -> exported.add(test)));
         } catch (IOException unreadable) {
-            // Another attempt would fail too, and must not keep all visitors out.
+            // Give up on the file. A retry would fail too, and all requests get status 503 until the restore ends.
             Tasks.say("cannot " + RESTORE + ": " + unreadable.getMessage());
         }
         try {

@@ -14,7 +14,7 @@ final class RedisFit {
         this.code = code;
     }
 
-    /** Takes a session that could move to another JVM, while it has no open request. */
+    /** Measures and checks a session for Redis. The session must be idle, and `packing` must have no obstacle. */
     void add(StandardSession session, Packing packing) {
         sessions++;
         packing.parts.forEach(part -> bytes += part.bytes.length);
@@ -25,7 +25,10 @@ final class RedisFit {
         }
     }
 
-    /** Returns the lines that README.md describes. What keeps a session in its JVM keeps it out of Redis too. */
+    /**
+     * Returns the result lines that library/README.md describes. `ofAnyMove` is an obstacle to leaving this JVM at all,
+     * which also rules out Redis.
+     */
     String lines(int all, Optional<Obstacle> ofAnyMove) {
         return "kilobytes " + (sessions == 0 ? 0 : bytes * all / sessions / 1024) + "\n"
                 + ofAnyMove.or(() -> obstacle).map(found -> "unfit " + found.getMessage() + "\n").orElse("");

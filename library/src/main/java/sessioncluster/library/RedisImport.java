@@ -21,16 +21,19 @@ import sessioncluster.library.MoveReceiver.Question;
 import sessioncluster.library.Visitors.Travel;
 
 /**
- * In a JVM with sessions in memory: takes sessions out of Redis through the other slot, which has Spring Session. nginx sends
- * their requests here, and Swap forwards them until the session has moved. So this JVM knows when a session is idle.
+ * Moves sessions from Redis into this JVM's memory through the other slot, the server's JVM with Spring Session. nginx
+ * already sends the sessions' requests to this JVM, and Swap forwards them until the session has moved. So this JVM
+ * knows when a session is idle.
  *
- * <p>A session joins Tomcat only after Redis has confirmed its deletion. Otherwise the copy there could undo a logout.
+ * <p>A session is added to Tomcat only after Redis has confirmed its deletion. Otherwise the copy in Redis could undo a
+ * logout.
  */
 final class RedisImport {
-    // A session's new requests wait this long for its open ones, so that a visitor who never pauses moves too.
+    // How long a session's new requests are blocked so that its open requests can finish. Without this pause, a
+    // constantly busy session would never move.
     private static final Duration FOR_OPEN_REQUESTS = Duration.ofMillis(100);
     private static final Duration PAUSE = Duration.ofMillis(1);
-    // Until the next attempt after an obstacle or a failure.
+    // The delay before the next attempt after an obstacle or a failure.
     private static final Duration RETRY = Duration.ofSeconds(30);
     private static final String BUSY = "busy";
 
@@ -38,13 +41,13 @@ final class RedisImport {
     private final Slot slot;
     private final OtherSlot exporter;
     private final Set<Visit> visits = ConcurrentHashMap.newKeySet();
-    // A Redis that crashes may forget its last deletions. These IDs never count as being in Redis.
+    // The IDs of the imported sessions. If Redis crashes and loses its last deletions, these keys count as stale.
     private final Set<String> taken = ConcurrentHashMap.newKeySet();
     // The ID of the session whose requests are waiting for its move.
     private volatile String reserved = "";
-    // The session whose deletion Redis has not confirmed. This may be its only copy.
+    // The session whose deletion Redis has not confirmed, or null. This object may be the session's only copy.
     private volatile MovingSession inDoubt;
-    // The IDs that have yet to move, each with whether it is a test visitor's.
+    // The IDs that have yet to move, each mapped to true if it is a test session.
     private Map<String, Boolean> pending = new HashMap<>();
     private Set<Visit> visitsBeforeList = new HashSet<>();
     private boolean hasStopped;
@@ -57,7 +60,7 @@ final class RedisImport {
         this.exporter = exporter;
     }
 
-    /** Call this before the sessions are saved at shutdown. */
+    /** Stops the import. Call this before the sessions are saved at shutdown. */
     synchronized void stop() {
         hasStopped = true;
     }
@@ -65,7 +68,8 @@ final class RedisImport {
     /** Waits while the request's session is moving, and keeps it from moving until the visit ends. */
     Visit begin(Request request) {
         Visit visit = new Visit(request);
-        // A request joins `visits` before it reads `reserved`, and takeIfIdle does the reverse, so one of the two always waits.
+        // A request joins `visits` before it reads `reserved`, and takeIfIdle does the reverse, so one of the two
+        // always waits.
         visits.add(visit);
         while (visit.ids.contains(reserved)) {
             visits.remove(visit);
@@ -84,18 +88,21 @@ final class RedisImport {
         return SessionIds.all(request).stream().anyMatch(taken::contains);
     }
 
-    /** Call this when an imported session moves back into Redis, so that its key there no longer counts as a stale copy. */
+    /** Forgets an imported session that has moved back into Redis, so that its key no longer counts as stale. */
     void forget(String id) {
         taken.remove(id);
     }
 
-    /** Without an order, no slot is left that could confirm a deletion. */
+    /** Resets the import when the kit's order is gone, because no slot is left that could confirm a deletion. */
     void endMove() {
         inDoubt = null;
         taken.clear();
     }
 
-    /** Call this repeatedly in every phase, because an unconfirmed deletion must be repeated even after the phase `take`. */
+    /**
+     * Carries out the kit's order. Call this repeatedly in every phase, because an unconfirmed deletion must be retried
+     * even after the phase `take`.
+     */
     void follow(MoveOrder order, boolean isNewAttempt) throws IOException {
         settleDoubt(order);
         if (!order.phase.equals("take")) {
@@ -103,7 +110,7 @@ final class RedisImport {
         }
         if (isNewAttempt) {
             pending = MoveOrder.readSessionIds(slot);
-            // These requests may still create a session that the list lacks.
+            // Requests that are open now may still create a session that the kit's list lacks.
             visitsBeforeList = new HashSet<>(visits);
             moved = 0;
             retryAt = System.nanoTime();
@@ -116,7 +123,7 @@ final class RedisImport {
         }
     }
 
-    /** Returns why some sessions can't move, or "". */
+    /** Imports the pending sessions that are idle. Returns why some sessions can't move, or "". */
     private String takePending(MoveOrder order) throws IOException {
         if (inDoubt != null) {
             return MoveReceiver.REDIS_FAILS + "has just failed. Deploy again";
@@ -182,7 +189,7 @@ final class RedisImport {
     }
 
     private synchronized void settleDoubt(MoveOrder order) {
-        // Here NO is a success too, because the first attempt may have deleted the key.
+        // The reply NO (no such key) is a success too, because the first attempt may have deleted the key.
         if (inDoubt != null && !hasStopped && !OtherSlot.isFailure(release(order, inDoubt.id))) {
             add(inDoubt);
             inDoubt = null;
@@ -220,7 +227,9 @@ final class RedisImport {
             visits.remove(this);
         }
 
-        /** A stream of server-sent events never ends, so the move doesn't wait for it. */
+        /**
+         * Returns whether the response is an event stream. Such a stream never ends, so the move doesn't wait for it.
+         */
         private boolean isEventStream() {
             return request.getNote(Forwarding.EVENT_STREAM_NOTE) != null;
         }

@@ -9,7 +9,10 @@ import java.util.TreeMap;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
-/** The app's own repository of Spring Session, so that its serializer, index and events apply to moved sessions too. */
+/**
+ * Reads, saves and deletes sessions that move into or out of Redis. It uses the app's Spring Session repository, so
+ * that the app's serializer, index and events also apply to these sessions.
+ */
 final class RedisSessions {
     private static final String SPRING = "org.springframework.session.";
     private static final String SERIALIZER = "org.springframework.data.redis.serializer.";
@@ -56,8 +59,8 @@ final class RedisSessions {
     }
 
     /**
-     * Deletes a session that goes on in memory; returns whether Redis had it. With deleteById, the indexed repository would
-     * tell the app that the session has ended.
+     * Deletes a session that continues in memory, and returns whether Redis had it. It avoids deleteById, with which
+     * the indexed repository would notify the app that the session has ended.
      */
     boolean remove(String id) {
         boolean isIndexed = Types.isA(INDEXED).test(repository);
@@ -75,7 +78,7 @@ final class RedisSessions {
     @SuppressWarnings("unchecked")
     void save(MovingSession old) {
         Object session = invoke(create, repository);
-        // Spring Session has no method that chooses an ID, or the time of creation.
+        // Spring Session has no API to set a session's ID or creation time.
         DirectFieldAccessor fields = new DirectFieldAccessor(session);
         Object values = fields.getPropertyValue("cached");
         Types.call(values, "setId", old.id);
@@ -98,7 +101,10 @@ final class RedisSessions {
         }
     }
 
-    /** Renames the `expires` key first. Every server's repository hears the deletion of such a key, and would log the live session's ID. */
+    /**
+     * Deletes the session's `expires` key after renaming it. Every server's repository is notified when an `expires`
+     * key is deleted, and would log the ID of a session that is still live.
+     */
     private void deleteExpiresKey(String id) {
         Object redis = Types.call(repository, "getSessionRedisOperations");
         Object key = Types.call(repository, "getExpiredKey", id);

@@ -12,8 +12,8 @@ import org.apache.catalina.session.StandardSession;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * A session in this JVM, and its state when it last agreed with its file. Apps change attributes without telling
- * Tomcat, so only their checksums show a change.
+ * This JVM's instance of a session that two JVMs share through a file, with the state at the last read or write of that
+ * file. Changes are detected by checksums, because apps modify attributes without calling setAttribute.
  */
 final class Replica {
 
@@ -22,16 +22,18 @@ final class Replica {
     }
 
     final StandardSession session;
-    // It has begun in the other JVM.
+    // Whether the session was created in the other JVM.
     final boolean isCopy;
-    // It has begun or changed there.
+    // Whether this JVM has loaded the session, or a change to it, from the other JVM.
     volatile boolean hasArrived;
-    // Set by a look at all sessions: one session's own requests can't show it.
+    // Present if the session shares a mutable object with another session. Only `Sharing.writeAll` can detect that,
+    // because it compares all sessions.
     volatile Optional<Obstacle> sharedObject = Optional.empty();
 
     private final Slot slot;
     private volatile long version;
-    // Each by a part's names. The checksums are this JVM's own: a copy may serialize to other bytes than its original.
+    // Each part's stamp in the file and its checksum in this JVM, keyed by the part's attribute names. Each JVM
+    // computes its own checksums, because a copy may serialize to other bytes than the original.
     private Map<List<String>, Long> stamps = Map.of();
     private Map<List<String>, Long> checksums = Map.of();
     private int timeout;
@@ -51,12 +53,12 @@ final class Replica {
         return version != 0;
     }
 
-    /** The next write makes a new one. */
+    /** Marks the session as having no file, so that the next save writes the file even if nothing has changed. */
     void forgetFile() {
         version = 0;
     }
 
-    /** Returns whether there was a change. */
+    /** Writes the session's file if the session has changed, and returns whether it wrote the file. */
     boolean saveChanges(Packing packing, String obstacle, Writer file) throws IOException {
         Map<List<String>, Long> current = checksumsOf(packing);
         if (hasFile() && current.equals(checksums) && timeout == session.getMaxInactiveInterval() && obstacle.equals(writtenObstacle)) {
@@ -74,12 +76,13 @@ final class Replica {
     }
 
     /**
-     * Replaces the attributes that the other JVM has changed, and no others. If that fails, the session is as it was.
-     * With `salvages`, it goes on without the attributes that fail, and returns whether there were none.
+     * Loads the attributes that the other JVM has changed, and returns whether the session is complete. If an attribute
+     * fails to load, it throws and leaves the session unchanged. With `salvages`, it continues with the remaining
+     * attributes instead.
      */
     boolean load(Snapshot stored, boolean salvages) throws IOException {
         ClassLoader classes = session.getManager().getContext().getLoader().getClassLoader();
-        // Null removes an attribute.
+        // The new attribute values. A null value removes the attribute.
         Map<String, Object> changes = new HashMap<>();
         stamps.keySet().forEach(names -> names.forEach(name -> changes.put(name, null)));
         Map<List<String>, Long> agreed = new HashMap<>();
@@ -107,7 +110,7 @@ final class Replica {
         return isComplete;
     }
 
-    /** Tomcat has no setter that leaves the creation time alone. */
+    /** Advances the last access time, by reflection because Tomcat's only setter also changes the creation time. */
     void noteAccess(long time) {
         if (time > session.getThisAccessedTimeInternal()) {
             for (String name : new String[] {"thisAccessedTime", "lastAccessedTime"}) {
@@ -132,8 +135,8 @@ final class Replica {
     }
 
     /**
-     * Sets attributes without telling the app's listeners, adds their checksums, and returns the previous values. The
-     * objects that leave are passivated, and those that come are activated.
+     * Sets attributes without notifying attribute listeners, adds their checksums to `measured`, and returns the
+     * previous values. The old values are passivated, and the new values are activated.
      */
     private Map<String, Object> replace(Map<String, Object> changes, Map<List<String>, Long> measured) {
         Map<String, Object> before = new HashMap<>();
@@ -151,7 +154,7 @@ final class Replica {
             loaded.keySet().retainAll(changes.keySet());
             measured.putAll(checksumsOf(new Packing(slot, AppState.UNKNOWN, session, loaded, Packing.Limit.NONE)));
         } catch (Packing.PostponedException changing) {
-            // Without checksums, they count as changed.
+            // The attributes get no checksums, so the next save treats them as changed.
         } finally {
             session.activate();
         }

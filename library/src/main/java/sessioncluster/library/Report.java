@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
-/** The file that tells the kit about the sessions: lines of "key value", or the single line "hidden REASON". */
+/**
+ * Writes the file from which the kit reads the session counts. The file has lines of "key value", or the single line
+ * "hidden REASON" if the library can't count the sessions.
+ */
 final class Report {
 
     private static final String WRITE = "write the report";
@@ -24,7 +27,7 @@ final class Report {
         this.file = file;
     }
 
-    /** While the lines are empty, the file stays as it is. */
+    /** Sets the supplier of the counts, and starts writing. An empty result leaves the file unchanged. */
     synchronized void show(Supplier<Optional<String>> lines) {
         counts = lines;
         keepWriting();
@@ -39,12 +42,12 @@ final class Report {
         keepWriting();
     }
 
-    /** Returns why the app's sessions are not those that the library counts. */
+    /** Returns why the library can't count the app's sessions, or empty if it can. */
     Optional<String> hidden() {
         return reasons.stream().map(Supplier::get).flatMap(Optional::stream).findFirst();
     }
 
-    /** A reader gets the old text or the new one, never a part. */
+    /** Replaces a file atomically, so that a reader never sees partial content. */
     static void replace(Path file, String text) throws IOException {
         Path next = file.resolveSibling(file.getFileName() + ".new");
         Files.writeString(next, text);

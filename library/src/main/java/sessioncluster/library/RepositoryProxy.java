@@ -11,18 +11,20 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Stands between Spring Session's filter and its repository for Redis. The filter gets each session in a SessionProxy.
+ * Wraps the Redis repository in Spring Session's filter, so that the filter gets each session in a SessionProxy.
  *
- * <p>A session that one of the kit's probes creates stays out of Redis. Deleting it afterwards would not be enough, because the
- * kit counts sessions while it probes. A session that the request already has is read and saved as usual.
+ * <p>A session that a probe (a one-off test request from the kit) creates is not saved in Redis. Deleting the session
+ * afterwards would not be enough, because the kit counts sessions while it probes. An existing session is read and
+ * saved as usual.
  */
 final class RepositoryProxy implements InvocationHandler {
-    // The test header's value for a request whose sender never returns.
+    // The value of the Session-Cluster-Test header that marks a probe.
     private static final String PROBE = "probe";
     private static final String SPRING = "org.springframework.session.";
     private static final String FIELD = "sessionRepository";
     private static final String FILTERS_REQUEST = SPRING + "web.http.SessionRepositoryFilter$SessionRepositoryRequestWrapper";
-    // How many stack frames are searched to tell whether Spring Session's filter, and not the app, has called this proxy.
+    // How many stack frames are searched to tell whether Spring Session's filter, and not the app, has called this
+    // proxy.
     private static final int NEAREST_FRAMES = 12;
     // The message with which the default repository refuses to save a session whose key is gone.
     private static final String HAS_ENDED = "Session was invalidated";
@@ -30,10 +32,11 @@ final class RepositoryProxy implements InvocationHandler {
 
     private final Object repository;
     private final IdPrefixes prefixes;
-    // Null if the app has chosen a save mode. The probe of `check` reads this field.
+    // The serializer for detecting changed attributes; null if the app has chosen a save mode. The command `check`
+    // reads this field by name, in Store.java.
     private final AttributeSerializer serializer;
     private final ThreadLocal<WeakReference<Object>> lastSaved = ThreadLocal.withInitial(() -> new WeakReference<>(null));
-    // The repositories for Redis have session classes of their own, so only a probe has this one.
+    // The class of a probe's session. The Redis repositories use other classes, so this class identifies a probe.
     private final Class<?> inMemory = ClassUtils.resolveClassName(SPRING + "MapSession", getClass().getClassLoader());
     private final Method create = Types.method(SPRING + "SessionRepository", "createSession");
     private final Method save = Types.method(SPRING + "SessionRepository", "save");
@@ -101,14 +104,20 @@ final class RepositoryProxy implements InvocationHandler {
         return wrapped(session);
     }
 
-    /** After a save, the filter reads the whole session again, only to compare its ID with the cookie. */
+    /**
+     * Returns the session with this ID, or null. After a save, the filter reads the session again only to compare its
+     * ID with the cookie, so that call gets the saved session without a query to Redis.
+     */
     private Object findSession(String id) {
         Object saved = lastSaved.get().get();
         boolean isRepeated = saved != null && Types.call(saved, "getId").equals(id) && isCalledByFilter("commitSession"::equals);
         return isRepeated ? saved : wrapped(StoredSessions.find(repository, id));
     }
 
-    /** An app finds this proxy in a request attribute, and may pass its sessions to the bean, which accepts only its own class. */
+    /**
+     * Wraps the session in a SessionProxy, but only for the filter. The app can reach this proxy through a request
+     * attribute, and may pass the session to the repository bean, which accepts only its own session class.
+     */
     private Object wrapped(Object session) {
         return session != null && isCalledByFilter(anyMethod -> true) ? SessionProxy.around(session, serializer, prefixes) : session;
     }
@@ -120,15 +129,17 @@ final class RepositoryProxy implements InvocationHandler {
 
     private void save(Object session) {
         if (inMemory.isInstance(session)) {
-            // There is nothing to delete, but the probe must fail like a visitor's request if the app can't reach Redis.
+            // There is nothing to delete, but the probe must fail like a visitor's request if the app can't reach
+            // Redis.
             ReflectionUtils.invokeMethod(delete, repository, Types.call(session, "getId"));
             return;
         }
         try {
             ReflectionUtils.invokeMethod(save, repository, session);
         } catch (IllegalStateException failure) {
-            // Spring Session saves once more after the response, when a quick logout may already have ended the session. An
-            // exception would make Tomcat close nginx's persistent connection, and the next visitor on it would get status 502.
+            // Spring Session saves once more after the response, when a quick logout may already have ended the
+            // session. An exception would make Tomcat close nginx's persistent connection, and the next visitor on it
+            // would get status 502.
             if (!HAS_ENDED.equals(failure.getMessage())) {
                 throw failure;
             }

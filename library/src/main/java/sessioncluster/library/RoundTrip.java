@@ -21,7 +21,10 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.core.ConfigurableObjectInputStream;
 import org.springframework.core.NestedExceptionUtils;
 
-/** Tests whether attributes come back whole from Redis, which stores each one by itself and knows no beans by name. */
+/**
+ * Tests whether session attributes would survive being stored in Redis. Unlike SessionOutput, Spring Session serializes
+ * each attribute separately, and doesn't replace beans with their names.
+ */
 final class RoundTrip {
     /** Serializes a value, and reads it again. */
     interface Serializer {
@@ -38,7 +41,10 @@ final class RoundTrip {
         this.remedy = remedy;
     }
 
-    /** With Spring Session's default, which is also what the old JVM can know about the new one. */
+    /**
+     * Returns a test that uses Java serialization, Spring Session's default. The old JVM can't know whether the new JVM
+     * will use another serializer.
+     */
     static RoundTrip byJava(AppCode code, ClassLoader classes) {
         return new RoundTrip(code, value -> {
             ByteArrayOutputStream buffer = new ByteArrayOutputStream();
@@ -62,14 +68,20 @@ final class RoundTrip {
         }
     }
 
-    /** Only this exception's message is sure to have nothing but a class's name. */
+    /**
+     * Returns the name of the class that failed. Only a NotSerializableException's message is used, because other
+     * messages may contain session data.
+     */
     private static String culprit(Throwable failure, Object value) {
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
         boolean namesClass = cause instanceof NotSerializableException && String.valueOf(cause.getMessage()).matches("[\\w.$]+");
         return namesClass ? cause.getMessage() : value.getClass().getName();
     }
 
-    /** It looks into collections and the app's own classes. Those of libraries only need to keep their type. */
+    /**
+     * Throws if the copy differs from the original. It recurses into maps, lists, arrays and the app's classes. For
+     * third-party classes, it only checks the type.
+     */
     private void compare(Object original, Object copy, String place, Set<Object> seen) throws Obstacle {
         boolean isPlain = original instanceof Number || original instanceof String || original instanceof Boolean;
         if (original == null || !(isPlain || seen.add(original))) {
@@ -82,7 +94,8 @@ final class RoundTrip {
             requireAdvice((Advised) copy, place);
         } else if (original instanceof Map) {
             for (Map.Entry<?, ?> entry : ((Map<?, ?>) original).entrySet()) {
-                // JSON turns each key into text. Other keys may lack `equals`.
+                // Check that keys survive, because JSON turns them into strings. Only the JDK's Comparable keys are
+                // looked up, because other keys may lack `equals`.
                 Object key = entry.getKey();
                 if (!(key instanceof Comparable && AppCode.isJdk(key.getClass()))) {
                     continue;
@@ -102,7 +115,10 @@ final class RoundTrip {
         }
     }
 
-    /** A proxy for an annotation such as @Transactional can be serialized, but each call of its copy fails. */
+    /**
+     * Throws if the copy of an AOP proxy has lost its advice. A proxy for an annotation such as @Transactional can be
+     * serialized, but every call to the copy fails.
+     */
     private static void requireAdvice(Advised copy, String place) throws Obstacle {
         try {
             Arrays.stream(copy.getAdvisors()).forEach(Advisor::getAdvice);
@@ -138,7 +154,8 @@ final class RoundTrip {
                 return true;
             }
         }
-        // A class may replace itself by one of the same kind, as proxies do. JSON without types gives a map.
+        // Accept a change between non-JDK classes, because proxies replace themselves when serialized. Reject a change
+        // from or to a JDK class, such as the map that JSON without type information produces.
         return copy != null && (original.getClass() == copy.getClass()
                 || !(AppCode.isJdk(original.getClass()) || AppCode.isJdk(copy.getClass())));
     }

@@ -23,11 +23,12 @@ import org.apache.catalina.session.StandardSession;
 import sessioncluster.library.Visitors.Travel;
 
 /**
- * Carries the sessions through a restart in SESSIONS.ser, and writes SESSIONS.count next to it. Like Tomcat's own file, it
- * is one stream, so that the copies of shared objects can't fill the heap.
+ * Saves the sessions in SESSIONS.ser at shutdown, with their number in SESSIONS.count, and loads them at the next
+ * start. As in Tomcat's format, all sessions are in one stream. Separate streams would duplicate shared objects, which
+ * could fill the heap.
  *
- * <p>Kept test sessions follow the real ones, where version 0.4.0 stops reading. Each is a nested stream of the same format,
- * so that its failure affects no other session.
+ * <p>Test sessions that the kit wants kept follow the real sessions, where kit version 0.4.0 stops reading. Each test
+ * session is a nested stream of the same format, so that its failure affects no other session.
  */
 final class SavedSessions {
 
@@ -38,7 +39,7 @@ final class SavedSessions {
     private static final int TEST_FOLLOWS = 1;
     private static final String FILE = "SESSIONS.ser";
     private static final String SET_ASIDE = "SESSIONS.next";
-    // The agent shows the rest of this line.
+    // roles/agent/steps/slot.py searches the log for this prefix, and shows the line to the user.
     private static final String NOT_LOADED = "not all saved sessions are back, because ";
 
     private final StandardManager manager;
@@ -53,7 +54,10 @@ final class SavedSessions {
         manager.setPathname(null);
     }
 
-    /** Before Tomcat starts: if the app has turned saving on, it would load the file before the beans exist. */
+    /**
+     * Renames SESSIONS.ser before Tomcat starts, and deletes the old count. If the app has enabled session persistence,
+     * Tomcat would otherwise load the file before the beans exist.
+     */
     static void setAside(Path folder) throws IOException {
         Files.deleteIfExists(folder.resolve("SESSIONS.count"));
         if (Files.exists(folder.resolve(FILE))) {
@@ -61,7 +65,10 @@ final class SavedSessions {
         }
     }
 
-    /** Returns how many sessions are back completely. It deletes the file, which would undo logouts after a crash. */
+    /**
+     * Loads the saved sessions, and returns how many are complete. It deletes the file, because loading the file again
+     * after a crash would undo logouts.
+     */
     int load() {
         Path file = folder.resolve(SET_ASIDE);
         if (Files.exists(file)) {
@@ -85,7 +92,10 @@ final class SavedSessions {
         });
     }
 
-    /** Returns the real sessions in a file, which join no manager. Throws an Obstacle unless all are whole. */
+    /**
+     * Returns a file's real sessions without adding them to the manager, and passes test sessions to `tests`. Throws an
+     * Obstacle if a real session is incomplete.
+     */
     static List<StandardSession> read(Path file, Manager manager, Slot slot, TestTaker tests) throws IOException {
         List<StandardSession> sessions = new ArrayList<>();
         List<SessionOutput.Skipped> skipped = new ArrayList<>();
@@ -100,13 +110,13 @@ final class SavedSessions {
         return sessions;
     }
 
-    /** Returns the stream, positioned after these sessions. */
+    /** Passes each session that `writeAll` has written to `taker`. Returns the stream, positioned after them. */
     private static SessionInput readAll(InputStream content, Manager manager, Slot slot,
             BiConsumer<StandardSession, List<SessionOutput.Skipped>> taker) throws IOException {
         slot.singletons.update();
         SessionInput stream = new SessionInput(content, slot, manager.getContext().getLoader().getClassLoader());
         try {
-            // Tomcat itself, in a JVM of an earlier kit, has written an Integer and no skipped fields.
+            // Under a previous kit version, Tomcat wrote the file, with an Integer count and no skipped fields.
             Number count = (Number) stream.readObject();
             for (long left = count.longValue(); left > 0; left--) {
                 StandardSession session = (StandardSession) manager.createEmptySession();
@@ -151,11 +161,12 @@ final class SavedSessions {
     private void save() throws IOException {
         List<StandardSession> sessions = new ArrayList<>();
         for (Session each : manager.findSessions()) {
-            // Only this JVM knows that Spring Security has logged it out.
+            // Skip a session that maximumSessions has expired. Only this JVM's registry records that, so saving the
+            // session would revive the login.
             if (!slot.logins.isExpired(each.getIdInternal())) {
                 sessions.add((StandardSession) each);
             }
-            // Tomcat would tell the app that it has ended.
+            // Otherwise Tomcat would expire the session as it stops, and notify the app's listeners.
             manager.remove(each);
         }
         sessions.forEach(StandardSession::passivate);
@@ -173,7 +184,10 @@ final class SavedSessions {
         }
     }
 
-    /** The app makes a missing attribute anew, but would fail on half of one. Returns the sessions with any damage. */
+    /**
+     * Removes the attributes whose copy would be incomplete, and returns the damaged sessions. An app recreates a
+     * missing attribute, but would fail on an incomplete attribute.
+     */
     private Map<StandardSession, Obstacle> dropIncompleteAttributes(List<StandardSession> sessions, AppState appState) {
         Map<StandardSession, Obstacle> damaged = new HashMap<>();
         SharedObjects shared = new SharedObjects();
@@ -185,7 +199,7 @@ final class SavedSessions {
                     if (obstacle.kind == Obstacle.Kind.INCOMPLETE) {
                         names.forEach(name -> session.removeAttribute(name, false));
                     }
-                    // Writing a file needs less heap than this check.
+                    // Too little heap for this check doesn't count as damage, because writing the file needs less.
                     if (obstacle.kind != Obstacle.Kind.NO_ROOM) {
                         damaged.put(session, obstacle);
                     }

@@ -8,8 +8,8 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ClassUtils;
 
 /**
- * Finds the name of the session cookie, which nginx needs to route visitors. Properties can't tell it, because the app's
- * code may set it. Each method returns "" if it can't find the name.
+ * Finds the name of the session cookie, which nginx needs to route visitors. Reading the properties isn't enough,
+ * because the app's code may set the name. Each method returns "" if it can't find the name.
  */
 final class SessionCookies {
 

@@ -24,9 +24,10 @@ import java.util.stream.Stream;
 import sessioncluster.library.Visitors.Travel;
 
 /**
- * The sessions of a handover, one file each. A file's time is the session's last access.
+ * The folder through which two JVMs share sessions during a handover, with one file per session. A file's modification
+ * time is the session's last access. Empty marker files record other states of a session.
  *
- * <p>It uses the streams of java.io, because channels fail in a thread that the app has interrupted.
+ * <p>This class uses the streams of java.io, because channels fail in a thread that the app has interrupted.
  */
 final class SessionFolder {
 
@@ -35,7 +36,7 @@ final class SessionFolder {
     private static final String ENDED = ".ended";
     private static final String OUTDATED = ".outdated";
     private static final Duration MARKS_STAY = Duration.ofMinutes(10);
-    // The disk may be the database's too.
+    // The disk space to leave free, because the database may be on the same disk.
     private static final long RESERVE_BYTES = 100L << 20;
 
     private final Path folder;
@@ -50,17 +51,20 @@ final class SessionFolder {
         return id != null && !id.isEmpty() && id.length() <= LONGEST_ID;
     }
 
-    /** For the log: the name of a session's file would let a reader log in. */
+    /** Removes session file names from a log message. They encode session IDs, with which a reader could log in. */
     static String withoutIds(String message) {
         return message.replaceAll("/[\\w-]{40,}", "/...");
     }
 
-    /** Whoever deletes the folder renames it first, so a file that is missing inside it is a session's end. */
+    /**
+     * Returns whether the folder exists. The folder is always renamed before it is deleted, so while it exists, a
+     * missing file means that the session has ended.
+     */
     boolean exists() {
         return Files.isDirectory(folder);
     }
 
-    /** After this, no JVM loads the files, which would soon be outdated. */
+    /** Renames the folder, so that no JVM loads its files, which will soon be outdated. */
     void retire() throws IOException {
         Files.move(folder, folder.resolveSibling(folder.getFileName() + ENDED));
     }
@@ -69,7 +73,7 @@ final class SessionFolder {
         return folder.toFile().getUsableSpace() > RESERVE_BYTES;
     }
 
-    /** Returns the sessions that have a file. On the way, deletes the marks of those that ended long ago. */
+    /** Returns the IDs of the sessions that have a file. Also deletes the markers of sessions that ended long ago. */
     Set<String> scan() throws IOException {
         String[] names = folder.toFile().list();
         if (names == null) {
@@ -88,12 +92,12 @@ final class SessionFolder {
         return ids;
     }
 
-    /** Returns the number with which a session's file begins; none if the session has ended, or never existed. */
+    /** Returns the version of a session's file, or empty if the session has ended or never existed. */
     OptionalLong version(String id) throws IOException {
         try (DataInputStream file = new DataInputStream(new FileInputStream(file(id, "")))) {
             return file(id, ENDED).exists() ? OptionalLong.empty() : OptionalLong.of(file.readLong());
         } catch (FileNotFoundException failure) {
-            // Java throws it for any reason, such as too many open files.
+            // Java throws this exception for any failure to open a file, such as too many open files.
             if (file(id, "").exists() || !exists()) {
                 throw failure;
             }
@@ -111,7 +115,10 @@ final class SessionFolder {
         }
     }
 
-    /** Marks a kept test session. The mark is a file of its own, so that a JVM sees it even if it can't load the session. */
+    /**
+     * Marks a test session that moves like a real session. The marker is a separate file, so that a JVM sees it even if
+     * the session fails to load.
+     */
     void markKept(String id, Travel travel) throws IOException {
         file(id, "." + travel).createNewFile();
     }
@@ -124,17 +131,17 @@ final class SessionFolder {
         return keptAs(id).isPresent();
     }
 
-    /** If this JVM crashes now, the other one counts the session as damaged. */
+    /** Marks the file as lacking changes. If this JVM then crashes, the other JVM counts the session as damaged. */
     void markOutdated(String id) throws IOException {
         file(id, OUTDATED).createNewFile();
     }
 
-    /** Returns whether there was a mark. */
+    /** Deletes the marker of `markOutdated`, and returns whether it existed. */
     boolean unmarkOutdated(String id) {
         return file(id, OUTDATED).delete();
     }
 
-    /** A reader gets the old content or the new one, also after a crash of this JVM. */
+    /** Replaces a session's file atomically, so that a reader never sees partial content, even if this JVM crashes. */
     void write(String id, Snapshot content, long accessed) throws IOException {
         File next = file(id, "." + writer);
         try (OutputStream file = new BufferedOutputStream(new FileOutputStream(next))) {
@@ -158,7 +165,7 @@ final class SessionFolder {
         Files.deleteIfExists(file(id, "").toPath());
     }
 
-    /** The mark keeps the session ended, even if the other JVM is writing its file right now. */
+    /** Deletes a session's file, and leaves a marker so that a concurrent write can't revive the session. */
     void end(String id) throws IOException {
         try {
             file(id, ENDED).createNewFile();
@@ -167,7 +174,7 @@ final class SessionFolder {
         }
     }
 
-    /** Encoded, because a visitor can send any ID. */
+    /** Returns a session's file. The ID is encoded, because a visitor can send any text as an ID. */
     private File file(String id, String suffix) {
         String name = Base64.getUrlEncoder().withoutPadding().encodeToString(id.getBytes(StandardCharsets.UTF_8));
         return folder.resolve(name + suffix).toFile();

@@ -16,9 +16,12 @@ import org.apache.catalina.Manager;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardManager;
 
-/** Finds session IDs among a request's cookies. A moved session keeps the cookie of the profile in which it began. */
+/**
+ * Finds session IDs among a request's cookies. A session that moves between Tomcat's memory and Redis keeps its
+ * original cookie, so both Tomcat's and Spring Session's formats are recognized.
+ */
 final class SessionIds {
-    // Tomcat's ID, a dot and a slot's ID. roles/lb/routes.py has the same patterns.
+    // Tomcat's ID, a dot and the ID of the slot (JVM instance). roles/lb/routes.py has the same patterns.
     private static final String OF_TOMCAT = "[0-9A-Za-z]{16,}\\.[0-9a-f]{8,10}";
     private static final String OF_SPRING = "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}";
     private static final Pattern TOMCAT_COOKIE = Pattern.compile("=(" + OF_TOMCAT + ")(?:;|$)");
@@ -71,7 +74,7 @@ final class SessionIds {
                 : new String(Base64.getDecoder().decode(found.group(2)), StandardCharsets.ISO_8859_1));
     }
 
-    /** Returns the ID that version 0.4.0 gave a session when it moved the session into Redis. */
+    /** Returns the ID that kit version 0.4.0 gave a session when it moved the session into Redis. */
     private static String derivedFrom(String tomcatId) {
         try {
             ByteBuffer hash = ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(tomcatId.getBytes(StandardCharsets.UTF_8)));

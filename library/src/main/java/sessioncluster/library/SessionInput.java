@@ -15,7 +15,7 @@ import java.util.Set;
 import org.springframework.core.ConfigurableObjectInputStream;
 import org.springframework.util.ReflectionUtils;
 
-/** Reads what SessionOutput has written, with this JVM's own singletons. */
+/** Deserializes what SessionOutput has written, and replaces the names of singletons with this JVM's instances. */
 final class SessionInput extends ConfigurableObjectInputStream {
 
     private static final Set<String> INJECTS = Set.of("Autowired", "Inject", "Resource", "Value", "PersistenceContext");
@@ -31,7 +31,10 @@ final class SessionInput extends ConfigurableObjectInputStream {
         enableResolveObject(true);
     }
 
-    /** Fills the skipped fields that had a singleton. Returns the others, which the app must restore. */
+    /**
+     * Reads the list of fields that serialization has skipped, and sets those that referred to a singleton. Returns the
+     * remaining fields, which the app must restore.
+     */
     List<SessionOutput.Skipped> readSkipped() throws IOException, ClassNotFoundException {
         List<SessionOutput.Skipped> others = new ArrayList<>();
         for (int left = readInt(); left > 0; left--) {
@@ -54,7 +57,7 @@ final class SessionInput extends ConfigurableObjectInputStream {
         return others;
     }
 
-    /** Call it after the app has heard of the activation. */
+    /** Throws if a skipped field is still unset. Call this after the activation listeners, which may set the field. */
     static void requireRestored(List<SessionOutput.Skipped> fields) throws Obstacle {
         for (SessionOutput.Skipped each : fields) {
             if (Shape.isDefault(each.field, Shape.read(each.field, each.owner))) {
@@ -64,7 +67,7 @@ final class SessionInput extends ConfigurableObjectInputStream {
         }
     }
 
-    /** The message of the app's own exception may quote a visitor's data. */
+    /** Converts a failure to an Obstacle that names only a class. The original message may contain a visitor's data. */
     Obstacle obstacleBehind(Throwable failure) {
         if (failure instanceof Obstacle) {
             return (Obstacle) failure;
@@ -97,14 +100,17 @@ final class SessionInput extends ConfigurableObjectInputStream {
 
     private static void requireSameVersion(ObjectStreamClass stored, Class<?> type) throws Obstacle {
         ObjectStreamClass own = ObjectStreamClass.lookup(type);
-        // Java ignores the version of a record.
+        // Java ignores the serialVersionUID of a record.
         boolean isRecord = type.getSuperclass() != null && type.getSuperclass().getName().equals("java.lang.Record");
         if (own != null && !isRecord && own.getSerialVersionUID() != stored.getSerialVersionUID()) {
             throw Obstacle.otherVersion(type.getName(), stored.getSerialVersionUID());
         }
     }
 
-    /** No constructor runs for a copy, and Spring injects nothing. */
+    /**
+     * Throws if this release has added a final or injected field to the class. The field would stay unset, because
+     * deserialization runs neither the constructor nor Spring's injection.
+     */
     private void requireNoEmptyField(Class<?> type) throws IOException {
         List<String> known;
         try {

@@ -9,14 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Serializes the objects of sessions, with names in the place of singletons. SessionInput reads them. */
+/** Serializes session objects for SessionInput. Singletons, such as beans, are written as names and not copied. */
 class SessionOutput extends ObjectOutputStream {
 
     /** A field that serialization leaves out, although it has a value. */
     static final class Skipped {
         final Object owner;
         final Field field;
-        // Null unless the value is a singleton.
+        // The name of the field's value if that value is a singleton; otherwise null.
         final Singletons.Name singleton;
 
         Skipped(Object owner, Field field, Singletons.Name singleton) {
@@ -37,7 +37,7 @@ class SessionOutput extends ObjectOutputStream {
         enableReplaceObject(true);
     }
 
-    /** Lists the skipped fields of the objects since the last call, so that the reader can fill or check them. */
+    /** Writes and returns the fields skipped since the last call, so that SessionInput can set or check them. */
     List<Skipped> writeSkipped() throws IOException {
         List<Skipped> written = skipped;
         skipped = new ArrayList<>();
@@ -52,7 +52,7 @@ class SessionOutput extends ObjectOutputStream {
         return written;
     }
 
-    /** Sees each object that is about to be copied, except strings. */
+    /** A hook that is called for each object that is about to be serialized, except strings and singletons. */
     void meet(Object object, Shape shape) throws IOException {
     }
 
@@ -73,7 +73,10 @@ class SessionOutput extends ObjectOutputStream {
         return object;
     }
 
-    /** A stream names only the fields that it has, but the next release must know which ones are new. */
+    /**
+     * Writes all field names of an app class, so that the next release can tell which fields are new. Java's class
+     * descriptor lists only the serialized fields.
+     */
     @Override
     protected void annotateClass(Class<?> type) throws IOException {
         if (code.isOwn(type)) {
@@ -87,7 +90,7 @@ class SessionOutput extends ObjectOutputStream {
             return;
         }
         Singletons.Name name = singletons.nameOf(value, code.shapeOf(value.getClass()));
-        // Libraries restore their transient fields when they need them.
+        // Only the app's fields need a check, because third-party classes restore their transient fields on demand.
         boolean isApps = Modifier.isTransient(field.getModifiers()) ? code.isOwn(field.getDeclaringClass()) : shape.isOwn;
         if (name != null || isApps) {
             skipped.add(new Skipped(owner, field, name));

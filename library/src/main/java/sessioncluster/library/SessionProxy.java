@@ -11,9 +11,12 @@ import java.util.function.Consumer;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
-/** Makes one request's session from Redis behave like Tomcat's: changes in place are kept, and it can have no timeout. */
+/**
+ * Wraps a session from Redis for one request, so that it behaves like a Tomcat session. Attributes that change without
+ * setAttribute are saved, and a timeout of zero or less means that the session never expires.
+ */
 final class SessionProxy implements InvocationHandler {
-    // A timeout of zero or less means "never" to Tomcat and "now" to Redis, so Redis gets this one instead.
+    // The substitute for a timeout of zero or less, which means "never" to Tomcat but "now" to Redis.
     static final Duration NEVER = Duration.ofSeconds(Integer.MAX_VALUE);
     private static final Duration NEVER_FOR_APP = Duration.ofSeconds(-1);
     private static final String DEFAULT_TIMEOUT = "defaultMaxInactiveInterval";
@@ -23,9 +26,9 @@ final class SessionProxy implements InvocationHandler {
 
     private final Object session;
     private final IdPrefixes prefixes;
-    // Null if the app has chosen a save mode.
+    // Tracks changed attributes; null if the app has chosen a save mode.
     private final AttributeChanges changes;
-    // Two threads of an asynchronous request can save at once, and each save clears the session's pending changes.
+    // Keeps two threads of an asynchronous request from saving at once, since a save clears the pending changes.
     private final Lock saving = new ReentrantLock();
 
     private SessionProxy(Object session, AttributeSerializer serializer, IdPrefixes prefixes) {
@@ -34,7 +37,7 @@ final class SessionProxy implements InvocationHandler {
         changes = serializer == null ? null : new AttributeChanges(session, serializer);
     }
 
-    /** Without a serializer, the proxy doesn't look for changes. */
+    /** Returns a proxy for the session. If `serializer` is null, the proxy doesn't track changed attributes. */
     static Object around(Object session, AttributeSerializer serializer, IdPrefixes prefixes) {
         Class<?> type = GET_TIMEOUT.getDeclaringClass();
         return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, new SessionProxy(session, serializer, prefixes));
@@ -44,7 +47,7 @@ final class SessionProxy implements InvocationHandler {
         return session instanceof Proxy && Proxy.getInvocationHandler(session) instanceof SessionProxy;
     }
 
-    /** Passes the repository its own session, whether or not that is in a proxy. */
+    /** Saves the session through `repository`, and unwraps the session first if it is a proxy. */
     static void save(Object session, Consumer<Object> repository) {
         if (isAround(session)) {
             ((SessionProxy) Proxy.getInvocationHandler(session)).saveTo(repository);
@@ -53,7 +56,10 @@ final class SessionProxy implements InvocationHandler {
         }
     }
 
-    /** The app's properties can ask for "never" too. The indexed repository of Spring Session 2 keeps seconds, or null. */
+    /**
+     * Replaces the repository's default timeout with NEVER if it is zero or less. In Spring Session 2, the indexed
+     * repository stores the timeout as seconds or null, not as a Duration.
+     */
     static void translateDefaultTimeout(Object repository) {
         DirectFieldAccessor fields = new DirectFieldAccessor(repository);
         Object timeout = fields.getPropertyValue(DEFAULT_TIMEOUT);
@@ -104,7 +110,10 @@ final class SessionProxy implements InvocationHandler {
         }
     }
 
-    /** The wait is limited, because the other thread may need an attribute's monitor that this thread holds. */
+    /**
+     * Takes the lock `saving`, and returns false on a timeout. An unlimited wait could deadlock, because the other
+     * thread may need an attribute's monitor that this thread holds.
+     */
     private boolean awaitOtherSave() {
         try {
             return saving.tryLock() || saving.tryLock(1, TimeUnit.SECONDS);

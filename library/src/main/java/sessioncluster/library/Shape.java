@@ -13,20 +13,20 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.springframework.util.ReflectionUtils;
 
-/** What a class means for a copy of its objects. */
+/** The properties of a class that determine whether its instances can safely be copied by serialization. */
 final class Shape {
 
     private static final Pattern READ_ONLY = Pattern.compile("Immutable|Unmodifiable|\\$Empty|\\$Singleton");
 
-    // It is the app's, or extends a class of the app.
+    // Whether the class or one of its superclasses belongs to the app.
     final boolean isOwn;
-    // A class of the app with a field that can change.
+    // Whether the class has a serialized, non-final field that the app declares.
     final boolean isMutable;
-    // A collection, array or counter of the JDK that can change.
+    // Whether the class is an object array, or a mutable JDK collection, string builder or counter.
     final boolean isContainer;
-    // Nobody can tell it from a copy. Date and the like can change, and are Cloneable.
+    // Whether a copy is interchangeable with the original. Cloneable classes, such as Date, count as mutable.
     final boolean isValue;
-    // Serializing it may hold a lock that the app uses too.
+    // Whether serializing an instance may take a lock that the app also uses.
     final boolean mayLock;
     final boolean isWicketSession;
     // The fields that serialization leaves out: transient ones, and those of superclasses that aren't Serializable.
@@ -62,7 +62,11 @@ final class Shape {
         isInitialized = isHibernates ? accessible(type, "initialized") : null;
     }
 
-    /** Hibernate finds its session factory by a random ID. Without that setting, no JVM can load the rest. */
+    /**
+     * Returns whether Hibernate would load the object lazily through `enable_lazy_load_no_trans`. That works only in
+     * this JVM, because Hibernate finds its session factory by a random ID. Without the setting, loading fails in every
+     * JVM, so a copy loses nothing.
+     */
     boolean isLoadedLater(Object object) {
         return loadsWithoutTransaction != null && Boolean.TRUE.equals(read(loadsWithoutTransaction, object))
                 && (isInitialized == null || Boolean.FALSE.equals(read(isInitialized, object)));
@@ -72,25 +76,25 @@ final class Shape {
         return ReflectionUtils.getField(field, owner);
     }
 
-    /** Returns whether a field has what it gets in a new object, before any constructor. */
+    /** Returns whether the value is the default for the field's type: null, false or zero. */
     static boolean isDefault(Field field, Object value) {
         return value == null || (field.getType().isPrimitive() && (Boolean.FALSE.equals(value)
                 || Character.valueOf('\0').equals(value) || (value instanceof Number && ((Number) value).doubleValue() == 0)));
     }
 
-    /** Leaves out what compilers and enhancers add. */
+    /** Returns the class's accessible fields, except those that compilers and bytecode enhancers add. */
     static List<Field> declaredFields(Class<?> type) {
         List<Field> fields = new ArrayList<>();
         try {
             fields.addAll(List.of(type.getDeclaredFields()));
         } catch (LinkageError optionalDependency) {
-            // Such a class can't be serialized either.
+            // A field's type is missing from the class path, so the class can't be serialized anyway.
         }
         fields.removeIf(field -> field.isSynthetic() || field.getName().contains("$") || !field.trySetAccessible());
         return fields;
     }
 
-    /** Returns whether the app can change one of them. */
+    /** Sorts the class's fields into the three lists. Returns whether a serialized field of the app is non-final. */
     private boolean addFieldsOf(Class<?> type, boolean isApps) {
         boolean mutable = false;
         for (Field field : declaredFields(type)) {

@@ -5,7 +5,7 @@ import java.util.IdentityHashMap;
 import java.util.Map;
 import org.apache.catalina.session.StandardSession;
 
-/** Finds the sessions that share an object which can change. Each would get its own copy of it. */
+/** Finds sessions that share a mutable object. After a move to another JVM, each would have a separate copy. */
 final class SharedObjects {
 
     final Map<StandardSession, Obstacle> found = new HashMap<>();
@@ -16,7 +16,7 @@ final class SharedObjects {
         for (Map.Entry<Object, Object> each : packing.state) {
             StandardSession first = owners.putIfAbsent(each.getKey(), session);
             boolean isNews = first != null && first != session && !(found.containsKey(first) && found.containsKey(session));
-            // A login may have ended the first one meanwhile, and passed its attributes on.
+            // Ignore the first session if it has ended: a login may have migrated its attributes to a new session.
             if (isNews && !Packing.attributesOf(first).isEmpty()) {
                 Obstacle obstacle = Obstacle.shared(each.getKey().getClass().getName(), Packing.describe(each.getValue()));
                 found.putIfAbsent(first, obstacle);

@@ -5,13 +5,16 @@ import java.util.List;
 import java.util.Set;
 import org.apache.catalina.Session;
 
-/** A request during a handover. It has its session's turn until it ends, and its changes are in the file before its response. */
+/**
+ * A request during a handover, while two JVMs share their sessions through files. The request holds its session's turn
+ * (a lock between the JVMs) until it ends, and writes the session's file before the response is sent.
+ */
 final class SharedRequest {
 
     final SharedSessions sessions;
 
     private final OpenRequests.Open open;
-    // After a login, the session has a second ID.
+    // The session IDs whose turn this request holds. A login changes the session's ID, and so adds a second entry.
     private final Set<String> turns = new HashSet<>();
     private BeforeResponse hook;
     private boolean hasEnded;
@@ -21,7 +24,10 @@ final class SharedRequest {
         this.open = open;
     }
 
-    /** The other JVM can't have the turn: this one has it already, or the other doesn't know the ID yet. */
+    /**
+     * Holds the session's turn until the request ends. No waiting is needed, because either this JVM already has the
+     * turn, or the other JVM doesn't know the ID yet.
+     */
     synchronized void hold(String id) {
         if (!hasEnded && SessionFolder.isPossible(id) && !turns.contains(id) && sessions.turns.tryToBegin(id)) {
             turns.add(id);

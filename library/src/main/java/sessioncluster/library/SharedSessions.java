@@ -18,10 +18,12 @@ import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardSession;
 
 /**
- * Lets two JVMs serve the same sessions, one at a time, so that nothing is ever merged.
+ * Lets the old and the new JVM serve the same sessions during a handover, through one file per session. Only the JVM
+ * with a session's turn (a lock, see Turns) uses the session, so changes never need merging.
  *
- * <p>A JVM has a session's turn while it has an open request for it, and while the session's file lacks something. Whoever
- * gets the turn loads the file. Whoever doesn't, or can't load it, forwards the request to the other JVM.
+ * <p>A JVM holds the turn while it has an open request for the session, and while the session's file is incomplete or
+ * outdated. A JVM that gets the turn loads the file. A JVM that can't get the turn or load the file forwards the
+ * request to the other JVM.
  */
 final class SharedSessions {
 
@@ -38,15 +40,16 @@ final class SharedSessions {
         }
     }
 
-    // Most turns end within this time, and then the visitor gets the release that nginx has chosen.
+    // How long a request waits for the turn before it is forwarded. Most turns end sooner, so the visitor usually gets
+    // the release that nginx has chosen.
     private static final Duration BEFORE_FORWARDING = Duration.ofMillis(100);
-    // A session may change sides while its request is on the way.
+    // How many times a request may be forwarded. The turn may pass to the other JVM while the request is in transit.
     private static final int MOST_HOPS = 3;
-    // For a request, while its session is being written or loaded.
+    // How long a request waits at most while its session is being written or loaded.
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
     private static final Duration PAUSE = Duration.ofMillis(1);
     private static final int LOCKS = 1024;
-    // Small objects need several times their size in the file.
+    // The estimated heap per byte of a session's file. Small objects need several times their serialized size.
     private static final int HEAP_PER_BYTE = 8;
 
     final Slot slot;
@@ -54,14 +57,15 @@ final class SharedSessions {
     final Turns turns;
     final OtherJvm other;
     final Map<String, Replica> replicas = new ConcurrentHashMap<>();
-    // The sessions whose turn this JVM keeps between requests, with the obstacle; "" if only a write is due.
+    // The sessions whose turn this JVM keeps between requests. The value is the reason why the session can't move, or
+    // "" if only a write is pending.
     final Map<String, String> pinned = new ConcurrentHashMap<>();
     final Map<String, Refusal> refused = new ConcurrentHashMap<>();
-    // The sessions that have lost something, because the other JVM has ended with it.
+    // The sessions that have lost data that only the other JVM had.
     final Set<String> damaged = ConcurrentHashMap.newKeySet();
-    // As of the last look at all sessions.
+    // The objects that the app holds outside its sessions, as of the last `Sharing.writeAll`.
     volatile AppState appState = AppState.UNKNOWN;
-    // Until the rehearsal has passed, each JVM gets only its own visitors.
+    // Whether this JVM also serves the other JVM's sessions. False in the trial phases `copy` and `rehearse`.
     volatile boolean takesOthers;
     volatile boolean isClosed;
 
@@ -76,7 +80,10 @@ final class SharedSessions {
         this.other = other;
     }
 
-    /** Returns when the request's session is this JVM's and up to date; with null if the other one has answered. */
+    /**
+     * Waits for the session's turn, loads the session's changes, and registers the request as open. Returns null if the
+     * request has been forwarded to the other JVM instead.
+     */
     OpenRequests.Open admit(Request request, int hops) throws IOException {
         String id = request.getRequestedSessionId();
         boolean hasTurn = false;
@@ -103,18 +110,21 @@ final class SharedSessions {
         }
     }
 
-    /** Follows a session's file, if this JVM can load all of it. */
+    /** Updates a session from its file, if this JVM can load the file completely. */
     void pull(String id) throws IOException {
         exclusively(id, () -> refresh(id, false));
     }
 
-    /** Loads as much of a session as possible, because no other JVM has it any more. A kept test session comes whole or not at all. */
+    /**
+     * Loads as much of a session as possible, when the other JVM can no longer serve it. A kept test session (see
+     * Visitors) is loaded completely or not at all.
+     */
     void salvage(String id) throws IOException {
         exclusively(id, () -> {
             refresh(id, !folder.isKeptTest(id));
             noteIfOutdated(id);
             if (refused.containsKey(id)) {
-                // What this JVM has of it is outdated.
+                // The file can't be loaded and this JVM's copy is outdated, so end the session.
                 drop(id);
                 folder.end(id);
                 damaged.add(id);
@@ -122,7 +132,7 @@ final class SharedSessions {
         });
     }
 
-    /** Writes a session's changes, or its end, for a request that has its turn. */
+    /** Writes a session's changes to its file, or marks it as ended. The request `own` must hold the turn. */
     void push(String id, OpenRequests.Open own, Moment moment) throws IOException {
         exclusively(id, () -> {
             Replica replica = toWrite(id);
@@ -131,7 +141,7 @@ final class SharedSessions {
             }
             StandardSession session = replica.session;
             Map<String, Object> values = Packing.attributesOf(session);
-            // A listener must not be passivated while the app is using it.
+            // An activation listener must not be passivated while the app is using it.
             boolean hasListener = Packing.hasListener(values.values());
             try {
                 boolean isWritten = (moment == Moment.AFTER_REQUEST || !hasListener) && slot.requests.runIfAlone(own, session, deadline(),
@@ -149,7 +159,7 @@ final class SharedSessions {
         });
     }
 
-    /** The same outside requests. It leaves a session alone that the other JVM has changed, or is using. */
+    /** Like `push`, but called outside a request. Skips a session that the other JVM has changed or is using. */
     void pushIfIdle(String id, Consumer<Packing> observer) throws IOException {
         if (!turns.tryToBegin(id)) {
             return;
@@ -170,7 +180,7 @@ final class SharedSessions {
         return manager.findSession(id) == null || slot.logins.isExpired(id);
     }
 
-    /** Forgets a session without ending it: it lives on, or has ended, in the other JVM. */
+    /** Removes a session from this JVM without expiring it, because it continues or has ended in the other JVM. */
     void drop(String id) {
         refused.remove(id);
         unpin(id);
@@ -190,7 +200,7 @@ final class SharedSessions {
             refresh(id, false);
             noteIfOutdated(id);
         }));
-        // Nothing is forwarded during the rehearsal, so a test visitor finds its session missing instead of waiting.
+        // The trial phases forward nothing, so a request whose test session can't be loaded proceeds without waiting.
         if (!refused.containsKey(id) || (!takesOthers && folder.isKeptTest(id))) {
             return true;
         } else if (!isLastResort && other.isRunning()) {
@@ -207,7 +217,7 @@ final class SharedSessions {
         }
     }
 
-    /** Returns null if there is nothing to write, except the session's end. */
+    /** Returns the replica to write, or null if there is none. A session that has ended is marked in the folder. */
     private Replica toWrite(String id) throws IOException {
         if (endIfEndedHere(id)) {
             return null;
@@ -244,7 +254,7 @@ final class SharedSessions {
                 return;
             }
         } catch (Packing.PostponedException changing) {
-            // A thread of the app is using it.
+            // One of the app's threads is modifying the session.
         }
         if (!replica.hasFile()) {
             pin(id, pinned.getOrDefault(id, ""));
@@ -259,7 +269,7 @@ final class SharedSessions {
                 folder.touch(id, accessed);
             }
         } catch (IOException failure) {
-            // An outdated file could undo a logout. The session's next request tries again.
+            // Delete the outdated file, which could undo a logout. The session's next request retries the write.
             pin(id, Obstacle.fullDisk().getMessage());
             replica.forgetFile();
             folder.delete(id);
@@ -273,7 +283,7 @@ final class SharedSessions {
         } else {
             pin(id, obstacle);
         }
-        // A login may have displaced the user's other sessions.
+        // With maximumSessions, a login may have expired the user's other sessions.
         for (String displaced : slot.logins.expiredOfSameUser(id)) {
             folder.end(displaced);
             replicas.remove(displaced);
@@ -286,7 +296,7 @@ final class SharedSessions {
         folder.markOutdated(id);
     }
 
-    /** The caller has the turn. */
+    /** Keeps the session's turn in this JVM until `unpin`. The caller must hold the turn. */
     private void pin(String id, String obstacle) {
         if (pinned.put(id, obstacle) == null && !turns.tryToBegin(id)) {
             pinned.remove(id);
@@ -325,7 +335,7 @@ final class SharedSessions {
                 if (folder.version(id).isPresent()) {
                     throw ended;
                 }
-                // Its visitor has just logged out.
+                // The file has just been deleted, because the session has ended in the other JVM.
                 drop(id);
             }
         }
@@ -374,7 +384,10 @@ final class SharedSessions {
         return System.nanoTime() + LONGEST_WAIT.toNanos();
     }
 
-    /** The wait is limited, because this thread may hold a monitor of the app that a serialization needs. */
+    /**
+     * Runs the work under the session's lock within this JVM. An unlimited wait could deadlock, because this thread may
+     * hold one of the app's monitors that the serializing thread needs.
+     */
     private void exclusively(String id, OpenRequests.Work<IOException> work) throws IOException {
         Lock lock = locks[Math.floorMod(id.hashCode(), LOCKS)];
         long deadline = deadline();
@@ -389,7 +402,7 @@ final class SharedSessions {
                 work.run();
             }
         } catch (IOException failure) {
-            // The handover may just have ended.
+            // Ignore the failure if the folder is gone, because the handover has then ended.
             if (folder.exists()) {
                 throw failure;
             }

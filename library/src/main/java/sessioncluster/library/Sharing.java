@@ -18,11 +18,15 @@ import org.apache.catalina.session.StandardManager;
 import org.apache.catalina.session.StandardSession;
 import org.apache.catalina.util.SessionConfig;
 
-/** This JVM's part in one handover: the work on all sessions, outside requests. */
+/**
+ * Implements the phases of one handover, which moves in-memory sessions between the server's two JVMs. This class works
+ * on all sessions in the background. SharedSessions handles single sessions and their turns (locks between the JVMs).
+ */
 final class Sharing {
 
     private static final String COOKIES = "cookies.txt";
-    // For the sessions that had an open request. Slower ones stay here until it ends, and are judged then.
+    // How long `copy` waits for sessions with an open request. A session that is busy for longer stays in this JVM, and
+    // is checked and written when its request ends.
     private static final Duration FOR_BUSY_SESSIONS = Duration.ofMillis(500);
 
     final Path path;
@@ -32,7 +36,7 @@ final class Sharing {
     private final Slot slot;
     private final SessionFolder folder;
     private final int expiryFrequency;
-    // While the other JVM leaves: the sessions that have yet to come here.
+    // In the phase `leave`, the IDs of the sessions that this JVM has yet to take over.
     private Set<String> awaited = Set.of();
     private boolean hasWrittenAll;
 
@@ -44,12 +48,15 @@ final class Sharing {
         Turns turns = new Turns(path.resolve("turns.lock"));
         folder = new SessionFolder(path, id);
         sessions = new SharedSessions(manager, slot, folder, turns, new OtherJvm(path, id, turns));
-        // Tomcat would end sessions that are only idle in this JVM.
+        // Suspend Tomcat's expiry, which would end sessions that are idle in this JVM but active in the other JVM.
         expiryFrequency = manager.getProcessExpiresFrequency();
         manager.setProcessExpiresFrequency(Integer.MAX_VALUE);
     }
 
-    /** Writes all sessions; returns why one can't move. The receiver just keeps such sessions of its own. */
+    /**
+     * Writes all sessions to the folder, and returns the reason if a session can't move. The receiving JVM returns no
+     * reason, because its sessions don't have to move.
+     */
     Optional<String> copy(boolean isReceiver) throws IOException {
         Files.writeString(path.resolve(COOKIES), cookie() + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         writeAll(!isReceiver);
@@ -61,7 +68,7 @@ final class Sharing {
         return isReceiver ? Optional.empty() : firstReason(withoutKeptTests(sessions.pinned));
     }
 
-    /** Loads the other JVM's sessions; returns why one can't move. */
+    /** Loads the other JVM's sessions as a trial, and returns the reason if a session can't move. */
     Optional<String> rehearse() throws IOException {
         if (!Files.readAllLines(path.resolve(COOKIES)).stream().allMatch(cookie()::equals)) {
             return Optional.of("the release has another session cookie or context path");
@@ -81,7 +88,7 @@ final class Sharing {
         sweep();
     }
 
-    /** Follows the sessions that have begun, ended or timed out without a request to this JVM. */
+    /** Catches up on the sessions that have begun, ended or timed out without a request to this JVM. */
     void sweep() throws IOException {
         writePostponed();
         Set<String> stored = folder.scan();
@@ -98,13 +105,13 @@ final class Sharing {
         }
     }
 
-    /** For the JVM that should stop: writes what has changed outside requests. */
+    /** Writes all sessions again before this JVM stops, to include changes that were made outside requests. */
     void beginToLeave() throws IOException {
         writeAll(false);
         hasWrittenAll = true;
     }
 
-    /** Returns the answer's lines on the sessions that only this JVM can serve right now. */
+    /** Returns the result lines for the kit about the sessions that only this JVM can serve right now. */
     String stillHere() throws IOException {
         writePostponed();
         Set<String> ids = new HashSet<>();
@@ -123,13 +130,13 @@ final class Sharing {
         hasWrittenAll = false;
     }
 
-    /** Returns the answer's lines on the sessions that the other JVM is using, or that this one can't load. */
+    /** Returns the result lines for the kit about the sessions that the other JVM is using or this JVM can't load. */
     String stillThere() {
         awaited.removeIf(id -> !sessions.turns.isTheOthers(id) && pull(id) && !sessions.refused.containsKey(id));
         return staying(awaited, awaited.stream().map(sessions.refused::get).filter(Objects::nonNull).map(refusal -> refusal.reason));
     }
 
-    /** Loads what the other JVM has left, and goes on alone; returns the answer's counts. */
+    /** Loads the other JVM's last changes, and retires the folder. Returns the result lines `kept` and `lost`. */
     String takeAll() throws IOException {
         Set<String> ids = folder.scan();
         ids.addAll(sessions.replicas.keySet());
@@ -147,7 +154,10 @@ final class Sharing {
         return "kept " + kept + "\nlost " + sessions.damaged.size() + "\n";
     }
 
-    /** At shutdown: keeps the sessions from being saved or ended. */
+    /**
+     * Writes pending changes at shutdown, and removes the shared sessions from Tomcat. They continue in the other JVM,
+     * so this JVM must neither expire them nor save them for its next start.
+     */
     void leave() {
         slot.requests.endFinished();
         Tasks.attempt("write the sessions", hasWrittenAll ? this::writePostponed : () -> writeAll(false));
@@ -178,7 +188,7 @@ final class Sharing {
             if (!sessions.takesOthers && !folder.hasRoom()) {
                 throw Obstacle.fullDisk();
             }
-            // Requests from before the handover have no turn yet.
+            // Take the turn for requests that began before the handover.
             slot.requests.of(session).stream().map(open -> open.in(sessions)).filter(Objects::nonNull).forEach(open -> open.hold(id));
             Tasks.attempt("write a session", () -> sessions.pushIfIdle(id, packing -> {
                 if (!slot.visitors.isTest(session)) {
@@ -207,7 +217,7 @@ final class Sharing {
         });
     }
 
-    /** A kept test session never stops a handover. */
+    /** Returns the map's values except those of kept test sessions, which must never fail a handover. */
     private <T> Stream<T> withoutKeptTests(Map<String, T> byId) {
         return byId.entrySet().stream().filter(each -> !folder.isKeptTest(each.getKey())).map(Map.Entry::getValue);
     }
@@ -228,7 +238,7 @@ final class Sharing {
         return Tasks.attempt("load a session", () -> sessions.pull(id));
     }
 
-    /** With the turn, only one of the JVMs tells the app. */
+    /** Expires the session if it has timed out. Holding the turn ensures that only one JVM notifies the app. */
     private void endIfTimedOut(String id) throws IOException {
         Session session = manager.findSession(id);
         long timeout = session == null ? 0 : session.getMaxInactiveInterval() * 1000L;
@@ -237,7 +247,7 @@ final class Sharing {
         }
         try {
             boolean isCurrent = pull(id) && sessions.replicas.containsKey(id) && !sessions.refused.containsKey(id);
-            // Asking ends it.
+            // Tomcat's isValid() expires a timed-out session as a side effect.
             if (isCurrent && !session.isValid()) {
                 pull(id);
             }

@@ -19,8 +19,9 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Names the objects of which each JVM has its own: Spring's singletons, and the state in final fields of the app's beans
- * and classes. A session that refers to one moves with its name, and gets the other JVM's object.
+ * Assigns names to the objects that exist once per JVM: Spring's singletons, and stateful objects in final fields of
+ * the app's beans and classes. A session's reference to such an object is serialized as the name, which the other JVM
+ * resolves to its own instance.
  */
 final class Singletons {
 
@@ -28,9 +29,10 @@ final class Singletons {
     static final class Name implements Serializable {
         private static final long serialVersionUID = 1;
 
-        // For people, and the key.
+        // The lookup key, which also appears in messages.
         final String text;
-        // What must be made before a JVM has it: a bean that is lazy, or a class. The other one is null.
+        // The lazy bean to create, or the class to initialize, if the singleton doesn't exist yet. One of the two
+        // fields is null.
         final String bean;
         final String type;
 
@@ -45,7 +47,7 @@ final class Singletons {
     private final List<ConfigurableApplicationContext> contexts = new ArrayList<>();
     private final Set<Class<?>> knownClasses = ConcurrentHashMap.newKeySet();
     private final Map<String, Object> byName = new HashMap<>();
-    // Replaced instead of changed, because each object of each session is looked up.
+    // Each singleton's name. The map is copied on write, so that the lookup of every serialized object needs no lock.
     private volatile Map<Object, Name> names = new IdentityHashMap<>();
     private int beanCount;
 
@@ -57,7 +59,7 @@ final class Singletons {
         contexts.add(context);
     }
 
-    /** Notes the beans that are new. It forgets none: Spring may destroy them before Tomcat saves its sessions. */
+    /** Registers new beans. No bean is ever removed, because Spring may destroy beans before the sessions are saved. */
     synchronized void update() {
         int count = contexts.stream().filter(ConfigurableApplicationContext::isActive)
                 .mapToInt(context -> context.getBeanFactory().getSingletonCount()).sum();
@@ -72,7 +74,7 @@ final class Singletons {
                 addBeansOf(context, found, beans);
             }
         }
-        // Only now, so that a bean in another's field keeps its own name.
+        // Name the fields last, so that a bean in another bean's field keeps its bean name.
         beans.forEach((bean, name) -> addFieldsOf(bean, name, found));
         names = found;
     }
@@ -82,7 +84,7 @@ final class Singletons {
         return List.copyOf(names.keySet());
     }
 
-    /** Returns null for an ordinary object. */
+    /** Returns the object's name, or null if the object is not a singleton. */
     Name nameOf(Object object, Shape shape) {
         if (!shape.constants.isEmpty() && !knownClasses.contains(object.getClass())) {
             meet(object.getClass());
@@ -106,7 +108,7 @@ final class Singletons {
         return byName.get(name.text);
     }
 
-    /** Without this object's lock, because it runs the app's code. */
+    /** Creates the bean, or initializes the class, behind a name. Not synchronized, because it runs the app's code. */
     private void make(Name name, ClassLoader classes) throws ClassNotFoundException {
         if (name.type != null) {
             meet(Class.forName(name.type, true, classes));
@@ -118,7 +120,7 @@ final class Singletons {
             }
         }
         synchronized (this) {
-            // The product of a factory bean doesn't raise the count.
+            // Force a rescan, because the product of a FactoryBean doesn't raise Spring's singleton count.
             beanCount = 0;
             update();
         }
@@ -137,7 +139,7 @@ final class Singletons {
 
     private void addBeansOf(ConfigurableApplicationContext context, Map<Object, Name> found, Map<Object, Name> own) {
         ConfigurableListableBeanFactory factory = context.getBeanFactory();
-        // Parent and child may use the same names.
+        // Number the contexts, because a parent and a child context may use the same bean names.
         int number = contexts.indexOf(context);
         String place = number == 0 ? "" : " of context " + number;
         put(context, new Name("the application context" + place, "", null), found);
@@ -145,7 +147,7 @@ final class Singletons {
         for (String bean : factory.getSingletonNames()) {
             Object singleton = factory.getSingleton(bean);
             Object layer = singleton instanceof FactoryBean ? productOf(factory, bean) : singleton;
-            // An object that a bean has made may refer to the bean itself, instead of its proxy.
+            // Also name the targets of AOP proxies. An object that a bean has created may refer to the target directly.
             for (String text = "the bean " + bean + place; layer != null; text = "the target of " + text) {
                 Name name = new Name(text, bean, null);
                 if (!(layer instanceof Enum) && (!AppCode.isJdk(layer.getClass()) || isState(layer))) {
@@ -177,14 +179,17 @@ final class Singletons {
     private void addConstantsOf(Class<?> type, Map<Object, Name> found) {
         for (Field field : code.shapeOf(type).constants) {
             Object value = Shape.read(field, null);
-            // Apps compare a class's own constants by identity, like those of an enum.
+            // Include constants of the declaring class's type, because apps compare them by identity, like enums.
             if (value != null && !(value instanceof Enum) && (isState(value) || field.getDeclaringClass().isInstance(value))) {
                 put(value, new Name("the field " + Obstacle.nameOf(field), null, field.getDeclaringClass().getName()), found);
             }
         }
     }
 
-    /** A plain value is copied: the next release may have another one under that name. */
+    /**
+     * Returns whether the value is mutable or not Serializable, and so needs a name. Other values are copied, because
+     * the next release may have a different value under the same name.
+     */
     private boolean isState(Object value) {
         Shape shape = code.shapeOf(value.getClass());
         boolean isEmptyArray = value instanceof Object[] && ((Object[]) value).length == 0;
@@ -196,7 +201,10 @@ final class Singletons {
         byName.put(name.text, object);
     }
 
-    /** Such as a repository of Spring Data. Asking the factory for it would make one that nobody has needed. */
+    /**
+     * Returns the cached product of a FactoryBean, such as a Spring Data repository, or null. Calling getBean instead
+     * would create a product that the app hasn't needed.
+     */
     private static Object productOf(ConfigurableListableBeanFactory factory, String bean) {
         Method cached = ReflectionUtils.findMethod(factory.getClass(), "getCachedObjectForFactoryBean", String.class);
         ReflectionUtils.makeAccessible(cached);

@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** The slot that this JVM runs in: what the kit asks of it through the environment, and its report. */
+/**
+ * The library's JVM-wide state, and the settings that the kit passes in environment variables. A slot is one of the two
+ * JVM instances of an app server, blue or green.
+ */
 final class Slot {
 
     final Report report;
@@ -20,10 +23,11 @@ final class Slot {
     final Logins logins = new Logins();
     final TestOrders testOrders = new TestOrders(this);
     final Examination examination = new Examination();
-    // The two sides of a swap; a JVM has one at most.
+    // These two move sessions into or out of Redis. At most one is set: `swap` with in-memory sessions, or `receiver`
+    // with Spring Session.
     volatile Swap swap;
     volatile MoveReceiver receiver;
-    // State outside the sessions, which would stay behind in a handover.
+    // Why no session can move to another JVM, if the app keeps visitors' state outside the sessions.
     volatile Optional<String> reasonToStay = Optional.empty();
 
     private final Map<String, String> variables;
@@ -38,7 +42,7 @@ final class Slot {
         runtimeFolder().ifPresent(folder -> examination.start(Path.of(folder + ".suspect"), folder.resolve("threads")));
     }
 
-    /** Ends each session ID, so that nginx finds the slot. */
+    /** Returns the slot ID that is appended to each session ID, so that nginx can route to this slot. */
     Optional<String> id() {
         return variable("SLOT_ID");
     }
@@ -47,7 +51,7 @@ final class Slot {
         return variable("SLOT_RUNTIME").map(Path::of);
     }
 
-    /** Returns whether the kit has yet to accept this JVM. */
+    /** Returns whether this JVM has yet to pass the kit's health checks. */
     boolean isUnchecked() {
         return runtimeFolder().filter(folder -> Files.exists(Path.of(folder + ".unchecked"))).isPresent();
     }
@@ -64,12 +68,12 @@ final class Slot {
         return variable("SLOT_MOVE").map(Path::of);
     }
 
-    /** Also with sessions in Redis, where no session's ID ends with it. */
+    /** Returns the slot's ID. Unlike `id`, it is also set if the sessions are in Redis. */
     String ownId() {
         return variable("SLOT_OWN_ID").orElseThrow();
     }
 
-    /** The sessions that this slot's previous JVM has saved. */
+    /** Returns the file in which this slot's previous JVM has saved its sessions. */
     Path savedForRedis() {
         return Path.of(variable("SLOT_SAVED").orElseThrow());
     }
@@ -82,21 +86,27 @@ final class Slot {
         return Path.of(variable("SLOT_SHARED").orElseThrow());
     }
 
-    /** Returns true only the first time: the slot has one report and one file of sessions. */
+    /** Returns true only for the app's first web server, because a slot has only one report and one session file. */
     boolean claimWebServer() {
         return !hasWebServer.getAndSet(true);
     }
 
-    /** The only way in which the library fails a start. The kit then returns to the release that saved them. */
+    /**
+     * Fails the app's start if fewer sessions were loaded than the kit requires. The kit then rolls back to the release
+     * that saved them. The library fails a start for no other reason.
+     */
     void requireLoaded(long sessions) {
         long required = variable("SLOT_MUST_LOAD").filter(text -> text.matches("\\d{1,18}")).map(Long::valueOf).orElse(0L);
-        // Tomcat's sessions are of no use to a release that keeps its own elsewhere.
+        // Sessions loaded into Tomcat don't count if this release uses another session store.
         if ((report.hidden().isPresent() ? 0 : sessions) < required) {
             throw new IllegalStateException("This release cannot load the saved sessions");
         }
     }
 
-    /** Runs a step without which the counts would be wrong. If it fails, the app goes on with unknown sessions. */
+    /**
+     * Runs a step that the session counts depend on, and returns whether it succeeded. After a failure, the app keeps
+     * running, and the number of sessions is reported as unknown.
+     */
     boolean attempt(String what, Tasks.Task step) {
         boolean hasWorked = Tasks.attempt(what, step);
         if (!hasWorked) {

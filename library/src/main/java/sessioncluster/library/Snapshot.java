@@ -8,17 +8,17 @@ import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The content of a session's file. */
+/** A serialized session with its metadata, as one JVM passes it to another in a file or a request. */
 final class Snapshot {
 
-    // Follows the version. A JVM that restarts may find the files of an earlier kit's handover.
+    // The format marker, written after `version`. A restarted JVM may find files from a previous kit version.
     private static final int FORMAT = 0x5343_0002;
 
     final long version;
     final long created;
     final int timeout;
     final boolean isTest;
-    // Why only the JVM that has written it should serve it; empty if both can.
+    // Why only the JVM that wrote the snapshot can serve the session; "" if both JVMs can.
     final String obstacle;
     final List<Part> parts = new ArrayList<>();
 

@@ -16,7 +16,7 @@ import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.util.ClassUtils;
 
-/** Looks at an app's beans, to find its web server and the libraries that keep sessions or logins elsewhere. */
+/** Inspects the app's beans and events, to hook into the web server and frameworks that store sessions or logins. */
 final class SpringHooks implements BeanPostProcessor, ApplicationListener<ApplicationEvent> {
 
     private static final String SHIRO = "org.apache.shiro.web.mgt.WebSecurityManager";
@@ -49,7 +49,10 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         parts = new Parts(slot.description, context.getEnvironment());
     }
 
-    /** Only now have the app's customizers run, which could replace the factory's listeners. */
+    /**
+     * Inspects a bean after its initialization. Any earlier, the app's customizers could still replace the listener
+     * that the library adds to the web server factory.
+     */
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (isWebServer.test(bean)) {
@@ -57,13 +60,13 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         } else if (isSpringSession.test(bean)) {
             slot.report.hide("Spring Session keeps the sessions");
             slot.testOrders.springSessionFilter = bean;
-            // Before the receiver wraps the filter's resolver of session IDs.
+            // Read the cookie's name first, because MoveReceiver replaces the filter's resolver of session IDs.
             describeLibraryCookie(() -> SessionCookies.ofSpringSession(bean));
-            // An app that has Spring Session in `sticky` too has a slot's ID.
+            // `slot.id()` is set in the profile `sticky`, which needs no receiver even if the app uses Spring Session.
             if (slot.moveOrderFile().isPresent() && slot.id().isEmpty()) {
                 Tasks.attempt("watch this version of Spring Session", () -> slot.receiver = MoveReceiver.behind(bean, slot));
             }
-            // After the receiver has taken the filter's own repository.
+            // Wrap the repository last, because MoveReceiver needs the original.
             Tasks.attempt("wrap the repository of Spring Session", () -> RepositoryProxy.addTo(bean, new AppProperties(context.getEnvironment()), slot.prefixes));
         } else if (isWebFluxSessions.test(bean)) {
             describeLibraryCookie(() -> SessionCookies.ofWebFlux(bean));
@@ -90,14 +93,17 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         }
     }
 
-    /** The same state that Actuator reports. The app may change it at any time. */
+    /** Records a change of the readiness state that Actuator also reports. The app may change it at any time. */
     private void meetPayload(Object payload) {
         if (isReadiness.test(payload)) {
             slot.description.setReady(payload.toString().equals("ACCEPTING_TRAFFIC"));
         }
     }
 
-    /** For a factory that Spring hasn't made. The class of this event has moved in Boot 4. */
+    /**
+     * Returns whether the event is the start of this context's web server, which reveals a server whose factory is not
+     * a bean. The event's class is matched by name, because it has moved in Boot 4.
+     */
     private boolean isOwnWebServerStart(ApplicationEvent event) {
         return event.getClass().getName().endsWith("WebServerInitializedEvent")
                 && ClassUtils.hasMethod(context.getClass(), "getWebServer");
@@ -131,7 +137,10 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         }
     }
 
-    /** The servlet container's cookie is not in use, also if the library's name can't be found. */
+    /**
+     * Records the session cookie of Spring Session, WebFlux or Shiro. If the lookup fails, the name remains "", so that
+     * the servlet container's unused cookie isn't reported instead.
+     */
     private void describeLibraryCookie(Supplier<String> name) {
         slot.description.setLibraryCookie("");
         Tasks.attempt(Description.TASK, () -> slot.description.setLibraryCookie(name.get()));
@@ -141,10 +150,11 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         if (isRegistry.test(bean)) {
             slot.logins.addRegistry(bean);
         } else if (limitsSessions.test(bean)) {
-            // The default registry is no bean.
+            // The default registry is not a bean, so read it from the filter.
             meetSecurity(new DirectFieldAccessor(bean).getPropertyValue("sessionRegistry"));
         } else if (hasClientsInSession.test(bean)) {
-            // Spring Boot makes the service in memory even then, but logins don't use it.
+            // The OAuth2 tokens are in the session. Spring Boot still creates the in-memory service, but logins don't
+            // use it.
             areClientsInSession = true;
             slot.reasonToStay = Optional.empty();
         } else if (hasClientsInMemory.test(bean) && !areClientsInSession) {

@@ -5,12 +5,15 @@ import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.ClassUtils;
 
-/** Spring Boot finds this class in spring.factories, and calls it for each application context. It adds no bean. */
+/**
+ * The library's entry point, which installs the hooks without adding a bean. Spring Boot finds this class in
+ * spring.factories, and calls it for each application context.
+ */
 public final class Start implements ApplicationContextInitializer<ConfigurableApplicationContext> {
 
     private static final String SESSION_FILTER = "springSessionRepositoryFilter";
     private static final String REDIS_REPOSITORY = "org.springframework.session.data.redis.RedisIndexedSessionRepository";
-    // One for the JVM, because an app can have several contexts.
+    // Static, because all of the app's contexts must share one Slot.
     private static final Slot SLOT = new Slot(System.getenv(), new Heap(Heap::free));
 
     @Override
@@ -30,7 +33,10 @@ public final class Start implements ApplicationContextInitializer<ConfigurableAp
         });
     }
 
-    /** With lazy initialization, Spring would create the filter at the first request, which is too late for a swap. */
+    /**
+     * Exempts Spring Session's filter from lazy initialization. Moving sessions into or out of Redis needs the filter
+     * before the first request.
+     */
     private static void makeSessionFilterEager(ConfigurableListableBeanFactory beans) {
         if (beans.containsBeanDefinition(SESSION_FILTER)) {
             beans.getBeanDefinition(SESSION_FILTER).setLazyInit(false);

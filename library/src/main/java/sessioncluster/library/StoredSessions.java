@@ -11,8 +11,9 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Reads and deletes sessions in Redis, and treats a half-written one as ended. Spring Session leaves one behind when a request
- * saves a session that another request has just deleted: the hash then has only the changed fields, until it expires.
+ * Reads and deletes sessions in Redis, and treats a half-written session as ended. A session is half-written when a
+ * request saves it just after another request has deleted it. The hash then has only the changed fields, until it
+ * expires.
  */
 final class StoredSessions {
     private static final String SPRING = "org.springframework.session.";
@@ -25,21 +26,25 @@ final class StoredSessions {
     private StoredSessions() {
     }
 
-    /** Returns null if the session has ended or is half-written. The repository is the app's bean. */
+    /** Returns the session, or null if it has ended or is half-written. `repository` is the app's bean. */
     static Object find(Object repository, String id) {
         Instant start = Instant.now();
         Object session = unlessHalfWritten(() -> ReflectionUtils.invokeMethod(FIND, repository, id));
-        // The indexed repository of Spring Session 2 doesn't fail. It uses the current time for a missing creation time.
+        // In Spring Session 2, the indexed repository doesn't throw on a half-written session. It uses the current time
+        // for the missing creation time.
         boolean isSuspect = session != null && !((Instant) ReflectionUtils.invokeMethod(CREATION_TIME, session)).isBefore(start);
         return isSuspect && !hasCreationTime(targetOf(repository), id) ? null : session;
     }
 
-    /** The indexed repository reads a session before it deletes it. */
+    /** Deletes a session. The indexed repository reads the session first, so a half-written one must be tolerated. */
     static void delete(Object repository, String id) {
         unlessHalfWritten(() -> ReflectionUtils.invokeMethod(DELETE, repository, id));
     }
 
-    /** Covers the app's own calls too, such as the search for a user's sessions at login. Older repositories have no mapper. */
+    /**
+     * Makes the repository's mapper skip half-written sessions. This also covers the app's direct calls, such as the
+     * search for a user's sessions at login. Older repositories have no mapper, and remain unchanged.
+     */
     @SuppressWarnings("unchecked")
     static void hideHalfWrittenIn(Object repository) {
         DirectFieldAccessor fields = new DirectFieldAccessor(targetOf(repository));
@@ -50,7 +55,7 @@ final class StoredSessions {
         }
     }
 
-    /** Returns the repository itself if the bean is an AOP proxy. */
+    /** Returns the target if the repository bean is an AOP proxy, and otherwise the bean. */
     static Object targetOf(Object repository) {
         return Optional.ofNullable(AopProxyUtils.getSingletonTarget(repository)).orElse(repository);
     }

@@ -14,8 +14,9 @@ import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardManager;
 
 /**
- * In a JVM with sessions in memory, while the server's other slot has Spring Session: follows the kit's order, and forwards
- * the requests whose session is in Redis. MoveGiver moves sessions into Redis, and RedisImport moves them out.
+ * Runs a swap (a change between in-memory and Redis sessions) in the JVM with in-memory sessions. It polls the kit's
+ * MoveOrder, and forwards requests whose session is in Redis to the other slot, the server's JVM with Spring Session.
+ * MoveGiver moves sessions into Redis, and RedisImport moves them out.
  */
 final class Swap {
     private final StandardManager manager;
@@ -35,7 +36,10 @@ final class Swap {
         giver = new MoveGiver(manager, slot, otherSlot, importer::forget);
     }
 
-    /** Call this before the port opens, because the JVM may be restarting in the middle of a swap. */
+    /**
+     * Reads the current order, and registers the shutdown listener. Call this before the port opens, because the JVM
+     * may be restarting in the middle of a swap.
+     */
     void start() throws IOException {
         readOrder();
         manager.addLifecycleListener(event -> {
@@ -50,14 +54,17 @@ final class Swap {
         }
     }
 
-    /** Starts the thread that follows the kit's orders when the first order appears, so an app that never swaps has no such thread. */
+    /**
+     * Starts the thread that follows the kit's orders when the first order appears, so an app that never swaps has no
+     * such thread.
+     */
     void wakeIfOrdered() {
         if (!hasThread.get() && slot.moveOrderFile().orElseThrow().toFile().exists() && !hasThread.getAndSet(true)) {
             Tasks.every(Duration.ofMillis(100), "move the sessions in a swap", this::followOrder);
         }
     }
 
-    /** Begins a request. Returns null if it has been answered, because this JVM must not serve it. */
+    /** Registers the request as open. Returns null if the request has been forwarded or refused with 503 instead. */
     OpenRequests.Open admit(Request request) throws IOException {
         RedisImport.Visit visit = order == null ? null : importer.begin(request);
         try {
@@ -66,7 +73,7 @@ final class Swap {
                     request.getResponse().setStatus(HttpURLConnection.HTTP_UNAVAILABLE);
                     return null;
                 }
-                // The session may have arrived while the request was waiting.
+                // The session may have been imported while the request was waiting.
                 SessionIds.resolve(request);
             }
             OpenRequests.Open open = slot.requests.begin(request);
@@ -92,7 +99,8 @@ final class Swap {
     }
 
     private Place placeOfSession(OpenRequests.Open open, MoveOrder current) throws IOException {
-        // Read this before findSession, because MoveGiver removes a moved session from Tomcat before it clears sessionInDoubt.
+        // Read this before findSession, because MoveGiver removes a moved session from Tomcat before it clears
+        // sessionInDoubt.
         Session doubtful = giver.sessionInDoubt();
         Session own = manager.findSession(open.requestedId);
         if (own != null) {
@@ -104,7 +112,8 @@ final class Swap {
         if (importer.hasTaken(open.request)) {
             return Place.HERE;
         }
-        // A new session would replace the visitor's cookie, so an outage must not look like the end of their session.
+        // During an outage, wait or fail rather than treat the session as ended. The app would create a new session,
+        // whose cookie would replace the visitor's valid cookie.
         BooleanSupplier needsAnswer = () -> order != null && !current.phase.equals("try") && hasCookieOfRedis(open.request, current);
         String answer = otherSlot.findSession(open.request, current, needsAnswer);
         if (OtherSlot.isFailure(answer) && needsAnswer.getAsBoolean()) {
@@ -113,7 +122,10 @@ final class Swap {
         return answer.equals(DONE) ? Place.IN_REDIS : Place.HERE;
     }
 
-    /** Leaves out this slot's own IDs: their visitors must be able to log in again while Redis is down. */
+    /**
+     * Returns whether the request has a cookie whose session may be in Redis. IDs that this slot has issued don't
+     * count, because their visitors must be able to log in again while Redis is down.
+     */
     private boolean hasCookieOfRedis(Request request, MoveOrder current) {
         String ownSuffix = "." + slot.ownId();
         boolean hasSpringCookie = Arrays.stream(SessionIds.cookiesOf(request).split("; *"))

@@ -6,14 +6,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
-/** Runs the library's work so that its failures reach the log, and never the app. */
+/** Runs the library's tasks so that a failure is logged and never propagates to the app. */
 final class Tasks {
 
     interface Task {
         void run() throws Exception;
     }
 
-    // Between looks for an order of the kit. Most of what the library costs an idle app is waking up.
+    // The interval for polling the kit's order files. These wake-ups are most of the library's cost in an idle app.
     static final Duration IDLE_LOOK = Duration.ofMillis(250);
 
     private static final Set<String> SAID = ConcurrentHashMap.newKeySet();
@@ -21,7 +21,10 @@ final class Tasks {
     private Tasks() {
     }
 
-    /** Returns whether the task has worked. A LinkageError means an unknown version of Spring or Tomcat. */
+    /**
+     * Runs the task, and returns whether it succeeded. Only the first failure for each `what` is logged. A LinkageError
+     * means an unsupported version of Spring or Tomcat.
+     */
     static boolean attempt(String what, Task task) {
         try {
             task.run();
@@ -34,7 +37,7 @@ final class Tasks {
         }
     }
 
-    /** For work on a test session, whose failure is nothing that an operator must act on. */
+    /** Like `attempt`, but logs nothing. Used for test sessions, whose failures need no action from the operator. */
     static boolean attemptSilently(Task task) {
         try {
             task.run();
@@ -48,12 +51,12 @@ final class Tasks {
         every(Duration.ofSeconds(1), what, task);
     }
 
-    /** Each task has its own thread, because the app's code may block one. */
+    /** Runs the task periodically. Each task has its own thread, because the app's code may block a task. */
     static void every(Duration pause, String what, Task task) {
         Executors.newSingleThreadScheduledExecutor(work -> {
             Thread thread = new Thread(work, "session-cluster: " + what);
             thread.setDaemon(true);
-            // With the loader of Tomcat's context, Tomcat would report the thread as a leak.
+            // If the thread inherited the web app's class loader, Tomcat would report the thread as a leak.
             thread.setContextClassLoader(Tasks.class.getClassLoader());
             return thread;
         }).scheduleWithFixedDelay(() -> attempt(what, task), pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
@@ -65,7 +68,7 @@ final class Tasks {
         }
     }
 
-    /** Not through the app's logging, which may be off, or already closed when the sessions are saved. */
+    /** Prints to standard error. The app's logging may be off, or already shut down when the sessions are saved. */
     static void say(String message) {
         System.err.println("session-cluster: " + message);
     }

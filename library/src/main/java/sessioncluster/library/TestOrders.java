@@ -14,8 +14,9 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Answers a test visitor's orders about its own session; README.md lists them. Anybody can send one, so an order reaches
- * only the session that the app itself would find for the request.
+ * Handles orders: OPTIONS requests with which the kit's test visitors keep or end their sessions (see
+ * library/README.md). Anybody can send an order, so it affects only the session that the app itself would find for the
+ * request.
  */
 final class TestOrders {
 
@@ -28,11 +29,12 @@ final class TestOrders {
     private static final int NO_CONTENT = 204;
     // Limits the deletions for one request.
     private static final int MOST_IDS = 3;
-    // Judging a session walks through the app's beans. A flood of orders gets one core, and this many of Tomcat's threads.
+    // The limit on concurrent orders to keep a session, each of which scans the app's beans. A flood of orders can
+    // occupy only one core and this many Tomcat threads.
     private static final int MOST_WAITING = 4;
     private static final Duration FOR_BUSY_SESSION = Duration.ofSeconds(2);
 
-    // Null unless the app uses Spring Session.
+    // Spring Session's filter; null unless the app uses Spring Session.
     volatile Object springSessionFilter;
     private final Slot slot;
     private final Semaphore waiting = new Semaphore(MOST_WAITING);
@@ -46,7 +48,10 @@ final class TestOrders {
                 && ORDERS.contains(String.valueOf(request.getHeader(Visitors.TEST_HEADER)));
     }
 
-    /** Returns whether a session in memory has ended. `open` is null if this JVM saves no sessions. */
+    /**
+     * Carries out the order and sets the response. Returns whether the order has ended an in-memory session. `open` is
+     * null if this JVM saves no sessions.
+     */
     boolean answer(Request request, OpenRequests.Open open) {
         String order = request.getHeader(Visitors.TEST_HEADER);
         Session session = request.getSessionInternal(false);
@@ -59,7 +64,7 @@ final class TestOrders {
                 response.setHeader(Visitors.TEST_HEADER, acknowledgement);
             }
         } catch (RuntimeException | LinkageError failure) {
-            // The exception's message may quote the session's ID.
+            // Log only the class, because the exception's message may contain the session ID.
             Tasks.sayOnce("cannot follow a test visitor's order: " + failure.getClass().getName());
         }
         return order.equals(END) && session != null;
@@ -69,7 +74,7 @@ final class TestOrders {
         if (open == null || session == null || slot.reasonToStay.isPresent() || slot.report.hidden().isPresent()) {
             return "";
         }
-        // The request that has made the session may not have ended yet.
+        // The session may not be marked as a test yet, if the request that created it is still open.
         slot.visitors.noteIfTest(open.request);
         if (!slot.visitors.isTest(session) || !waiting.tryAcquire()) {
             return "";
@@ -101,7 +106,10 @@ final class TestOrders {
         return isFree[0];
     }
 
-    /** The registry forgets only sessions that have ended. Otherwise a user could evade maximumSessions. */
+    /**
+     * Ends the request's session, and returns the acknowledgement or "". A session is removed from Spring Security's
+     * registry only after it has ended, because a user could otherwise evade maximumSessions.
+     */
     private String end(Request request, Session session) {
         if (session != null) {
             String id = session.getIdInternal();
@@ -111,7 +119,7 @@ final class TestOrders {
         if (springSessionFilter != null) {
             return endInSpringSession(request);
         }
-        // Another library may keep the login, and only the app's own logout ends that.
+        // Don't acknowledge if another framework may store the login, which only the app's logout can end.
         return slot.report.hidden().isPresent() ? "" : END;
     }
 

@@ -11,28 +11,34 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Tells requests that are stuck inside the JVM from those that are slow, or wait for another server. */
+/**
+ * Compares thread dumps to distinguish requests that are stuck inside the JVM from requests that are slow or wait for
+ * another server.
+ */
 final class Threads {
 
     private static final Pattern IN_REQUEST = Pattern.compile(
             "\\.(CoyoteAdapter\\.service|ServletInitialHandler\\.dispatchRequest|jetty\\.server\\.Server\\.handle"
                     + "|HttpServerOperations\\.onInboundNext)$");
-    // A forwarded request waits for the other JVM, so it says nothing about this one.
+    // Frames of forwarded requests. They wait for the other JVM, so they don't show whether this JVM hangs.
     private static final Pattern FORWARDS = Pattern.compile("^sessioncluster\\.library\\.(Forwarding|WebSocketTunnel)\\.");
-    // Idle web servers and event loops wait elsewhere: in accept and select.
+    // Frames that wait for another server, a process or a pool. They exclude accept and select, where idle web servers
+    // and event loops wait.
     private static final Pattern WAITS_OUTSIDE = Pattern.compile(
             "^java\\.net\\.(Socket[.$].*(read|write|connect)|Socket(In|Out)putStream|InetAddress\\.get)"
                     + "|^sun\\.nio\\.ch\\.SocketChannelImpl\\.|^java\\.lang\\.Process\\w*\\.waitFor"
                     + "|\\.(getConnection|borrowObject|awaitOrCancel)$");
-    // The threads of asynchronous clients, such as the JDK's HttpClient, don't show what their callers wait for.
+    // Frames that wait for a Future. They count as waiting for another server, because the threads of asynchronous
+    // clients, such as the JDK's HttpClient, don't show what the caller waits for.
     private static final Pattern AWAITS_RESULT = Pattern.compile(
             "(Future|Promise)\\w*\\.(get|join|await\\w*|sync\\w*)$|\\.blockingGet$");
     // Spring keeps a reactive app alive with a thread that awaits the end of its web server.
     private static final Pattern AWAITS_SHUTDOWN = Pattern.compile("\\.NettyWebServer\\$");
-    // Idle threads have these frames too, so they count only in requests, and in threads that hold one up.
+    // Frames of network clients, Tomcat's socket I/O and retries. Idle threads have these frames too, so they count
+    // only in request threads, and in threads whose lock a request waits for.
     private static final Pattern IN_CLIENT = Pattern.compile(
             "\\.(lettuce|redisson|mongodb|grpc|kafka)\\.|\\.NioEndpoint\\$NioSocketWrapper\\.|\\.retry\\.");
-    // A thread that has run for longer since the last look may be doing what the requests wait for.
+    // The CPU time between two dumps above which a thread counts as busy. The requests may be waiting for its result.
     private static final long BUSY_NANOSECONDS = 50_000_000;
 
     private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
@@ -41,7 +47,7 @@ final class Threads {
     private List<ThreadInfo> requests = List.of();
     private int stuckLooks;
 
-    /** Returns the lines that README.md describes. Call it once a second. */
+    /** Takes a thread dump, and returns the report lines that library/README.md describes. Call this once a second. */
     String look() {
         ThreadInfo[] all = Arrays.stream(threads.dumpAllThreads(false, false))
                 .filter(thread -> !has(thread, FORWARDS)).toArray(ThreadInfo[]::new);
@@ -60,13 +66,17 @@ final class Threads {
         Arrays.stream(all).forEach(thread -> now.put(thread.getThreadId(), threads.getThreadCpuTime(thread.getThreadId())));
         now.remove(Thread.currentThread().getId());
         processorTimes = now;
-        // A thread that waits for a monitor wakes up by itself now and then, so its time says nothing.
+        // Measure a request's progress by its wait count. A thread that is blocked on a monitor wakes up now and then,
+        // so a little CPU time doesn't show progress.
         Map<Long, Long> waits = Arrays.stream(all).collect(Collectors.toMap(ThreadInfo::getThreadId, Threads::waits));
         return requests.stream().anyMatch(thread -> waits.getOrDefault(thread.getThreadId(), -1L) != waits(thread))
                 || now.keySet().stream().anyMatch(id -> now.get(id) - before.getOrDefault(id, 0L) > BUSY_NANOSECONDS);
     }
 
-    /** Only if it holds up most requests: an old deadlock must not turn an outage into a restart. */
+    /**
+     * Returns whether a deadlock blocks most requests. An old, unrelated deadlock must not trigger a restart while the
+     * requests are only waiting for a server that is down.
+     */
     private boolean isDeadlocked() {
         long[] found = threads.findDeadlockedThreads();
         return found != null && requests.size() < 2 * requests.stream()
@@ -77,7 +87,10 @@ final class Threads {
         return thread.getBlockedCount() + thread.getWaitedCount();
     }
 
-    /** Any thread counts, because a latch or a queue doesn't tell which job a request waits for. */
+    /**
+     * Returns whether the thread waits for something outside the JVM. All threads are checked, because a latch or a
+     * queue doesn't show which thread a request is waiting for.
+     */
     private boolean waitsOutside(ThreadInfo thread) {
         return has(thread, WAITS_OUTSIDE) || has(thread, AWAITS_RESULT) && !has(thread, AWAITS_SHUTDOWN);
     }
@@ -94,12 +107,15 @@ final class Threads {
         return found.values();
     }
 
-    /** A runnable thread computes, or is in a system call. */
+    /** Returns whether the thread is computing, in a system call, or in a network client. */
     private boolean isAtWork(ThreadInfo thread) {
         return thread.getThreadState() == Thread.State.RUNNABLE || has(thread, IN_CLIENT);
     }
 
-    /** Hundreds of threads have the same frames, and the JVM may be overloaded. */
+    /**
+     * Returns whether one of the thread's frames matches the pattern. Matches are cached, because hundreds of threads
+     * have the same frames, and the JVM may be overloaded.
+     */
     private boolean has(ThreadInfo thread, Pattern pattern) {
         Map<StackTraceElement, Boolean> known = matches.computeIfAbsent(pattern, any -> new HashMap<>());
         return Arrays.stream(thread.getStackTrace()).anyMatch(frame -> known.computeIfAbsent(

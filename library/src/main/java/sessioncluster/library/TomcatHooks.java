@@ -19,7 +19,7 @@ final class TomcatHooks implements LifecycleListener {
 
     private static final String ACCEPT_COUNT = "acceptCount";
     private static final String TOMCATS_ACCEPT_COUNT = "100";
-    // After a restart, all held requests arrive at once.
+    // A large backlog, because all requests that nginx has delayed during a restart arrive at once.
     private static final String OUR_ACCEPT_COUNT = "4096";
 
     private final Slot slot;
@@ -33,7 +33,7 @@ final class TomcatHooks implements LifecycleListener {
         this.properties = properties;
     }
 
-    /** By reflection, because the factory's class has moved in Boot 4. */
+    /** Adds this listener to the web server factory, by reflection because the factory's class has moved in Boot 4. */
     void addTo(Object factory) throws ReflectiveOperationException {
         Object listeners = new LifecycleListener[] {this};
         factory.getClass().getMethod("addContextLifecycleListeners", LifecycleListener[].class).invoke(factory, listeners);
@@ -64,7 +64,7 @@ final class TomcatHooks implements LifecycleListener {
         }
     }
 
-    /** Only then has Spring made the beans that sessions refer to. */
+    /** Runs the task just before the port opens. Only then has Spring created the beans that sessions refer to. */
     private static void beforePortOpens(Context context, Runnable task) {
         AtomicBoolean isDone = new AtomicBoolean();
         for (Connector connector : Container.getService(context).findConnectors()) {
@@ -100,7 +100,7 @@ final class TomcatHooks implements LifecycleListener {
     }
 
     private void manageSessions(Manager any) throws IOException {
-        // A subclass may keep its sessions anywhere.
+        // Require the exact class, because a subclass may store its sessions anywhere.
         if (any.getClass() != StandardManager.class) {
             slot.report.hide(any.getClass().getName() + " keeps the sessions");
             slot.description.setStore(any.getClass().getName());
@@ -117,7 +117,8 @@ final class TomcatHooks implements LifecycleListener {
         if (saves) {
             slot.requests.trackSessionsOf(manager);
         }
-        // Before the saving, so that at shutdown it takes shared sessions away first.
+        // Start Handover before SavedSessions. Its shutdown listener must run first, to remove the sessions that
+        // continue in the other JVM before the rest are saved.
         if (saves && slot.orderFile().isPresent()) {
             handover = new Handover(manager, slot, streams);
             handover.start();
@@ -139,7 +140,10 @@ final class TomcatHooks implements LifecycleListener {
         slot.report.show(() -> reportLines(manager, saves));
     }
 
-    /** Only Tomcat's counters. There are none once it stops, because the saved sessions leave it. */
+    /**
+     * Returns the report's lines, from counters only. Returns empty once Tomcat stops, because saving removes the
+     * sessions from the manager and would falsify the counts.
+     */
     private Optional<String> reportLines(StandardManager manager, boolean saves) {
         String lines = "loaded " + loaded + "\nlive " + manager.getActiveSessions() + "\nexpired " + manager.getExpiredSessions()
                 + "\n" + (saves ? "saves 1\n" : "") + testLine() + handoverLines(manager);

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Lets one JVM at a time use a session, with any number of requests. A session's turn is a lock on one byte of a file, so
- * the kernel frees the turns of a JVM that crashes.
+ * Lets one JVM at a time use a session, with any number of requests. The right to use a session is called its turn. A
+ * turn is a lock on one byte of a file, so the kernel releases the turns of a JVM that crashes.
  */
 final class Turns implements Closeable {
 
@@ -26,7 +26,7 @@ final class Turns implements Closeable {
         file = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     }
 
-    /** Returns false if the other JVM has the turn. Otherwise, `end` must follow. */
+    /** Takes the session's turn, or returns false if the other JVM has it. Call `end` once after each success. */
     synchronized boolean tryToBegin(String id) {
         if (locks.computeIfAbsent(id, this::tryToLock) == null) {
             return false;

@@ -6,7 +6,7 @@ import java.util.function.Predicate;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Recognizes and calls objects by name, because the app may lack their types. */
+/** Reflection helpers that refer to types and methods by name, because the app's class path may lack the types. */
 final class Types {
 
     private Types() {
@@ -20,13 +20,13 @@ final class Types {
         }
     }
 
-    /** Returns an abstract method of an interface. Later versions may add default ones with the same name. */
+    /** Returns an interface's abstract method by name, ignoring default overloads that later versions may add. */
     static Method method(String type, String name) {
         return Arrays.stream(ClassUtils.resolveClassName(type, Types.class.getClassLoader()).getMethods())
                 .filter(each -> each.getName().equals(name) && !each.isDefault()).findFirst().orElseThrow();
     }
 
-    /** Returns null without a target. */
+    /** Calls a method by name and returns the result. Returns null if `target` is null. */
     static Object call(Object target, String name, Object... arguments) {
         if (target == null) {
             return null;

@@ -6,8 +6,8 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Lets an app start without Redis although it declares beans such as a RedisTemplate, by making those beans lazy.
- * If another bean injects one of them, the app really uses Redis. Its start then still fails, before it gets visitors.
+ * Lets an app start without Redis although it declares beans such as a RedisTemplate, by making those beans lazy. If
+ * another bean injects one of them, the app really uses Redis, and still fails at start-up, before it gets visitors.
  */
 final class UnusedRedisBeans {
 
@@ -32,11 +32,13 @@ final class UnusedRedisBeans {
             if (type.startsWith(REDIS + "core.")) {
                 definition.setLazyInit(true);
             }
-            // @EnableRedisRepositories adds this lifecycle bean, and Spring starts such singletons even if they are lazy.
+            // @EnableRedisRepositories adds this lifecycle bean, and Spring starts such singletons even if they are
+            // lazy.
             if (type.equals(REDIS + "core.RedisKeyValueAdapter") && !hasRepositories(beans)) {
                 definition.setScope(BeanDefinition.SCOPE_PROTOTYPE);
             }
-            // A configuration class that injects the connection factory can't be created, and neither can its serializers.
+            // A configuration class that injects the connection factory can't be created, and neither can its
+            // serializers.
             boolean isForRedis = type.startsWith(REDIS) || type.startsWith("org.springframework.session.");
             if (isForRedis && configuration != null && hasField(typeOf(configuration, beans), connectionFactory)) {
                 definition.setLazyInit(true);
@@ -55,7 +57,10 @@ final class UnusedRedisBeans {
         return type == null ? Object.class : ClassUtils.getUserClass(type);
     }
 
-    /** Spring Session's own configuration doesn't count: an app that enables it must not start half configured. */
+    /**
+     * Returns whether the configuration class has a field of the type. Spring Session's configuration classes are
+     * excluded, because an app that enables Spring Session must not start half configured.
+     */
     private static boolean hasField(Class<?> configuration, Class<?> type) {
         return !configuration.getName().startsWith("org.springframework.session.")
                 && Arrays.stream(configuration.getDeclaredFields()).anyMatch(field -> type.isAssignableFrom(field.getType()));

@@ -8,27 +8,33 @@ import org.apache.catalina.Session;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardSession;
 
-/** Tells real visitors from the kit's test visitors, whose sessions are never counted. */
+/**
+ * Tracks the sessions of the kit's test visitors, so that they aren't counted as real visitors. A test session is
+ * "kept" if its visitor has requested, through TestOrders, that it is saved and moved like a real session.
+ */
 final class Visitors {
 
-    /** When a test session goes along with the real ones. Files contain these names. */
+    /** When a test session moves to another JVM with the real sessions. These names are stored in files. */
     enum Travel {
         NEVER,
         NEXT_HANDOVER,
-        // After the order `keep`.
+        // Set by the order `keep`.
         ALWAYS,
-        // After the order `move-first`: always, and into Redis before the real ones.
+        // Set by the order `move-first`. Like ALWAYS, but the session moves into Redis before the real sessions.
         FIRST
     }
 
     static final String TEST_HEADER = "Session-Cluster-Test";
-    // The header's value for a test session that takes part in the next handover.
+    // The header's value for a test session that takes part in the next handover of sessions to a new JVM.
     static final String MOVING = "moving";
 
     final LongAdder openRequests = new LongAdder();
     private final Map<Session, Travel> tests = new ConcurrentHashMap<>();
 
-    /** Only a new session, so that the header can't cost anybody theirs. */
+    /**
+     * Marks the request's session as a test session if the request has the test header. Only a new session is marked,
+     * so that the header can't cause a real visitor's session to be dropped.
+     */
     void noteIfTest(Request request) {
         Session session = request.getHeader(TEST_HEADER) == null ? null : request.getSessionInternal(false);
         if (session instanceof StandardSession && ((StandardSession) session).isNew()) {
@@ -46,7 +52,7 @@ final class Visitors {
         }
     }
 
-    /** Has no effect on a real session. */
+    /** Sets when a test session moves. Has no effect on a real session. */
     void change(Session session, Travel travel) {
         tests.replace(session, travel);
     }
@@ -55,7 +61,7 @@ final class Visitors {
         tests.remove(session);
     }
 
-    /** Returns null for a real session. */
+    /** Returns when a test session moves, or null for a real session. */
     Travel travelOf(Session session) {
         return tests.get(session);
     }
@@ -81,7 +87,7 @@ final class Visitors {
         return tests.size();
     }
 
-    /** At shutdown, so that only the kept ones are saved. */
+    /** Removes the test sessions that aren't kept, so that they are not saved at shutdown. */
     void dropTests(Manager manager) {
         for (Session session : tests.keySet()) {
             if (!isKept(session)) {
@@ -91,7 +97,7 @@ final class Visitors {
         }
     }
 
-    /** An open request counts too, because it may be a login. */
+    /** Returns the number of real sessions plus open requests. An open request counts because it may be a login. */
     long count(Manager manager) {
         return openRequests.sum() + Math.max(0, manager.getActiveSessions() - tests.size());
     }

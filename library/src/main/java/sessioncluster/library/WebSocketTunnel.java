@@ -16,10 +16,12 @@ import org.apache.tomcat.util.net.SocketWrapperBase;
 import org.springframework.beans.BeanUtils;
 
 /**
- * Copies a WebSocket's bytes between the visitor and the other JVM, which has accepted the forwarded handshake. A visitor
- * whose session has moved into Redis keeps the old cookie, so nginx sends them to the old JVM for as long as that runs.
+ * Copies a WebSocket's bytes between the visitor and the other JVM, which has accepted the forwarded handshake. A
+ * visitor whose session has moved into Redis keeps the old cookie, so nginx sends the visitor to the old JVM until that
+ * JVM stops.
  *
- * <p>It is Tomcat's upgrade handler through a proxy, because that interface's package differs between Boot 2 and 3.
+ * <p>This class implements Tomcat's upgrade handler through a dynamic proxy, because the Servlet API's package differs
+ * between Boot 2 and 3.
  */
 final class WebSocketTunnel implements InvocationHandler {
 
@@ -40,7 +42,10 @@ final class WebSocketTunnel implements InvocationHandler {
         return PROTOCOL.equalsIgnoreCase(request.getCoyoteRequest().getHeader("Upgrade"));
     }
 
-    /** Takes over a socket of `Forwarding.newSocket`. Tomcat starts the tunnel when the request has ended. */
+    /**
+     * Upgrades the request to a tunnel, which Tomcat starts when the request has ended. The tunnel takes ownership of
+     * the socket, which must come from `Forwarding.newSocket`.
+     */
     static void open(Request request, Socket otherJvm, InputStream fromOtherJvm) throws IOException {
         otherJvm.setSoTimeout(0);
         Class<?> type = InternalHttpUpgradeHandler.class;
@@ -78,13 +83,14 @@ final class WebSocketTunnel implements InvocationHandler {
         return staysOpen ? SocketState.UPGRADED : SocketState.CLOSED;
     }
 
-    /** Passes on what has arrived so far; returns false if either connection has ended. */
+    /** Forwards the bytes that the visitor has sent so far. Returns false if either connection has ended. */
     private boolean copyToOtherJvm() {
         byte[] buffer = new byte[BUFFER_BYTES];
         try {
             int count;
             while ((count = visitor.read(false, buffer, 0, buffer.length)) > 0) {
-                // On Java 11, the socket's output stream would wait for the other thread's read.
+                // Write to the channel. On Java 11, the socket's output stream would block while the other thread
+                // reads.
                 otherJvm.getChannel().write(ByteBuffer.wrap(buffer, 0, count));
             }
             return count == 0;
@@ -101,7 +107,7 @@ final class WebSocketTunnel implements InvocationHandler {
                 visitor.flush(true);
             }
         } catch (IOException closed) {
-            // Either side has ended the WebSocket, and the other learns it from its closed connection.
+            // One side has closed the WebSocket. Closing both connections notifies the other side.
         } finally {
             visitor.processSocket(SocketEvent.DISCONNECT, true);
         }

@@ -12,9 +12,10 @@ import java.util.Set;
 import java.util.jar.JarFile;
 
 /**
- * A Java agent that adds its neighbour library.jar to the class loader that loads Spring Boot. It changes no class.
+ * A Java agent that adds library.jar, from the agent's folder, to the class loader that loads Spring Boot. It
+ * transforms no class.
  *
- * <p>The library can't be the agent itself: in a fat JAR, the system class loader doesn't see Spring.
+ * <p>The library can't be the agent itself, because in a fat JAR the system class loader doesn't see Spring.
  */
 public final class Loader implements ClassFileTransformer {
 
@@ -55,7 +56,7 @@ public final class Loader implements ClassFileTransformer {
         }
     }
 
-    /** Boot's launchers have no public way to add a JAR. */
+    /** Adds the library to the class loader of Boot's launcher, by reflection because addURL isn't public. */
     private void addUrl(URLClassLoader launcher, URL library) throws ReflectiveOperationException {
         Map<String, Set<Module>> opened = Map.of("java.net", Set.of(Loader.class.getModule()));
         jvm.redefineModule(URLClassLoader.class.getModule(), Set.of(), Map.of(), opened, Set.of(), Map.of());
