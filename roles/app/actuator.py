@@ -1,4 +1,4 @@
-"""The readiness and Actuator endpoints of an app."""
+"""Derives the URLs of the app's readiness check and of Actuator from the settings."""
 
 import re
 from collections.abc import Mapping
@@ -17,7 +17,8 @@ PORT = "management.server.port"
 OWN_CONTEXT_PATH = "management.server.base-path"
 ADDRESS = "management.server.address"
 BASE_PATH = "management.endpoints.web.base-path"
-# The properties that move the health checks. The kit reads them in its settings, not in the JAR.
+# The properties that change the URL of the health checks. The kit reads them from the operator's
+# settings, not from the JAR.
 PLACES = (CONTEXT_PATH, SERVLET_PATH, PORT, OWN_CONTEXT_PATH, BASE_PATH)
 LOOPBACK = "127.0.0.1"
 # Addresses that the health checks on the app's own host can reach.
@@ -36,8 +37,9 @@ PATH = re.compile(r"(/[A-Za-z0-9._~-]+)*")
 class Actuator:
     """Actuator's port and base path, and the path of the readiness check on that port.
 
-    `has_own_port` is true if the port differs from the app's, `is_bound_here` if the kit sets the
-    address that it listens on. `site` is the path of the site itself, without the last slash.
+    `has_own_port` is true if Actuator listens on a different port from the site. `is_bound_here` is
+    true if the kit binds that port to the loopback address, because the operator has set no
+    address. `site` is the path prefix of the site's pages, without a trailing slash.
     """
 
     port: int
@@ -49,9 +51,10 @@ class Actuator:
 
     @property
     def urls(self) -> dict[str, str]:
-        """The readiness and Actuator URLs, as stored in an app's environment.
+        """The readiness and Actuator URLs, as stored in the app's environment file.
 
-        A URL without a host means the server's own address, so it is the same on every server.
+        A URL without a host, such as ":8080/actuator", refers to the app server's own address. This
+        keeps the stored text the same on every server.
         """
         address = LOOPBACK if self.has_own_port else ""
         return {
@@ -61,23 +64,24 @@ class Actuator:
 
 
 def path_on_site_port(url: str) -> str | None:
-    """Return the path of an Actuator URL from an environment; None if it has its own port."""
+    """Return the path of a URL from `Actuator.urls`; None if Actuator has a separate port."""
     return url[url.index("/") :] if url.startswith(":") and "/" in url else None
 
 
 def find_actuator(
     app_port: int, readiness_port: int | None, readiness_path: str, *properties: Mapping[str, Any]
 ) -> Actuator:
-    """Return an app's Actuator from the settings and Spring's properties; later ones win.
+    """Return Actuator's port and paths, as the settings and Spring's properties define them.
 
-    Raises RefusedError if they contradict each other.
+    Later mappings in `properties` override earlier ones. Raises RefusedError if the values are
+    unusable or contradict each other.
     """
     port = _port(readiness_port, _configured(properties, PORT))
     has_own_port = port not in (None, app_port)
     base_path = _path(properties, BASE_PATH, "/actuator")
     site = _path(properties, CONTEXT_PATH) + _path(properties, SERVLET_PATH)
     prefix = _path(properties, OWN_CONTEXT_PATH) if has_own_port else site
-    # A context path that is built into the JAR shows only in readiness_path.
+    # If the context path is set inside the JAR, it can only be inferred from readiness_path.
     health = re.match(rf"({PATH.pattern}?){re.escape(base_path)}/health(/|\?|$)", readiness_path)
     if health and base_path:
         prefix = health[1]

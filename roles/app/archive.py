@@ -1,4 +1,4 @@
-"""Reads ZIP archives with bounded memory, whatever they claim about themselves."""
+"""Reads ZIP archives with bounded memory, even if their headers give false sizes or counts."""
 
 import os
 import struct
@@ -13,20 +13,24 @@ from zipfile import ZIP_DEFLATED, ZIP_STORED, BadZipFile, ZipFile, ZipInfo
 from roles.app.limits import LIST_SIZE, MB, MOST_FILES, LimitError, check_size
 from roles.engine.short_messages import shortened
 
-# What is raised for files that are not ZIP archives, are damaged, or beyond a limit.
+# The exceptions raised for a file that is not a ZIP archive, is damaged, or exceeds a limit.
 UNREADABLE = (
     *(BadZipFile, LookupError, EOFError, RuntimeError, ValueError, OverflowError),
     *(struct.error, zlib.error, LimitError),
 )
-# The start of each entry in the list of files.
+# The signature that starts each entry of the central directory (the archive's list of files).
 LISTED = b"PK\x01\x02"
 ENCRYPTED = 1
-# An entry's header: its size, and the place of the lengths of its variable fields.
+# The fixed size of a local file header, and the offset of its two fields that hold the lengths of
+# the file name and the extra data.
 HEADER_SIZE, LENGTHS_AT = 30, 26
 
 
 class _Guarded:
-    """Looks at the list of files before zipfile parses it; the archive's own count may be wrong."""
+    """A stream wrapper that rejects an oversized central directory before zipfile parses it.
+
+    The wrapper counts the entries itself, because the count that the archive declares may be wrong.
+    """
 
     def __init__(self, stream: IO[bytes]) -> None:
         self._stream, self.is_listing = stream, True
@@ -48,7 +52,8 @@ def read_archive(stream: Any) -> ZipFile:
     archive = ZipFile(guarded)
     guarded.is_listing = False
     for entry in archive.infolist():
-        # Java refuses these too, and zipfile would unpack them without a limit.
+        # Java can't read such entries either, and zipfile would decompress bzip2 or LZMA without a
+        # size limit.
         if entry.compress_type not in (ZIP_STORED, ZIP_DEFLATED) or entry.flag_bits & ENCRYPTED:
             raise LimitError(
                 f"only files that Java can unpack, unlike {shortened(entry.filename)}, which is "
@@ -64,7 +69,10 @@ def open_archive(path: Path) -> Iterator[ZipFile]:
 
 
 def read_entry(archive: ZipFile, name: str, limit: int) -> bytes:
-    """Return a file's content. ZipFile.read would unpack more than the size that is listed."""
+    """Return an entry's content; raises LimitError if its declared size exceeds `limit`.
+
+    ZipFile.read is avoided because it can decompress more data than the entry declares.
+    """
     size = archive.getinfo(name).file_size
     check_size(size, limit)
     with archive.open(name) as entry:
@@ -72,7 +80,7 @@ def read_entry(archive: ZipFile, name: str, limit: int) -> bytes:
 
 
 class Section(RawIOBase):
-    """A part of an open file, as a file of its own."""
+    """A byte range of an open file, readable like a separate file."""
 
     def __init__(self, file: IO[bytes], start: int, size: int) -> None:
         self._file, self.start, self.size, self._position = file, start, size, 0
@@ -96,7 +104,7 @@ class Section(RawIOBase):
 
 
 def stored_entry(jar: IO[bytes], entry: ZipInfo) -> Section:
-    """Return an uncompressed entry, with seeks that cost nothing, unlike those of ZipFile.open."""
+    """Return an uncompressed entry as a stream with fast seeks, which ZipFile.open lacks."""
     lengths = Section(jar, entry.header_offset + LENGTHS_AT, 4).readall().ljust(4, b"\0")
     start = entry.header_offset + HEADER_SIZE + sum(struct.unpack("<HH", lengths))
     return Section(jar, start, entry.file_size)

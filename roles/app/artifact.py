@@ -17,12 +17,12 @@ from roles.engine.errors import RefusedError
 from roles.engine.short_messages import shortened
 
 MANIFEST = "META-INF/MANIFEST.MF"
-# Characters of the checksum in a release's name: enough to avoid collisions on one site.
+# The number of checksum characters in a release's name: enough to avoid collisions on one site.
 RELEASE_LENGTH = 12
 # The folder of the sample app's classes.
 SAMPLE = "BOOT-INF/classes/kit/sample/"
-# The file's name in its release. Tomcat serves the static files of a WAR only if the name ends in
-# .war.
+# The name of the artifact in its release folder on the servers. Tomcat serves the static files of a
+# WAR only if the name ends in .war.
 JAR, WAR = "app.jar", "app.war"
 
 
@@ -30,9 +30,10 @@ JAR, WAR = "app.jar", "app.war"
 class Artifact:
     """A JAR or a WAR that can be deployed.
 
-    `java` is the version that its classes need, if known; `documents` are its Spring properties;
-    `libraries` are the names of the JARs in it; `version` is the one from its build, if any.
-    `sets_up_redis` is true if Spring Session sets up Redis whatever its properties are.
+    `java` is the Java version that the classes need, if known. `documents` are the packaged Spring
+    configuration files, and `libraries` are the file names of the nested JARs. `version` is the
+    app's version from its build, if any. `sets_up_redis` is true if Spring Session reconfigures the
+    Redis server at start-up, regardless of the app's properties.
     """
 
     path: Path
@@ -45,11 +46,11 @@ class Artifact:
     libraries: frozenset[str] = frozenset()
     redis_code: RedisCode = field(default_factory=RedisCode)
     version: str = ""
-    # "flyway" and "liquibase", if the app's own classes use them.
+    # The migration tools ("flyway", "liquibase") that the app's own classes call directly.
     own_migration_tools: frozenset[str] = frozenset()
 
     def release(self, label: str) -> str:
-        """Return the identifier of this JAR's release; each label makes a different one."""
+        """Return the ID of this JAR's release: the start of its checksum, plus the label if any."""
         checksum = self.sha256[:RELEASE_LENGTH]
         return f"{checksum}-{label}" if label else checksum
 
@@ -111,7 +112,7 @@ def _read(path: Path) -> Artifact:
             raise RefusedError(
                 f"app_jar is {str(path)!r}: the JAR has no Main-Class. {_advice(path)}"
             )
-        # What can be refused comes before what takes long.
+        # Read the configuration first, so that exceeding a limit fails before the slow class scan.
         documents = read_documents(archive)
         names, code = archive.namelist(), read_code(archive, main_class)
         return Artifact(
@@ -144,7 +145,7 @@ def _check_size(what: str, size: int, limit: int) -> None:
 
 
 def _advice(path: Path) -> str:
-    """Say which file to deploy instead of one that can't be started."""
+    """Return advice on which file to deploy instead of a JAR that is not executable."""
     executable = path.with_name(BY_PRODUCT.sub("", path.name))
     if executable != path and executable.is_file():
         return f"Deploy {executable} instead, which the same build has created."

@@ -1,4 +1,4 @@
-"""Finds the JAR that a build has made, whatever its version is."""
+"""Finds the JAR that Maven or Gradle has built, whichever version is in its file name."""
 
 import os
 import re
@@ -6,24 +6,25 @@ from collections.abc import Iterator
 from glob import escape, glob
 from pathlib import Path
 
-# Maven and Gradle also leave files that can't be started.
+# Matches the non-executable archives that Maven and Gradle create next to the app's JAR.
 BY_PRODUCT = re.compile(r"-(plain|sources|javadoc|tests)(?=\.[jw]ar$)|(?<=ar)\.original$")
-# A version starts with a number or a commit hash, and takes the rest of the name: any suffix may
-# change with the next build. The 2 in shop-2fa is a part of a word.
+# Matches the version in a file name. A version starts with a number or a commit hash, and extends
+# to the file extension, because any suffix may change with the next build. The 2 in shop-2fa is
+# part of a word, not a version.
 VERSION = re.compile(
     r"(?<=[-_.])(?:(?:v|r|b|rc|build)?\d+|\d+\.\d\w*|\d{6}\w*|g?(?=[a-f]*\d)[\da-f]{7,40}"
     r"|[a-f]{7,8}|SNAPSHOT)(?:[-_.+~][^/]*)?(?=\.[jw]ar$)|(?<=[a-z])\d+\.\d[^/]*(?=\.[jw]ar$)",
     re.IGNORECASE,
 )
-# These tell the app from other JARs of the same version.
+# Suffixes that distinguish the app's JAR from other JARs of the same version.
 CLASSIFIER = re.compile(
     r"-(exec|executable|boot|app|all|fat|uber|runnable|standalone|prod|production|staging)$"
 )
-# These words belong to the version.
+# Suffixes that are part of the version, and therefore not classifiers.
 QUALIFIER = re.compile(
     r"snapshot|release|final|ga|alpha|beta|rc|pre|preview|dev|dirty|hotfix|[a-f]{7,}", re.IGNORECASE
 )
-# Where the build of a module puts the app.
+# The output folders of Maven and Gradle, relative to a module.
 BUILT = ("target", "build/libs")
 NO_MODULES = ("node_modules", "target", "build")
 SOURCES = (("src", "main"), ("src", "test"))
@@ -31,13 +32,13 @@ DEEPEST_MODULE = 6
 
 
 def matching_jars(path: Path) -> list[Path]:
-    """Return the files for a path in which * stands for any text."""
+    """Return the files that match a path with * wildcards, except the build's by-products."""
     found = glob("*".join(map(escape, str(path).split("*"))))
     return [Path(each) for each in sorted(found) if not BY_PRODUCT.search(each)]
 
 
 def only_match(path: Path) -> Path:
-    """Return the file for such a path; the path itself unless there is exactly one."""
+    """Return the only file that matches a path with *; the path itself if none or several match."""
     found = matching_jars(path) if "*" in str(path) else []
     return found[0] if len(found) == 1 else path
 
@@ -49,9 +50,9 @@ def jars_of_project(folder: Path) -> list[Path]:
 
 
 def _modules(folder: Path, depth: int = 0) -> Iterator[Path]:
-    """Yield a folder, and those below it that may be modules."""
+    """Yield a folder and, recursively, the subfolders that may be Maven or Gradle modules."""
     yield folder
-    # A link may lead in a circle, or out of the project.
+    # Don't descend into a symlink, which may form a loop or lead out of the project.
     if depth == DEEPEST_MODULE or (depth > 0 and os.path.islink(folder)):
         return
     # glob leaves out hidden folders, such as .git, and doesn't fail for unreadable ones.
@@ -62,7 +63,10 @@ def _modules(folder: Path, depth: int = 0) -> Iterator[Path]:
 
 
 def for_any_version(jar: Path) -> Path:
-    """Return a path that also finds the next version; the JAR's own if it would find others now."""
+    """Return the JAR's path with * in place of the version, so that it matches future builds.
+
+    The path is returned unchanged if the pattern would also match another existing file.
+    """
     version = VERSION.search(jar.name)
     if not version:
         return jar
@@ -74,7 +78,7 @@ def _classifier(jar: Path) -> str:
     """Return the end of a name that is the same for each build, such as "-exec"."""
     if known := CLASSIFIER.search(jar.stem):
         return known[0]
-    # Any other word is one if the library lies beside it.
+    # An unknown suffix is a classifier if the folder also has the same JAR without that suffix.
     library, _, word = jar.stem.rpartition("-")
     is_word = word.isalpha() and not QUALIFIER.fullmatch(word)
     if is_word and os.path.isfile(jar.with_name(library + jar.suffix)):
@@ -83,7 +87,7 @@ def _classifier(jar: Path) -> str:
 
 
 def newer_build_warning(jar: Path) -> str:
-    """Return a sentence if a newer build of the same app lies beside a JAR; otherwise ""."""
+    """Return a warning if the JAR's folder has a newer build of the same app; otherwise ""."""
     version = VERSION.search(jar.name)
     if not version or not os.path.isfile(jar):
         return ""
@@ -92,7 +96,7 @@ def newer_build_warning(jar: Path) -> str:
     newer = [
         each
         for each in matching_jars(jar.with_name(pattern))
-        # shop-admin-1.0.jar is another app than shop-1.0.jar.
+        # shop-admin-1.0.jar matches shop-*.jar, but is a different app from shop-1.0.jar.
         if VERSION.match(each.name, len(app)) and _classifier(each) == classifier
         if each.is_file() and os.path.getmtime(each) > os.path.getmtime(jar)
     ]

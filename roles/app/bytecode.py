@@ -7,7 +7,7 @@ from io import BytesIO
 from roles.app.limits import CLASS_SIZE, Allowance, LimitError
 
 TEXT, INTEGER, LONG, DOUBLE = 1, 3, 5, 6
-# The sizes of the constants that don't have four bytes, by their tag.
+# The size in bytes of a constant pool entry, by tag. Other fixed-size entries have four bytes.
 SIZES = {LONG: 8, DOUBLE: 8, 7: 2, 8: 2, 15: 3, 16: 2, 19: 2, 20: 2}
 
 
@@ -15,8 +15,8 @@ SIZES = {LONG: 8, DOUBLE: 8, 7: 2, 8: 2, 15: 3, 16: 2, 19: 2, 20: 2}
 class Annotation:
     """An annotation of a method or field, or of the class if `member` is "".
 
-    `values` has a list for each element that is written out: strings, whole numbers, and the names
-    of enum constants, all as text.
+    `values` maps each explicitly set element to a list of its values. Strings, integers and the
+    names of enum constants are all stored as text.
     """
 
     type: str
@@ -28,7 +28,7 @@ class Annotation:
 
 
 def read_annotations(code: bytes) -> list[Annotation]:
-    """Return a class's annotations, including those inside others; none if it is damaged."""
+    """Return a class's annotations, including nested ones; [] if the class file is damaged."""
     try:
         return list(_ClassFile(code).annotations())
     except (EOFError, KeyError, RecursionError, LimitError):
@@ -38,7 +38,7 @@ def read_annotations(code: bytes) -> list[Annotation]:
 class _ClassFile:
     def __init__(self, code: bytes) -> None:
         self._stream = BytesIO(code[8:])
-        # A class may refer to a long constant millions of times.
+        # Limit the total text, because a class could refer to one long string millions of times.
         self._allowance = Allowance(CLASS_SIZE)
         self._constants: dict[int, str] = {}
         indexes = iter(range(1, self._number()))
@@ -53,7 +53,7 @@ class _ClassFile:
                 next(indexes, None)
 
     def annotations(self) -> Iterator[Annotation]:
-        # The flags, the class, its superclass, and its interfaces.
+        # Skip the access flags, the class, its superclass, and its interfaces.
         self._read(6)
         self._read(2 * self._number())
         for _ in ("fields", "methods"):
@@ -86,7 +86,7 @@ class _ClassFile:
             self._annotation(member, found)
             return []
         if tag == b"e":
-            # The enum's type.
+            # Skip the enum's type.
             self._read(2)
         return [self._constant()]
 

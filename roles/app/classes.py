@@ -1,4 +1,4 @@
-"""Read from a JAR's classes which Java they need, and how they use Redis and migrations."""
+"""Scans the app's classes for their Java version and their use of Redis and migration tools."""
 
 import re
 from collections.abc import Iterator
@@ -12,18 +12,22 @@ from roles.app.redis_needs import RedisNeed, RedisNeeds
 
 # The folders of the app's own classes in Spring Boot's JARs and WARs.
 CLASSES = ("BOOT-INF/classes/", "WEB-INF/classes/")
-# Java ignores the classes in there that need a newer version.
+# The versioned classes of a multi-release JAR. They don't raise the required Java version, because
+# the JVM ignores versioned classes that are too new for it.
 MULTI_RELEASE = "META-INF.versions."
-# Spring Session's annotations, and the type of the bean that replaces its setup of Redis.
+# The annotations that enable Spring Session's indexed repository, which reconfigures the Redis
+# server at start-up.
 INDEXED = (b"EnableRedisIndexedHttpSession", b"EnableRedisIndexedWebSession")
+# The type of the bean with which an app replaces that reconfiguration.
 OWN_SETUP = b"ConfigureRedisAction"
-# Before Spring Session 3, this one enables the indexed repository.
+# Before Spring Session 3, this annotation enables the indexed repository.
 OLD_INDEXED = b"EnableRedisHttpSession"
 OLD_SESSION = "/spring-session-data-redis-2."
-# Methods that return such a bean.
+# Match the descriptors of methods that return a Redis connection factory or a cache manager.
 FACTORY = re.compile(rb"\)Lorg/springframework/data/redis/connection/[\w/]*ConnectionFactory;")
 CACHE_MANAGER = re.compile(rb"\)Lorg/springframework/[\w/]*CacheManager;")
-# The name of a class that the code instantiates, unlike the types in a signature.
+# Matches a connection factory that the code instantiates. A type that only appears in a signature
+# is followed by a semicolon, and doesn't match.
 CREATES_FACTORY = re.compile(rb"(lettuce/Lettuce|jedis/Jedis)ConnectionFactory(?![;$\w])")
 CACHE_ANNOTATION = re.compile(
     r"org\.springframework\.cache\.annotation\.Cache(able|Put|Evict|Config)"
@@ -45,10 +49,12 @@ FIRST_VERSION = 44
 
 @dataclass(frozen=True)
 class RedisCode:
-    """The app's own code for Redis; `factories` are classes that create a connection factory.
+    """How the app's own classes use Redis.
 
-    `caches` are those that annotations name, unless the code keeps them elsewhere or chooses their
-    keys. `has_cache_manager` means that it puts them into Redis, whatever the properties are.
+    `factories` are the classes that create a connection factory. `caches` are the cache names in
+    annotations such as @Cacheable. That set is empty if the app stores its caches outside Redis or
+    chooses their key prefixes. `has_cache_manager` is true if the app defines a RedisCacheManager
+    bean, which stores the caches in Redis regardless of the properties.
     """
 
     factories: tuple[str, ...] = ()
@@ -60,10 +66,11 @@ class RedisCode:
 
 @dataclass(frozen=True)
 class OwnCode:
-    """Facts from the app's own classes; `java` is None if no class has a version.
+    """The results of scanning the app's own classes.
 
-    `sets_up_redis`: Spring Session does so because of an annotation. Properties can't prevent that;
-    only a ConfigureRedisAction bean of the app can.
+    `java` is the Java version that the classes need, or None if unknown. `sets_up_redis` is true if
+    an annotation makes Spring Session reconfigure the Redis server at start-up. No property can
+    prevent that, only a ConfigureRedisAction bean in the app.
     """
 
     java: int | None
@@ -73,7 +80,7 @@ class OwnCode:
 
 
 def own_classes(archive: ZipFile) -> Iterator[tuple[str, bytes]]:
-    """Yield each class with its name, so that only one is in memory."""
+    """Yield the name and bytecode of each of the app's classes, one at a time to save memory."""
     for file in archive.namelist():
         if file.startswith(CLASSES) and file.endswith(".class"):
             name = file.split("/", 2)[2].removesuffix(".class").replace("/", ".")
@@ -81,7 +88,10 @@ def own_classes(archive: ZipFile) -> Iterator[tuple[str, bytes]]:
 
 
 def read_code(archive: ZipFile, main_class: str) -> OwnCode:
-    """Read the app's own classes, and the version of its main class; libraries are not checked."""
+    """Scan the app's own classes, but not its libraries.
+
+    The manifest's `main_class` also counts towards the required Java version.
+    """
     names, main = archive.namelist(), main_class.replace(".", "/") + ".class"
     versions = {_version(read_entry(archive, main, CLASS_SIZE)) if main in names else None}
     words: set[bytes] = set()

@@ -13,13 +13,13 @@ from roles.app.spring import application_json, canonical, flattened
 PLACEHOLDER = re.compile(r"\$\{([^${}:]+)(?::((?:[^{}]|(?<!\$)\{\w*\})*))?\}")
 SYSTEM_PROPERTY = re.compile(r"""-D([\w.-]+)=["']?([^\s"']*)""")
 JVM_VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS")
-# Placeholders may refer to each other in a circle.
+# The maximum number of replacements in one text, because placeholders may form a cycle.
 MOST_REPLACEMENTS = 50
 
 
 @dataclass(frozen=True)
 class Entry:
-    """A property as it is written; `source` is a file in the JAR, or a setting."""
+    """A property with unresolved placeholders; `source` is the file or setting that defines it."""
 
     name: str
     text: str
@@ -79,7 +79,8 @@ class Configuration:
         # Spring doesn't merge the lists of several sources.
         names = dict.fromkeys(each.name for each in found if each.source == found[-1].source)
         parts = (part for each in names for part in self.value(each).split(","))
-        # A list from YAML or from the settings has been turned into Python's text for it.
+        # A list from YAML or from the settings was stored with str(), so strip its brackets and
+        # quotes.
         return [element for part in parts if (element := part.strip("[]'\" \t\r\n"))]
 
     def _text(self, name: str) -> str:
@@ -87,9 +88,13 @@ class Configuration:
         return entry.text if entry else ""
 
     def _placeholder(self, name: str, default: str) -> str:
-        """${SERVER_PORT} is only a variable, unlike ${server.port}, which is either."""
+        """Return the value of the placeholder ${name:default}.
+
+        An upper-case name such as ${SERVER_PORT} matches only an environment variable, whereas
+        ${server.port} matches a property or a variable.
+        """
         if self._profiles and canonical(name) == canonical("spring.profiles.active"):
-            # The kit's own variable overrides the JAR's value.
+            # The kit sets SPRING_PROFILES_ACTIVE, which overrides the value in the JAR.
             return self._profiles
         entry = self.entries.get(canonical(name))
         return entry.text if entry and (entry.name.isupper() or not name.isupper()) else default

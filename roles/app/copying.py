@@ -1,4 +1,8 @@
-"""Copies the revision of a rollback to servers that lack it, from one that has it."""
+"""Copies the target revision of a rollback to the app servers that lack it.
+
+A revision is a release plus its settings. The control machine downloads the revision from a server
+that has it, and uploads it to the other servers.
+"""
 
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -25,7 +29,7 @@ def bring_revision(
     revision = desired()
     if has_kept(run.facts(member), revision.name):
         return
-    # There is one: otherwise the rollback was refused.
+    # Some server has the revision, or the rollback would already have been refused.
     source = next(server for server in servers if has_kept(run.facts(server), revision.name))
     names = {"release": revision.release, "revision": revision.name}
     # A private folder, because a revision contains the app's secrets.

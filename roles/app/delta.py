@@ -1,7 +1,8 @@
-"""Sends only the parts of a JAR that a server lacks.
+"""Works out which parts of a JAR a server lacks, so that only these parts are uploaded.
 
-Spring Boot stores libraries in a JAR uncompressed, and a server keeps those of its release as
-files. So a new JAR is put together from them and from what is sent: usually the app's own classes.
+Spring Boot stores libraries in a JAR uncompressed, and a server has the libraries of its running
+release as separate files. scripts/release.sh reassembles the new JAR from these files and from the
+uploaded parts, which are usually just the app's own classes.
 """
 
 from collections.abc import Collection, Iterator
@@ -16,14 +17,15 @@ from roles.app.archive import Section, open_archive, stored_entry
 
 
 class Delta:
-    """A file with the parts to send, and the JAR's `pieces`, in order.
+    """The bytes to upload for a JAR, and the instructions for reassembling the JAR.
 
-    Each line is `sent` with a size, or `kept` with a library's SHA-256. The file is deleted with
-    this object.
+    `path` is a temporary file with the bytes, which is deleted with this object. `pieces` has one
+    line for each piece of the JAR, in order: `sent SIZE` for the next bytes of the upload, or `kept
+    SHA256` for a library that the server already has.
     """
 
     def __init__(self, jar: Path, kept: Collection[str]) -> None:
-        """Write the parts of a JAR that are not among the `kept` libraries."""
+        """Write the JAR to `path`, without the libraries whose checksums are in `kept`."""
         self._folder = TemporaryDirectory(prefix="session-cluster-")
         self.path = Path(self._folder.name) / "parts"
         lines = []

@@ -1,4 +1,4 @@
-"""The libraries that an app needs for the kit, and the lines that add them to its build."""
+"""Detects the libraries in an app's JAR, and generates the build lines that add missing ones."""
 
 import re
 from collections.abc import Sequence
@@ -19,7 +19,7 @@ SESSION_STARTERS = {
 
 
 def has_library(artifact: Artifact, *names: str) -> bool:
-    """Return whether a JAR contains a library whose file name starts like one of these."""
+    """Return whether a JAR contains a library whose file name starts with one of the `names`."""
     return any(library.startswith(names) for library in artifact.libraries)
 
 
@@ -30,23 +30,23 @@ def boot_version(artifact: Artifact) -> str | None:
 
 
 def boot_is_before(artifact: Artifact, *version: int) -> bool:
-    """Return whether a JAR has a Spring Boot that is older than a version such as 3, 1."""
+    """Return whether the JAR's Spring Boot is older than `version`, given as 3, 1 for 3.1."""
     found = boot_version(artifact)
     return found is not None and tuple(map(int, re.findall(r"\d+", found))) < version
 
 
 def own_session_store(artifact: Artifact) -> str | None:
-    """Return the library with which an app stores its sessions elsewhere than in Redis."""
+    """Return the app's Spring Session module for a store other than Redis, if it has one."""
     return next((name for name in OTHER_STORES if has_library(artifact, name)), None)
 
 
 def keeps_own_sessions(artifact: Artifact) -> bool:
-    """Return whether an app's sessions stay in its own store, because it has none for Redis."""
+    """Return whether the app has a Spring Session store such as JDBC, but not the Redis store."""
     return own_session_store(artifact) is not None and not has_library(artifact, SESSION)
 
 
 def session_starters(artifact: Artifact) -> Sequence[str]:
-    """Return what an app without Spring Session must add to store its sessions in Redis."""
+    """Return the Maven coordinates that the app must add to store its sessions in Redis."""
     version = boot_version(artifact)
     if version is None or has_library(artifact, SESSION):
         return ()

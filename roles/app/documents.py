@@ -32,7 +32,8 @@ KINDS = (".properties", ".yml", ".yaml")
 ON_PROFILE = canonical("spring.config.activate.on-profile")
 ON_PLATFORM = canonical("spring.config.activate.on-cloud-platform")
 IMPORT = canonical("spring.config.import")
-# Properties with lists and expressions, whose parts count as values.
+# The prefixes of properties that hold lists or profile expressions. Each element or operator in
+# them counts towards the limit on the number of values.
 STEERING = (canonical("spring.profiles"), canonical("spring.config"))
 INDEX = re.compile(r"\[\d+\]$")
 LONE_SURROGATE = re.compile(r"[\ud800-\udfff]")
@@ -40,16 +41,18 @@ Properties = tuple[tuple[str, Any], ...]
 
 # Separates the documents in a .properties file.
 SEPARATOR = re.compile(r"[#!]---\s*")
-# A comment, or a line with those that continue it. javaproperties joins them in quadratic time.
+# Matches a comment, or a line together with its continuation lines. The kit joins continuation
+# lines itself, because javaproperties takes quadratic time for that.
 LINE = re.compile(r"[ \t\f]*+[#!].*|(?:[^\\\n]++|\\[\s\S]?)++")
 CONTINUATION = re.compile(r"(\\\\)|\\\n[ \t\f]*")
 
 
 @dataclass(frozen=True)
 class Document:
-    """A file in the JAR, or a part of one; `profile` is the one in its name, or "".
+    """A configuration file in the JAR, or one document of a multi-document file.
 
-    `malformed_line` is the number of a line that stops Spring if it reads the file.
+    `profile` is the Spring profile in the file's name, or "". `malformed_line` is the number of an
+    invalid line, which makes the app's start fail if Spring reads the file.
     """
 
     file: str
@@ -59,7 +62,7 @@ class Document:
     malformed_line: int | None = None
 
     def applies(self, profiles: frozenset[str]) -> bool:
-        """Return whether Spring uses it with these profiles."""
+        """Return whether Spring uses this document when the given profiles are active."""
         if self.imported_by is not None and not self.imported_by.applies(profiles):
             return False
         if self._is_for_a_cloud:
@@ -88,10 +91,11 @@ class Document:
 
 
 def read_documents(archive: ZipFile, shown_as: str = "") -> tuple[Document, ...]:
-    """Read the configuration of a JAR or a WAR; later documents win. Raises LimitError.
+    """Read the configuration files of a JAR or a WAR; later documents override earlier ones.
 
-    Invalid YAML is ignored: Spring's parser may accept it, and otherwise reports it. `shown_as`
-    is the setting with these files, if they are not those of app_jar.
+    YAML that the kit can't parse is ignored, because Spring will either accept it or report the
+    error itself. If the files don't come from app_jar, `shown_as` names their setting, for use in
+    messages. Raises LimitError.
     """
     reader, found = _Reader(archive), []
     for name in reader.names:
@@ -112,7 +116,7 @@ def read_documents(archive: ZipFile, shown_as: str = "") -> tuple[Document, ...]
 
 
 class _Reader:
-    """Counts all files together, because all stay in memory."""
+    """Reads configuration files. The limits apply to their total, because all stay in memory."""
 
     def __init__(self, archive: ZipFile) -> None:
         self._archive, self._allowance = archive, Allowance(CONFIGURATION_SIZE)
@@ -135,7 +139,7 @@ class _Reader:
         ]
 
     def imports(self, document: Document) -> Iterator[Document]:
-        """Yield the files that a document imports from the JAR; their own imports are ignored."""
+        """Yield the files that a document imports from the JAR; nested imports are ignored."""
         root = next(folder for folder in CLASSES if document.file.startswith(folder))
         for location in document.values(IMPORT):
             self.current = document.file
@@ -171,7 +175,10 @@ def _encodable(value: Any) -> Any:
 
 
 def read_properties(text: str, allowance: Allowance) -> tuple[list[Any], int | None]:
-    """Return a .properties file's documents; or an empty one, and a malformed line's number."""
+    """Parse a .properties file, and return its documents and None.
+
+    If a line is malformed, return one empty document and the number of that line instead.
+    """
     text = text.replace("\r\n", "\n").replace("\r", "\n")
     allowance.spend(text.count("\n"), len(text))
     parts: list[dict[str, str]] = [{}]

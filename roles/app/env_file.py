@@ -1,6 +1,6 @@
-"""Reads the content of `app_env_file`. docs/apps.md describes the dialect.
+"""Parses the .env file that `app_env_file` names. docs/apps.md describes the syntax.
 
-Messages name a line, and never show its text.
+Errors and warnings give the line number, but never the line's text, which may hold a secret.
 """
 
 import re
@@ -18,32 +18,35 @@ QUOTED = re.compile(
     r"[^\S\n]*(?:#.*)?$",
     re.MULTILINE,
 )
-# As in 'C:\data\'.
+# Matches a single-quoted value that ends with a backslash, such as 'C:\data\'.
 ENDS_WITH_BACKSLASH = re.compile(r"[^\S\n]*'([^'\n]*\\)'[^\S\n]*$", re.MULTILINE)
 REST_OF_LINE = re.compile(r".*")
 COMMENT = re.compile(r"\s#.*")
-# Shells and systemd read these escapes in double quotes alike. Only dotenv knows the others.
+# The escapes in double quotes. Shells and systemd agree on COMMON_ESCAPES, whereas only dotenv
+# supports DOTENV_ESCAPES.
 COMMON_ESCAPES = {"\\": "\\", '"': '"', "$": "$", "`": "`", "\n": ""}
 DOTENV_ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "'": "'"}
 ESCAPE = re.compile(r"\\([\s\S])")
-# Up to version 0.3.0, `init --adopt` wrote such a file, with each backslash doubled.
+# The format and path of the file that `init --adopt` wrote up to kit version 0.3.0. That file has
+# every value in single quotes, with each backslash doubled.
 ADOPTED_TEXT = re.compile(r"(?:\w+='(?:\\[\\']|[^'\\])*+'\s*)+")
 ADOPTED_PATH = "private/*/app.env"
-# The keys of Spring's maps must keep their spelling, which a variable can't.
+# Matches property names that can't be converted to environment variables. A key in one of Spring's
+# maps, such as a logger name, would lose its exact spelling.
 MAP_KEY = re.compile(r"_|(^logging\.level|\.properties)\..*[A-Z-]")
 ASSIGNMENT = "expected NAME=value, with a name of letters, digits and _, and with closed quotes"
 
 
 @dataclass
 class EnvFile:
-    """The variables, and a warning for each one that may be meant differently."""
+    """The parsed variables. `doubts` has a warning for each variable whose value is ambiguous."""
 
     variables: dict[str, str] = field(default_factory=dict)
     doubts: dict[str, str] = field(default_factory=dict)
 
 
 def parse_env_file(path: str, content: bytes) -> EnvFile:
-    """Raises RefusedError for the first line that it doesn't understand."""
+    """Parse a .env file; raises RefusedError for the first invalid line."""
     return _Reader(path, with_undecoded_bytes(content)).read()
 
 
@@ -144,7 +147,11 @@ class _Reader:
         return found[0] if found else ""
 
     def _is_continued(self, line: str) -> bool:
-        """A Windows path or a password may end with a backslash too."""
+        """Return whether an unquoted value continues on the next line.
+
+        A trailing backslash alone doesn't decide that, because a Windows path or a password may
+        also end with a backslash.
+        """
         following = self._position + 1
         is_last = self._text[following : following + 1] in ("", "\n", "#")
         if is_last or not line.endswith("\\") or COMMENT.search(line):
@@ -162,12 +169,15 @@ class _Reader:
 
 
 def _is_western(text: str) -> bool:
-    """Western text has single signs, and two accented letters in a row at most, as in Grüße."""
+    """Return whether text that was decoded as Windows-1252 looks like a Western language.
+
+    In such text, non-ASCII characters occur singly, or as two letters inside a word, as in Grüße.
+    """
     for run in re.finditer(r"[^\x00-\x7f]+", text):
         before, after = text[run.start() - 1 : run.start()], text[run.end() : run.end() + 1]
         word = before + run[0] + after
         is_in_word = run[0].isalpha() and before.isalpha() and (run[0].islower() or word.isupper())
         if len(run[0]) > (2 if is_in_word else 1):
             return False
-    # Japanese katakana all begin with the byte of ƒ.
+    # In Shift JIS, katakana begin with the byte that Windows-1252 decodes as ƒ.
     return not re.search("[\ufffdƒ]", text)

@@ -1,4 +1,7 @@
-"""The app's environment variables. templates/app/PROFILE.env.j2 has those of each profile."""
+"""Builds the environment variables with which the kit configures the app.
+
+The variables that depend on the session profile come from templates/app/PROFILE.env.j2.
+"""
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
@@ -30,25 +33,28 @@ COOKIE = "server.servlet.session.cookie"
 INTERNAL_PROXIES = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES"
 FORWARDING = "SERVER_FORWARDHEADERSSTRATEGY"
 EXCLUDE = "SPRING_AUTOCONFIGURE_EXCLUDE"
-# The kit's properties that must stay hidden.
+# Properties that the kit controls, and whose values must not be printed because of secrets.
 SECRET = {"spring.data.redis.password", "spring.data.redis.url", "java.opts"}
-# Set for several Redis hosts. Operators can't set any property with this prefix.
+# The kit sets these properties if there are several Redis hosts. Operators can't set any
+# spring.data.redis.sentinel property.
 SENTINEL = {f"spring.data.redis.sentinel.{name}" for name in ("master", "nodes", "username")}
-# Set for the kit's own Redis with TLS.
+# The kit sets these properties if the Redis that it manages uses TLS.
 SSL_BUNDLE = {
     "spring.data.redis.ssl.bundle",
     "spring.ssl.bundle.pem.sessioncluster.truststore.certificate",
     "spring.ssl.bundle.pem.sessioncluster.options.ciphers",
 }
-# A line that was added by hand may have no quotes.
+# Matches NAME="value", and also NAME=value, because a line added by hand may have no quotes.
 ASSIGNMENT = re.compile(r'^(\w+)=(?:"((?:[^"\\]|\\[\s\S])*)"|(.*))$', re.MULTILINE)
 
 
 @dataclass(frozen=True)
 class Peers:
-    """The load balancers' addresses and protocol, and the connection to Redis if the app uses it.
+    """What the app needs to know about the other hosts.
 
-    The operator may override `redis_defaults`.
+    `load_balancers` are IP addresses, and `uses_tls` is true if the load balancers serve HTTPS.
+    `redis` is None if the app uses no Redis. `redis_defaults` are environment variables for Redis
+    that the operator may override.
     """
 
     load_balancers: Sequence[str]
@@ -58,8 +64,9 @@ class Peers:
 
 
 def cookie_defaults(uses_tls: bool) -> dict[str, str]:
-    """Return the kit's defaults for the session cookie, by the last part of each property."""
-    # Over plain HTTP, Spring decides by the X-Forwarded-Proto header of the load balancers.
+    """Return the kit's defaults for server.servlet.session.cookie.*, keyed by attribute name."""
+    # Without TLS, leave `secure` unset. Spring then marks the cookie as Secure depending on the
+    # X-Forwarded-Proto header from the load balancers.
     secure = {"secure": "true"} if uses_tls else {}
     return {"http-only": "true", "same-site": "lax", **secure}
 
@@ -72,7 +79,7 @@ def configured_cookie_value(settings: AppSettings, attribute: str) -> str | None
 
 
 def cookie_attributes(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
-    """Return the session cookie's expected attributes: the operator's, or else the kit's."""
+    """Return the session cookie's expected attributes: the kit's defaults, unless overridden."""
     return {
         attribute: (configured_cookie_value(settings, attribute) or default).lower()
         for attribute, default in cookie_defaults(uses_tls).items()
@@ -93,9 +100,11 @@ def app_environment(
     secrets = secrets or {}
     defaults = _defaults(settings, peers.uses_tls)
     of_profile = parse_lines(_render_profile(settings, peers.redis, artifact, secrets))
-    # This variable already includes the operator's value, so it is merged after the operator's.
+    # The profile's list of exclusions already includes the operator's list. Set it aside and merge
+    # it after app_environment, which would otherwise overwrite it.
     excluded = {EXCLUDE: of_profile.pop(EXCLUDE)} if EXCLUDE in of_profile else {}
-    # The health checks connect from the server itself, with a load balancer's headers.
+    # Tomcat must also trust the app server's own address, because the health checks connect from
+    # that address and send the same X-Forwarded headers as a load balancer.
     if proxies := internal_proxies([*peers.load_balancers, member.address]):
         defaults[INTERNAL_PROXIES] = proxies
     environment = {
@@ -120,14 +129,16 @@ def app_environment(
     ):
         defaults["SERVER_REACTIVE_SESSION_TIMEOUT"] = settings.session_timeout
     names = configured_names(settings.given_properties)
-    # It is a default too. Among the others it would be another line, which restarts every app.
+    # The operator may override FORWARDING like any default. Moving it to `defaults` would reorder
+    # the lines of the environment file, which would restart every deployed app.
     if canonical(FORWARDING) in names:
         del environment[FORWARDING]
     if artifact and boot_is_before(artifact, 3):
         defaults |= boot2_variables(
             environment | defaults, {*names, *map(canonical, settings.app_secrets)}
         )
-    # The environment would override the operator's properties, so it leaves out their defaults.
+    # Drop the default of each property that the operator sets, because an environment variable
+    # would take precedence over the operator's value.
     defaults = {name: value for name, value in defaults.items() if canonical(name) not in names}
     unmerged = {name: value for name, value in secrets.items() if name not in excluded}
     return environment | defaults | settings.app_environment | excluded | unmerged
@@ -179,9 +190,10 @@ def _defaults(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
         "SPRING_SERVLET_MULTIPART_MAXFILESIZE": f"{settings.upload_limit_mb}MB",
         "SPRING_SERVLET_MULTIPART_MAXREQUESTSIZE": request_limit,
         "SERVER_TOMCAT_MAXSWALLOWSIZE": request_limit,
-        # Otherwise the first page has session IDs in its links, and its forms fail.
+        # With URL tracking, a visitor's first page has session IDs in its links, and its forms
+        # fail.
         "SERVER_SERVLET_SESSION_TRACKINGMODES": "cookie",
-        # As large as the load balancers accept.
+        # Accept headers as large as the load balancers accept.
         "SERVER_MAXHTTPREQUESTHEADERSIZE": f"{MOST_REQUEST_HEADERS_KB}KB",
         "SERVER_TOMCAT_MAXHTTPRESPONSEHEADERSIZE": f"{HEADER_BUFFER_KB}KB",
         **{
@@ -217,7 +229,10 @@ def packaged_exclusions(artifact: Artifact, settings: AppSettings) -> list[str]:
 
 
 def _exclusions(settings: AppSettings, secrets: Mapping[str, str]) -> list[str]:
-    """Return the operator's exclusions, which the environment would otherwise replace."""
+    """Return the auto-configurations that the operator's settings exclude.
+
+    The kit's SPRING_AUTOCONFIGURE_EXCLUDE replaces the operator's list, and so must repeat it.
+    """
     return [
         str(name).strip()
         for value in configured_values(EXCLUDE, *settings.given_properties, secrets)

@@ -1,4 +1,7 @@
-"""Facts about the app on a host."""
+"""The facts that the kit gathers about the app on each app server.
+
+scripts/parts/facts.sh and roles/agent/queries/app_facts.py print the facts on the host.
+"""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -41,7 +44,7 @@ def _session_store(values: Sequence[str]) -> SessionStore | None:
 
 @dataclass(frozen=True)
 class SlotFacts:
-    """A slot's record, and what runs there."""
+    """Facts about a slot, which is one of the app server's two JVM instances, blue or green."""
 
     name: str = text("")
     state: State = text("empty")
@@ -49,53 +52,66 @@ class SlotFacts:
     release: str = text("")
     profile: Profile = fact(_profile)
     id: str = text("")
+    # The ID prefixes of the earlier slots whose sessions this slot has taken over.
     families: str = text("")
-    # The first characters of the IDs of the slot's share of the sessions from Redis.
+    # When sessions move from Redis into memory, this slot gets each session whose ID starts with
+    # one of these characters.
     prefixes: str = text("")
     port: int = number(0)
-    # The name of its session cookie, if its JVM has reported one.
+    # The name of the session cookie, if the slot's JVM has reported it.
     cookie: str = text("")
-    # The Unix time at which draining ends, and whether the host has acted on it.
+    # The Unix time at which draining ends, and whether the host has already acted on that deadline.
     until: int = number(0)
     is_past: bool = flag()
-    # It is stopped for a restart, or runs the unchecked release `candidate`.
+    # Whether the slot's revision has been stopped for a restart.
     is_suspended: bool = flag()
+    # The release that runs in the slot, but has not yet passed the health checks.
     candidate: str | None = text()
     process: int = number(0)
     listens: bool = flag()
     fingerprint: str = text("")
+    # Whether the JVM was started from the files that are installed now.
     is_fresh: bool = flag()
-    # The memory that it uses now, and right after a start.
+    # The JVM's memory use in MB: now, and right after its start.
     mb: int = number(0)
     start_mb: int = number(0)
-    # None unless it keeps its sessions in Redis.
+    # Where in Redis the slot stores its sessions; None if it doesn't store them in Redis.
     session_store: SessionStore | None = fact(_session_store)
-    # The sessions in its memory, and those that a restart would end; None if that is unknown.
+    # The number of sessions in the JVM's memory, and how many of them a restart would lose. None
+    # means unknown.
     sessions: int | None = number()
     unsaveable: int | None = number()
-    # The JVM tells `unsaveable` only when asked. Sessions may be too busy or large to be checked.
+    # Whether `unsaveable` is unknown until an inspection, in which the JVM tries to serialize a
+    # sample of its sessions.
     needs_inspection: bool = flag()
+    # The number of sessions that could not be inspected, such as busy or very large ones.
     unchecked: int = number(0)
-    # It drains, and only test visitors have a session there.
+    # Whether the slot is draining, and only the kit's test visitors still have sessions in it.
     is_vacant: bool = flag()
-    # Its JVM can take part in a handover; and why its own sessions would not work elsewhere.
+    # Whether the JVM supports a handover, which moves in-memory sessions to the new JVM.
     can_share: bool = flag()
+    # Why the slot's sessions would not work in another JVM; "" if no reason is known.
     reason_to_stay: str = text("")
-    # Its JVM can give sessions to one that saves them in Redis, or take them.
+    # For a swap (a change of the session profile) to `clustered`: whether the JVM can send its
+    # in-memory sessions, and whether it can receive sessions and save them in Redis.
     can_give: bool = flag()
     can_take: bool = flag()
-    # In a swap to `sticky`, the old JVM exports sessions from Redis, and the new JVM imports them.
+    # For a swap to `sticky`: whether the JVM can export sessions from Redis, and whether it can
+    # import them into its memory.
     can_export: bool = flag()
     can_import: bool = flag()
-    # Known after an inspection for Redis: see RedisFit.
+    # Why Redis can't store one of the session attributes, and the total size of the sessions. Only
+    # the inspection for a swap to `clustered` sets these two fields.
     redis_obstacle: str = text("")
     kilobytes: int = number(0)
-    # A handover is under way: both slots serve all sessions.
+    # Whether a handover is in progress, during which both slots can serve every session.
     is_shared: bool = flag()
-    # It should stop, but still has these sessions. Unless they are `unmovable`, they are just busy.
+    # The number of sessions that remain in a slot that is due to stop, and how many of them can't
+    # be moved. The rest are only busy at the moment.
     staying: int = number(0)
     unmovable: int = number(0)
-    # Sessions that have ended since the last release, in a restart or stop by the host itself.
+    # The number of sessions (or "unknown") that were lost since the last release, when the host
+    # restarted or stopped the slot on its own.
     lost: str | None = text()
 
 
@@ -111,7 +127,8 @@ def _inspected(slot: SlotFacts, result: SlotFacts) -> SlotFacts:
     if not slot.needs_inspection:
         return slot
     if result.unsaveable is None:
-        # There was no answer. A restart would still save what it can.
+        # The JVM did not respond to the inspection. Count its sessions as unchecked rather than as
+        # lost, because a restart would still save as many as possible.
         result = replace(slot, unsaveable=0, unchecked=slot.sessions or 0)
     return replace(
         slot,
@@ -131,12 +148,13 @@ class AppFacts(SystemFacts):
     app_user: str | None = text()
     has_app_group: bool = flag()
     folders: dict[str, str] = by_name("folder")
-    # An earlier kit has lowered net.ipv4.tcp_retries2.
+    # Whether a previous kit version has lowered net.ipv4.tcp_retries2.
     has_short_tcp_timeout: bool = flag()
     java: str | None = text()
     java_version: int | None = number()
-    # The distribution's installed Javas by version, and the one in the app's unit.
+    # The paths of the installed OpenJDK executables, by major version.
     openjdk: dict[str, str] = by_name()
+    # The path of the Java executable in the app's systemd unit.
     running_java: str | None = text()
     running_java_version: int | None = number()
 
@@ -144,35 +162,40 @@ class AppFacts(SystemFacts):
     installed: tuple[str, ...] = all_of()
     # The version of each installed release whose JAR has one.
     versions: dict[str, str] = by_name()
-    # The releases whose files are complete.
+    # The releases whose files are intact. Only the running and the desired release are checked.
     whole: tuple[str, ...] = all_of()
-    # The checksums of the running release's libraries, unless the desired one is installed.
+    # The checksums of the running release's libraries; empty if the desired release is installed.
     libraries: tuple[str, ...] = all_of("library")
-    # The desired, or else the running release has no class archive for the installed Java.
+    # Whether the desired release (or, without one, the running release) lacks a class data sharing
+    # archive for the installed Java.
     wants_archive: bool = flag()
     fingerprint: str | None = text()
     # The fingerprint and name of the revision that last passed the health checks.
     healthy: str | None = text()
     revision: str | None = text()
     previous: str | None = text()
-    # An unfinished run has updated this server: when, and whether with other migrations.
+    # Whether a command that has not finished has updated this server, the Unix time of that update,
+    # and whether the new revision has different migrations from the previous one.
     moved: bool = flag()
     moved_at: int = number(0)
     has_migrated: bool = flag()
     revisions: tuple[Revision, ...] = all_of("kept", _revision)
-    # The revisions that have a list of their migrations.
+    # The revisions for which the server has stored a list of database migrations.
     with_migrations: tuple[str, ...] = all_of()
-    # Where the running revision has its migrations, as its app has reported.
+    # The Flyway and Liquibase locations that the running app has reported.
     locations: tuple[str, ...] = all_of("location")
-    # The version of static_folder of each revision that has one.
+    # The version of static_folder, by revision.
     static_of: dict[str, str] = by_name()
-    # The name of the session cookie of each revision whose JVM has reported one.
+    # The name of the session cookie, by revision, if the revision's JVM has reported it.
     cookie_of: dict[str, str] = by_name()
-    # Where revisions keep their sessions in Redis, and the revisions that use the kit's own Redis.
+    # Where in Redis each revision stores its sessions.
     session_store_of: dict[str, SessionStore] = by_name(read=parse_session_store)
+    # The revisions that use the Redis that the kit manages, rather than an external one.
     with_own_redis: tuple[str, ...] = all_of()
-    # By revision: a Java that is gone, and the names of passwords and URLs that have changed since.
+    # The path of each revision's Java executable, if that executable no longer exists.
     missing_java: dict[str, str] = by_name()
+    # For each revision, the names of the password and URL variables that have a different value in
+    # the running revision.
     other_access: dict[str, str] = by_name()
     history: tuple[str, ...] = all_of()
     rolled_back: tuple[str, ...] = all_of("rolled-back")
@@ -181,16 +204,17 @@ class AppFacts(SystemFacts):
     # The checksum of the files that both slots use.
     shared_by_slots: str | None = text()
 
-    # The following facts are the active slot's.
+    # The remaining facts describe the active slot.
     active: bool = flag(word="active")
-    # Other users can read the environment or the properties.
+    # Whether other users of the host can read the environment file or the properties file.
     exposed: bool = flag()
     port: int | None = number()
     running_user: str = text("")
-    # A log that it has open, and a file in its state folder that is no log.
+    # The path of a log file that the JVM has open.
     log_file: str = text("")
+    # The path of one file in the app's state folder that is not a log.
     state_file: str = text("")
-    # The HTTP status of the readiness check; 0 for no answer.
+    # The HTTP status of the readiness check; 0 if there was no response.
     answered: int | None = number()
     actuator: str | None = text()
     profile: Profile = fact(_profile)
@@ -198,11 +222,11 @@ class AppFacts(SystemFacts):
     sets_up_redis: bool = flag()
 
     def slot(self, state: State) -> SlotFacts:
-        """Return the active or the draining slot; an empty one if there is none."""
+        """Return the slot that is in the given state; an empty SlotFacts if there is none."""
         return next((each for each in self.slots if each.state == state), SlotFacts())
 
     def with_inspection(self, found: Found) -> Self:
-        """Return the facts with the output of the query inspect_slots."""
+        """Return a copy of the facts, updated with the output of the query inspect_slots."""
         return replace(self, slots=tuple(map(_inspected, self.slots, _slots(found))))
 
     def is_intact(self, slot: SlotFacts) -> bool:
@@ -212,7 +236,7 @@ class AppFacts(SystemFacts):
 
     @property
     def unwatched_since(self) -> int:
-        """Return when a deploy that has not ended replaced a revision here; 0 if none has."""
+        """The Unix time at which an unfinished deploy replaced this server's revision, or 0."""
         return self.moved_at if self.previous and self.previous not in self.rolled_back else 0
 
     @property
@@ -221,9 +245,9 @@ class AppFacts(SystemFacts):
 
     @property
     def answers(self) -> bool:
-        """Return whether the app responded without a server error.
+        """Return whether the app responded to the readiness check with a status below 500.
 
-        404 and 401 are responses too: the running release may not have the path that is now
-        configured.
+        404 and 401 are accepted, because the running release may not have the readiness path that
+        is now configured.
         """
         return self.active and self.answered is not None and 0 < self.answered < 500

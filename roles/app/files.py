@@ -1,4 +1,8 @@
-"""An app server's environment, properties and units, and the files that its slots share."""
+"""Renders an app server's environment file, Spring properties and systemd units.
+
+Some files belong to a revision (a release plus its settings). The rest are shared by both slots,
+which are the server's two JVM instances.
+"""
 
 from collections.abc import Mapping
 from pathlib import Path
@@ -40,8 +44,8 @@ SANDBOX = (
     "RestrictRealtime=yes",
     "RestrictSUIDSGID=yes",
     "SystemCallArchitectures=native",
-    # systemd's list for services: no mounting, tracing or setting of clocks. Other system calls
-    # fail as "not permitted" instead of ending the program.
+    # Allow only systemd's set of system calls for services, which excludes mounting, tracing and
+    # setting the clock. Any other call fails with EPERM instead of killing the process.
     "SystemCallErrorNumber=EPERM",
     "SystemCallFilter=@system-service",
 )
@@ -68,7 +72,11 @@ def render_environment(
     artifact: Artifact | None = None,
     static: str = "",
 ) -> str:
-    """Return the environment file. Its comments make app_files and `static` part of a revision."""
+    """Return the text of the environment file.
+
+    Comment lines in the file hold the checksum of app_files and the version of the static files
+    (`static`), so that a change to either creates a new revision.
+    """
     environment = app_environment(settings, member, peers, artifact, secrets)
     return render(
         "app/etc/app.env.j2",
@@ -80,7 +88,7 @@ def render_environment(
     )
 
 
-# Characters of the settings' checksum in a revision's name: enough to avoid collisions on one site.
+# The length of the settings' checksum in a revision's name: enough to avoid collisions on one site.
 SETTINGS_LENGTH = 8
 
 
@@ -94,7 +102,7 @@ Quoting.add_representer(
 
 
 def render_properties(settings: AppSettings) -> str:
-    # Quoted, because Spring's YAML parser takes more strings for numbers than this one.
+    # Quote all strings, because Spring would read some that PyYAML leaves unquoted as numbers.
     properties = yaml.dump(
         settings.spring_properties, Dumper=Quoting, sort_keys=True, width=float("inf")
     )
@@ -102,7 +110,7 @@ def render_properties(settings: AppSettings) -> str:
 
 
 def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str:
-    """Render a slot's systemd unit; `java` is a path, `jar` a file of the release."""
+    """Render a slot's systemd unit; `java` is the executable's path, `jar` the JAR's file name."""
     paths = settings.paths
     return render(
         "app/systemd/system/app@slot.service.j2",
@@ -137,7 +145,7 @@ def readiness_checks(settings: AppSettings, url_address: str) -> Readiness:
 
 
 def shared_files(settings: AppSettings, url_address: str) -> dict[str, bytes]:
-    """Return the content of each of the `shared_paths`."""
+    """Return the content of the files that both slots use (`AppPaths.shared_paths`), by path."""
     paths = settings.paths
     variables = {
         **paths.variables,

@@ -1,4 +1,4 @@
-"""The further folders that an app may write to, and its working directory."""
+"""Validates the paths in the settings app_folders, adopt_folders and app_working_directory."""
 
 import re
 from pathlib import PurePosixPath
@@ -6,9 +6,9 @@ from pathlib import PurePosixPath
 from roles.app.paths import AppPaths
 from roles.engine.setting_types import RESERVED
 
-# Nothing that systemd or a shell would interpret, and no . or .. as a name.
+# An absolute path without . or .. components, or characters that systemd or a shell interprets.
 PLAIN = re.compile(r"(/\w[\w.+-]*)+")
-# The sandbox hides these, or replaces them by the slot's own.
+# The folders that the app's systemd sandbox hides, or replaces with private ones.
 HIDDEN = re.compile(r"/(home|root|tmp|var/tmp)(/.*)?")
 IN_A_HOME = re.compile(r"(/home/[^/]+|/root)/.+")
 SYSTEM = re.compile(
@@ -20,7 +20,10 @@ OF_A_PROGRAM = re.compile(r"/var/(?:cache|lib|log)/([^/]+)")
 
 
 def checked_folder(given: str, paths: AppPaths) -> str:
-    """Return a folder without its last slash; raises ValueError with what is accepted."""
+    """Validate a folder that the app may write to, and return it without a trailing slash.
+
+    Raises ValueError with a text that describes the accepted values.
+    """
     folder = given.removesuffix("/")
     program = OF_A_PROGRAM.match(folder)
     if (
@@ -41,7 +44,10 @@ def checked_folder(given: str, paths: AppPaths) -> str:
 
 
 def checked_working_directory(given: str, paths: AppPaths) -> str:
-    """Return a working directory for app_user; raises ValueError with what is accepted."""
+    """Validate the working directory of an app that runs as app_user, and return it normalised.
+
+    Raises ValueError with a text that describes the accepted values.
+    """
     directory = PurePosixPath("/", given.lstrip("/"))
     of_the_kit = (paths.home, paths.configuration, paths.state)
     if ".." in directory.parts:

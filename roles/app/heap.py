@@ -1,4 +1,4 @@
-"""The largest heap that the JVM's options allow."""
+"""Calculates the app's maximum heap size from the JVM options."""
 
 import re
 
@@ -16,11 +16,12 @@ def _last(pattern: re.Pattern[str], *options: str) -> re.Match[str] | None:
 
 
 def heap_mb(settings: AppSettings, memory_mb: int) -> int:
-    """Return the heap's limit on a host. As in the JVM, a size wins over any percentage."""
+    """Return the maximum heap in MB on a host. As in the JVM, -Xmx overrides any percentage."""
     environment = {**settings.app_environment, **settings.env_file_variables}
     from_variables = (environment.get(name, "") for name in JVM_VARIABLES)
     if size := _last(SIZE, *from_variables, settings.app_java_opts):
         return int(size[1]) * BYTES[size[2].lower()] // BYTES["m"]
-    # The JVM reads those variables before the unit's own percentage.
+    # A percentage in JVM_VARIABLES has no effect, because the systemd unit sets its own percentage
+    # on the command line, which the JVM reads later.
     own = _last(PERCENTAGE, settings.app_java_opts)
     return int(memory_mb * (float(own[1]) if own else settings.app_heap_percent) / 100)

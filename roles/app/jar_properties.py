@@ -1,4 +1,4 @@
-"""The Spring properties in an app's JAR, and the profiles that they apply to."""
+"""Works out which Spring profiles are active, and which of the JAR's properties apply."""
 
 import re
 from collections import defaultdict
@@ -24,23 +24,23 @@ class Property:
 def active_properties(
     documents: tuple[Document, ...], spring_profiles: str, *settings: Mapping[str, Any]
 ) -> list[Property]:
-    """Return the properties that apply to profiles such as "prod,metrics"; later ones win."""
+    """Return the properties for profiles such as "prod,metrics", in ascending precedence."""
     return _applying(documents, active_profiles(documents, spring_profiles, *settings))
 
 
 def active_profiles(
     documents: tuple[Document, ...], spring_profiles: str, *settings: Mapping[str, Any]
 ) -> frozenset[str]:
-    """Return these profiles, and those that the JAR or the operator's `settings` add to them."""
+    """Return `spring_profiles`, plus the profiles that the JAR or the operator's `settings` add."""
     given = (Document("", "", tuple(flattened(each))) for each in settings)
     entries: dict[str, list[Property]] = defaultdict(list)
     for each in _applying((*documents, *given), frozenset()):
         # A group's name may be in brackets.
         entries[canonical(re.sub(r"[][]", "", INDEX.sub("", each.name)))].append(each)
-    # Unlike other lists, those of all documents count.
+    # Unlike other lists, spring.profiles.include is merged from all documents.
     included = list_elements(entries[INCLUDE])
     profiles = [*filter(None, spring_profiles.split(",")), *included] or ["default"]
-    # The list grows, because a group may contain other groups.
+    # The loop also visits the profiles that it appends, because a group may contain other groups.
     for profile in profiles:
         profiles += list_elements(_of_last_document(entries.pop(GROUP + canonical(profile), [])))
     return frozenset(profiles)
@@ -59,7 +59,7 @@ def _applying(documents: tuple[Document, ...], profiles: frozenset[str]) -> list
 def effective(properties: list[Property], name: str) -> list[Property]:
     """Return the entries that set a property: several if a list has one entry per element.
 
-    All are from the last document that sets it, because Spring doesn't merge lists.
+    Only the last document that sets the property counts, because Spring doesn't merge lists.
     """
     wanted = canonical(name)
     found = [each for each in properties if canonical(INDEX.sub("", each.name)) == wanted]

@@ -8,7 +8,8 @@ from roles.app.facts import AppFacts
 from roles.app.settings import AppSettings
 
 DEFAULT_PACKAGE = "default-jre-headless"
-# The version of default-jre and default-jdk, then the newer ones that the distribution has.
+# The Java versions that each distribution offers. The first is the version of default-jre and
+# default-jdk, and the rest are newer.
 VERSIONS = {
     ("debian", "12"): (17,),
     ("debian", "13"): (21, 25),
@@ -16,14 +17,14 @@ VERSIONS = {
     ("ubuntu", "24.04"): (21, 25),
 }
 OPENJDK = "openjdk-{}-jre-headless"
-# Until the Java package is installed, or if its Java is in an unusual place.
+# The fallback path, if the Java package is not installed yet or has its files in an unusual place.
 ANY_JAVA = "/usr/bin/java"
 NUMBERED = re.compile(r"[a-z]+-([0-9]+)-(?:jre|jdk)\b")
 
 
 @dataclass(frozen=True)
 class Java:
-    """A package's Java; `path` is None until it is installed, `version` if it is unknown."""
+    """A Java package. `path` is None until it is installed, and `version` is None if unknown."""
 
     package: str
     path: str | None
@@ -31,9 +32,9 @@ class Java:
 
 
 def choose_java(settings: AppSettings, facts: AppFacts, artifact: Artifact | None) -> Java:
-    """Return the configured Java, or a newer one of the distribution if the default is too old.
+    """Return the configured Java, or a newer OpenJDK package if the default package is too old.
 
-    Without an artifact, the running release decides.
+    Without an artifact, the required version is the Java version that the app runs on now.
     """
     package = settings.java_package
     version = facts.java_version if facts.java else packaged_java(package, facts)
@@ -54,7 +55,8 @@ def java_error(settings: AppSettings, facts: AppFacts, artifact: Artifact) -> st
     """Report why an app server's Java can't run the JAR; None if it can, or if that is unknown."""
     if settings.java_command and facts.java is None:
         if settings.app_user:
-            # It may be in that user's home. The check of the user's surroundings looks there.
+            # java_command may be in the home folder of app_user, which the facts don't cover.
+            # scripts/surroundings.sh checks the path as that user.
             return None
         return (
             f"java_command is {settings.java_command!r}: there is no such program that the app "

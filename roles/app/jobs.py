@@ -14,7 +14,7 @@ from roles.engine.short_messages import shortened
 SCHEDULED = "org.springframework.scheduling.annotation.Scheduled"
 ENABLED = "org.springframework.scheduling.annotation.EnableScheduling"
 LOCK = re.compile(r"net\.javacrumbs\.shedlock\..*\.SchedulerLock")
-# Java's TimeUnit: each one's abbreviation and nanoseconds, from the largest.
+# The abbreviation and the length in nanoseconds of each Java TimeUnit, largest first.
 UNITS = {
     "DAYS": ("d", 86_400 * 10**9),
     "HOURS": ("h", 3600 * 10**9),
@@ -65,13 +65,13 @@ def _jobs(name: str, found: Sequence[Annotation], configuration: Configuration) 
     scheduled = [each for each in found if each.type == SCHEDULED and each.member]
     for method in sorted({each.member for each in scheduled} - locked):
         schedules = (_schedule(each, configuration) for each in scheduled if each.member == method)
-        # The compiler copies annotations to bridge methods.
+        # Remove duplicates, which arise because the compiler copies annotations to bridge methods.
         if schedule := " and ".join(dict.fromkeys(filter(None, schedules))):
             yield Job(f"{name}.{method}", shortened(schedule))
 
 
 def _schedule(annotation: Annotation, configuration: Configuration) -> str:
-    """Return "" if the annotation is disabled."""
+    """Return a description of a @Scheduled annotation's schedule; "" if it is disabled."""
     periods = (name + form for name in PERIODS for form in ("", "String"))
     written = {name: annotation.value(name) for name in ("cron", *periods)}
     given = [(name, text) for name, text in written.items() if text not in ("", "-1")]

@@ -1,4 +1,7 @@
-"""The limits of a JAR, its configuration and the journey. docs/apps.md and journey.md list them."""
+"""Size limits for a JAR, its configuration, and the journey (a test visitor's requests).
+
+docs/apps.md and docs/journey.md list the limits.
+"""
 
 from typing import Any
 
@@ -6,15 +9,15 @@ from roles.engine.value_limits import MOST_LEVELS
 
 MB = 10**6
 JAR_SIZE, UNPACKED_SIZE = 2000 * MB, 4000 * MB
-# The list of a JAR's files stays in memory.
+# Limits for a JAR's list of files, which is held in memory.
 MOST_FILES, LIST_SIZE = 200_000, 32 * MB
 CLASS_SIZE = 16 * MB
 CONFIGURATION_SIZE, MOST_CONFIGURATION_FILES = 4 * MB, 1000
 MIGRATION_SIZE, ALL_MIGRATIONS_SIZE = 8 * MB, 32 * MB
 JOURNEY_SIZE, MOST_STEPS = 1 * MB, 1000
-# For the configuration, a changelog and the journey.
+# The maximum number of values in the configuration, in a Liquibase changelog, or in the journey.
 MOST_VALUES = 100_000
-# The characters that placeholders may add to a property.
+# The maximum number of characters that resolving placeholders may add to a property.
 MOST_REPLACED = 10_000
 
 
@@ -46,9 +49,10 @@ class Allowance:
         check_size(self._size, self._limit)
 
     def measure(self, data: Any, depth: int = 0, name: int = 0) -> None:
-        """Count nested data as if each value had its own line, with its full name.
+        """Count nested data as if it were flattened to one `full.name=value` line per value.
 
-        So a shared part counts each time it is used. `name` is the length of the data's own name.
+        Shared data, such as the target of a YAML alias, therefore counts each time it is used.
+        `name` is the length of the full name of `data`.
         """
         check_depth(depth)
         self.spend(1, name + _length(data))

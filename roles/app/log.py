@@ -1,4 +1,4 @@
-"""Finds the cause of a failure in an app's log, and names the setting that helps against it."""
+"""Finds the root cause of a failure in the app's log, and suggests a setting that may fix it."""
 
 import re
 from collections.abc import Iterable
@@ -9,8 +9,8 @@ from roles.app.passwords import without_url_passwords
 from roles.app.redis_needs import KEEP_REDIS
 
 LOG_LINES, LINE_LENGTH = 12, 400
-# Spring Boot's analysis of a failed start; an exception, or an error of the JVM itself; and an
-# exception in a log in JSON.
+# Matches three forms of a cause: Spring Boot's description of a failed start, a line with an
+# exception or a JVM error, and an exception in a JSON log.
 CAUSE = re.compile(
     r"^Description:\s+(.+)"
     r"|^(?:Caused by: |\t|Exception in thread \S+ |Terminating due to )?"
@@ -18,15 +18,17 @@ CAUSE = re.compile(
     r'|(?:\\nCaused by: |"stack_trace": ?")([\w.$]+(?:Exception|Error)\b(?:[^"\\]|\\[^n])*)',
     re.MULTILINE,
 )
-# Test visitors request this on purpose, so its exception is no cause.
+# The kit's test visitors request this missing page on purpose, so its exception is ignored.
 MISSING_PAGE = "session-cluster-no-such-page"
 
-# A missing path counts too: File.mkdirs() fails silently, and the error comes with the first file.
+# Matches an error about a path that the app can't write to. That includes missing paths, because
+# File.mkdirs() fails silently, and the error only appears when the app creates a file in the
+# folder.
 CLOSED_PATH = re.compile(
     r"file\.(?:AccessDenied|NoSuchFile)Exception: (/[^\s:]*)"
     r"|(/[^\s:(),]*):? \(?(?:Read-only file system|Permission denied|No such file or directory)"
 )
-# These name the path only in the lines after the exception.
+# Errors of the logging setup, which name the path only in the lines after the exception.
 LOGGING = re.compile(r"Logback configuration error|Could not initialize Log")
 NO_CONNECTION = re.compile(
     r"ConnectException|NoRouteToHost|UnknownHost|SocketTimeout|Connection to \S+ refused"
@@ -53,7 +55,8 @@ NO_REDIS_ADDRESS = re.compile(
 )
 SESSION_CONFIGURATION = re.compile(r"Redis(Indexed)?(Http|Web)SessionConfiguration")
 DATASOURCE = "SPRING_DATASOURCE_URL"
-# What in a log shows who has tried to connect, and the variable with the URL that it uses.
+# Maps a pattern that identifies a database client in the log to the variable with that client's
+# URL.
 CLIENTS = {
     r"io\.r2dbc\.": "SPRING_R2DBC_URL",
     r"com\.alibaba\.druid\.": f"{DATASOURCE} (or the variable for Druid's own URL)",
@@ -71,14 +74,14 @@ def root_cause(log: str) -> str:
 
 
 def masked(text: str, secrets: Iterable[str]) -> str:
-    """Return a part of a log that is safe to print."""
-    # A log may have the lines of a secret one by one.
+    """Return log text with its secrets masked and its control characters escaped."""
+    # Mask each line of a multi-line secret separately, because the log may have split the secret.
     lines = {line.strip() for secret in secrets for line in secret.splitlines()}
     for secret in sorted(filter(None, lines), key=len, reverse=True):
         text = text.replace(secret, "***").replace(quote(secret), "***")
-    # The JAR, or the revision of a rollback, may have others than the settings.
+    # The JAR, or the older settings that a rollback restores, may have passwords not in `secrets`.
     text = without_url_passwords(text)
-    # Logs quote visitors, and a terminal would obey their escape sequences.
+    # A log may contain visitors' input, including escape sequences that a terminal would execute.
     return "".join(c if c.isprintable() or c in "\n\t" else ascii(c)[1:-1] for c in text)
 
 
@@ -86,7 +89,8 @@ def log_summary(lines: Iterable[str], secrets: Iterable[str]) -> list[str]:
     """Return the end of a log, and the cause of its last error."""
     log = masked("\n".join(lines), secrets)
     cause = root_cause(log)[:LINE_LENGTH]
-    # On the same line, because the watch shows only that.
+    # Put the advice on the same line as the cause, because the watch (the monitoring of errors
+    # after the cutover) prints only that line.
     cause += f" ({hint})" if (hint := _advice(cause, log)) else ""
     return [
         "the last lines of its log:",

@@ -1,6 +1,7 @@
-"""The operator's files that belong to a release: `app_files` and `app_env_file`.
+"""Reads the local files that the settings `app_files` and `app_env_file` name.
 
-A missing file counts as empty here, because only a deploy needs it: see missing_file_error.
+A missing file is treated as empty, because only a deploy needs the files. A deploy checks for them
+with `missing_file_error`.
 """
 
 from collections.abc import Mapping
@@ -18,7 +19,8 @@ from roles.app.env_file import EnvFile, parse_env_file
 from roles.app.limits import MB, LimitError
 from roles.engine.errors import RefusedError
 
-# They travel inside of a script, and each revision keeps a copy.
+# The size limit is low because the files are sent to the hosts inside a script, and each stored
+# revision (a release plus its settings) has a copy.
 MOST_BYTES = 4 * MB
 SUM_LENGTH = 12
 
@@ -38,7 +40,7 @@ def missing_file_error(app_files: Mapping[str, str], env_file: str) -> str | Non
 
 @cache
 def _content(path: str) -> bytes:
-    """Read a file once per run, so that all servers get the same."""
+    """Read a file once per command, so that all servers get the same content."""
     if not (isfile(path) and access(path, R_OK)):
         return b""
     with Path(path).open("rb") as file:
@@ -69,7 +71,8 @@ def configuration_in(files: Mapping[str, bytes]) -> tuple[Document, ...]:
 
 @cache
 def _documents(files: tuple[tuple[str, bytes], ...]) -> tuple[Document, ...]:
-    # Spring's rules for a folder are those for a JAR.
+    # Spring reads a folder by the same rules as a JAR, so build a JAR in memory to reuse its
+    # reader.
     with ZipFile(BytesIO(), "w") as archive:
         for name, content in files:
             archive.writestr(CLASSES[0] + name, content)
@@ -80,7 +83,7 @@ def _documents(files: tuple[tuple[str, bytes], ...]) -> tuple[Document, ...]:
 
 
 def read_env_file(path: str) -> EnvFile:
-    """Return the variables of a .env file; raises RefusedError, which shows none of its text."""
+    """Return the variables of a .env file; raises RefusedError, without quoting the file."""
     return _env_file(path, _content(path))
 
 

@@ -1,4 +1,8 @@
-"""The app's own values of the properties that the kit sets, and the settings that keep them."""
+"""Finds the properties in the app's configuration files that the kit overrides.
+
+The module also works out which settings would preserve the app's values, for `init` and for the
+warnings in a deploy's plan.
+"""
 
 import json
 import re
@@ -22,11 +26,12 @@ from roles.engine.short_messages import shortened
 FILE_SIZE = "spring.servlet.multipart.max-file-size"
 REQUEST_SIZE = "spring.servlet.multipart.max-request-size"
 FORM_SIZE = "server.tomcat.max-http-form-post-size"
-# In each list, Spring prefers the first one.
+# Alternative properties for the same value, in Spring's order of precedence, highest first.
 SERVER_TIMEOUTS = ("server.servlet.session.timeout", "server.reactive.session.timeout")
 TIMEOUTS = ("spring.session.timeout", *SERVER_TIMEOUTS)
 NAMESPACES = ("spring.session.data.redis.namespace", "spring.session.redis.namespace")
-# `init` copies these. The kit's other defaults describe its own nginx, Redis and health checks.
+# `init` copies the app's values of these properties into spring_properties. It leaves the kit's
+# other defaults alone, because they must match the kit's nginx, Redis and health checks.
 COPIED = (
     FILE_SIZE,
     REQUEST_SIZE,
@@ -40,11 +45,13 @@ COPIED = (
     "server.servlet.session.cookie.same-site",
     "spring.lifecycle.timeout-per-shutdown-phase",
 )
-# The kit adds to the first one. The second has its own warning.
+# The kit extends the app's exclusions rather than overriding them, and there is a separate warning
+# about spring.profiles.active.
 NOT_COMPARED = (EXCLUDE, "spring.profiles.active")
-# `init --adopt` turns the old app's values of these into settings.
+# When `init --adopt` takes over a hand-made site, it derives settings from the old app's values of
+# these properties.
 ADOPTED = (
-    # The old app keeps its port, so the new one can't have it.
+    # The old app still listens on its port, so the new app needs a different port.
     "server.port",
     *TIMEOUTS,
     *NAMESPACES,
@@ -56,14 +63,14 @@ ADOPTED = (
 )
 SIZE = re.compile(r"(-?\d{1,18}) *([KMGT]?B)?")
 BYTES = {None: 1, "B": 1, "KB": 2**10, "MB": 2**20, "GB": 2**30, "TB": 2**40}
-# With the default of upload_limit_mb.
+# The maximum size of a request if upload_limit_mb has its default value.
 DEFAULT_REQUEST_MB = 11
 MOST_UPLOAD_MB, YEAR = 1024, 365 * 86_400
 
 
 @dataclass(frozen=True)
 class Override:
-    """A property as the app has it in `file`, and the value that it gets instead."""
+    """An overridden property: `own` is the app's value in `file`, `used` the effective value."""
 
     name: str
     own: str
@@ -72,7 +79,7 @@ class Override:
 
     @property
     def mark(self) -> str:
-        """Hosts keep it, so that the plan names an override only once."""
+        """A checksum of the override. Hosts store it, so that the warning is shown only once."""
         return checksum(canonical(self.name), self._change)[:12]
 
     @property
@@ -94,7 +101,7 @@ class Override:
         lines = [f"{name} = {json.dumps(value)}" for name, value in settings.items()]
         if not reason:
             lines.append(f'"{self.name}": {json.dumps(shortened(self.own))} in spring_properties')
-        # The settings can't say "no limit".
+        # The kit's settings have no value for "unlimited", so they can only approximate it.
         is_unlimited = self.own.startswith("-") or self.own == "0"
         goal = "To come closest" if is_unlimited and settings else "To keep it"
         return f"{goal}, set {' and '.join(lines)}"
@@ -103,14 +110,19 @@ class Override:
 def overrides(
     artifact: Artifact, settings: AppSettings, environment: Mapping[str, str]
 ) -> Iterator[Override]:
-    """Compare the app's configuration files with what it gets in this whole environment."""
+    """Yield each property in the app's configuration files that the kit changes.
+
+    `environment` is the app's complete environment, including the operator's variables.
+    """
     operators = {*settings.app_environment, *settings.app_secrets, *settings.env_file_variables}
     names = {canonical(name) for name in environment.keys() - operators}
-    # A copy that `init` has made hides a later change in the JAR.
+    # Also compare the values that `init` has copied into spring_properties, because such a copy
+    # would silently override a later change in the JAR.
     names |= configured_names([settings.spring_properties]).intersection(map(canonical, COPIED))
     names -= set(map(canonical, NOT_COMPARED))
     if settings.app_user:
-        # Files on the server may override the JAR, and `init` has taken these from there.
+        # For an adopted app, `init` took these values from the server, whose files may override the
+        # JAR. A difference from the JAR is therefore expected.
         names -= {*map(canonical, ADOPTED), *configured_names([settings.spring_properties])}
     documents = artifact.documents + settings.file_documents
     packaged = active_properties(documents, settings.active_profiles, *settings.given_properties)
@@ -125,7 +137,7 @@ def overrides(
         written = ",".join(list_elements(entries))
         own, used = running.resolved(written), ",".join(running.values(name))
         if own and _meaning(name, own) != _meaning(name, used):
-            # A placeholder may stand for a secret.
+            # If a placeholder may have resolved to a secret, show the unresolved text instead.
             is_public = own == without_secrets.resolved(written)
             file = shortened(entries[-1].document.file.rpartition("/")[2])
             yield Override(
@@ -134,7 +146,7 @@ def overrides(
 
 
 def _meaning(name: str, value: str) -> object:
-    """Return the same for each spelling of a value, such as 30m and 1800."""
+    """Normalise a value, so that spellings such as 30m and 1800 compare as equal."""
     if name.endswith("size") and (size := _bytes(value)) is not None:
         return size
     if "timeout" in name:
@@ -149,14 +161,14 @@ def _bytes(size: str) -> int | None:
 
 
 def own_settings(configuration: Configuration, uses_spring_session: bool) -> dict[str, Any]:
-    """Return the settings whose defaults would override the app's properties."""
+    """Return the settings needed to keep the kit's defaults from overriding the app's values."""
     timeouts = TIMEOUTS if uses_spring_session else SERVER_TIMEOUTS
     names = (*timeouts, *NAMESPACES, FILE_SIZE, REQUEST_SIZE, FORM_SIZE, "server.port")
     return settings_for({name: configuration.value(name) for name in names})
 
 
 def settings_for(properties: Mapping[str, str]) -> dict[str, Any]:
-    """Return the settings that come closest to some properties."""
+    """Return the kit's settings that best reproduce the given Spring properties."""
     values = {canonical(name): value for name, value in properties.items() if value}
 
     def given(*names: str) -> list[str]:
@@ -170,9 +182,11 @@ def settings_for(properties: Mapping[str, str]) -> dict[str, Any]:
         with suppress(ValueError):
             found["session_timeout"] = _session_timeout(time)
     if sizes := list(filter(None, map(_bytes, given(FILE_SIZE, REQUEST_SIZE, FORM_SIZE)))):
-        # A negative size is no limit. nginx must pass the largest request that the app takes.
+        # A negative size means unlimited. nginx must allow the largest request that the app
+        # accepts.
         largest = MOST_UPLOAD_MB if min(sizes) < 0 else ceil(max(sizes) / BYTES["MB"])
-        # A smaller limit is only for one kind of request, so it stays a property.
+        # Never lower upload_limit_mb, which applies to all requests. A smaller limit in the app
+        # applies to only one kind of request, so it remains a Spring property.
         if largest > DEFAULT_REQUEST_MB:
             found["upload_limit_mb"] = min(largest, MOST_UPLOAD_MB)
     for port in given("server.port"):
@@ -183,7 +197,7 @@ def settings_for(properties: Mapping[str, str]) -> dict[str, Any]:
 
 def _session_timeout(time: str) -> str:
     seconds = 0 if time.startswith("-") else int(seconds_of(time, "s"))
-    # To Tomcat, 0 or less is forever.
+    # In Tomcat, a timeout of 0 or less means that sessions never expire.
     if not 0 < seconds < YEAR:
         return "365d"
     if seconds % 60:
@@ -194,6 +208,6 @@ def _session_timeout(time: str) -> str:
 def can_be_copied(override: Override) -> bool:
     """Return whether `init` puts the app's value into spring_properties."""
     name = canonical(override.name)
-    # The settings refuse a time for the shutdown that has no unit.
+    # The validation of the settings would reject a shutdown timeout without a unit.
     is_valid = "timeout" not in name or bool(SPRING_TIME.fullmatch(override.own))
     return is_valid and name in map(canonical, COPIED)

@@ -1,4 +1,7 @@
-"""Finds the units, files, folders and user with the app's name that the kit has not made."""
+"""Finds units, files, folders and users that have the app's name, but weren't made by the kit.
+
+The kit must not overwrite or delete them.
+"""
 
 from collections.abc import Iterator
 from posixpath import basename, dirname
@@ -17,7 +20,7 @@ UNIT_FOLDERS = (
     "/usr/local/lib/systemd/system",
     "/usr/lib/systemd/system",
 )
-# All versions of the kit put it into each release.
+# A file that identifies a release folder, because every kit version creates it in each release.
 RELEASE_MARK = "java.options"
 
 
@@ -38,7 +41,7 @@ def _links(paths: AppPaths) -> dict[str, str]:
 
 
 def _other_units(paths: AppPaths) -> list[str]:
-    """Return the units that the app's own would hide, or change with their drop-ins."""
+    """Return the paths of units that the kit's units would shadow, or alter through drop-ins."""
     names = (paths.unit, paths.slot_unit(""))
     units = [f"{folder}/{name}" for folder in UNIT_FOLDERS for name in names]
     return [*(unit for unit in units if unit != paths.unit_file), f"/etc/init.d/{paths.app_name}"]
@@ -53,7 +56,7 @@ def _data_folders(paths: AppPaths) -> list[str]:
 
 
 def named_files(paths: AppPaths) -> list[str]:
-    """Return the paths and patterns that the functions below need the entries of."""
+    """Return the paths and globs to look up on a host for this module's ownership checks."""
     releases = [paths.current, f"{paths.releases}/*", f"{paths.releases}/*/{RELEASE_MARK}"]
     return [*_files(paths), *_links(paths), *_other_units(paths), *_records(paths), *releases]
 
@@ -76,7 +79,8 @@ def foreign_files(paths: AppPaths, entries: Entries) -> Iterator[str]:
     if is_app_server(paths, entries):
         return
     yield from filter(entries.__contains__, [*_other_units(paths), paths.current])
-    # A first deploy uploads its release before it sets up the service.
+    # An interrupted first deploy can leave releases and uploads without a service, so the releases
+    # folder is foreign only if it contains something else.
     if any(
         f"{path}/{RELEASE_MARK}" not in entries and not basename(path).startswith("incoming")
         for path in entries
@@ -91,16 +95,18 @@ def has_foreign_unit(paths: AppPaths, entries: Entries) -> bool:
 
 
 def foreign_to_app(paths: AppPaths, facts: AppFacts) -> Iterator[str]:
-    """Yield all that an app server must not take over."""
+    """Yield the existing paths, user or group that the kit must not take over on an app server."""
     entries, name = facts.entries, paths.app_name
     yield from foreign_files(paths, entries)
     if is_app_server(paths, entries):
         return
-    # An interrupted first deploy leaves the user and its folders, and so does `retire`.
+    # The kit itself may have left the user and its folders behind, after `retire` or an interrupted
+    # first deploy.
     is_own = has_run(paths, entries) and facts.app_user == f"{paths.home}:{SHELL}"
     for path in filter(entries.__contains__, named_folders(paths)):
         entry = entries[path]
-        # systemd gives the data folders to the app's user, with all that they contain.
+        # A data folder must be empty, because systemd makes the app's user the owner of everything
+        # in that folder.
         is_free = entry.is_unused_folder if path in _data_folders(paths) else entry.is_open_folder
         if not is_free and not (is_own and entry.owner in ("root", name)):
             yield path

@@ -3,12 +3,12 @@
 import re
 
 SECRET_NAME = re.compile(r"(?i)pass|pwd|secret|token|credential|key$")
-# After the user's name. Oracle has a slash there.
+# Matches the password in ://user:password@, and in Oracle's :thin:user/password@.
 IN_LOGIN = re.compile(r"""(?:://[^\s/:@]*:|:thin:\w+/)([^\s/"']*)@""")
 IN_PARAMETER = re.compile(
     r"""(?i)[?&;][\w.-]{0,40}(?:password|pwd|secret|token|key)=([^\s&;"']*)"""
 )
-# As in properties, YAML, JSON and the JVM's options.
+# Matches name=value and name: value, as in .properties files, YAML, JSON and JVM options.
 ASSIGNMENT = re.compile(r"""(?<![\w.-])([\w.-]+)["']?[ \t]*[=:][ \t]*["']?([^\s"',{]+)""")
 PRIVATE_KEY = re.compile(r"PRIVATE KEY-----([\w\s+/=]+)-----END")
 

@@ -9,15 +9,15 @@ from roles.site import SitePaths
 class AppPaths(SitePaths):
     """The app's unit, configuration, releases and data folders."""
 
-    # A pattern for both slots.
+    # A glob for the units of both slots, the server's two JVM instances (blue and green).
     slot_units = AppPath("{app}@*.service")
     supervisor_unit = AppPath("session-cluster-{app}-slots.service")
-    # The service that makes a release's class archive.
+    # The service that creates a release's class data sharing archive.
     archive_unit = AppPath("session-cluster-{app}-archive")
     unit_file = AppPath("/etc/systemd/system/{app}.service")
     configuration = AppPath("/etc/{app}")
     properties_file = AppPath("/etc/{app}/application.yml")
-    # Where the app finds app_files. Each slot sees its own there.
+    # The folder in which the app finds app_files. Each slot sees its own version at this path.
     app_files_folder = AppPath("/etc/{app}/files")
     home = AppPath("/opt/{app}")
     releases = AppPath("/opt/{app}/releases")
@@ -29,31 +29,31 @@ class AppPaths(SitePaths):
     app_state = AppPath("/var/lib/{app}")
     app_logs = AppPath("/var/log/{app}")
     app_cache = AppPath("/var/cache/{app}")
-    # These three end with @blue or @green. A slot's /tmp is in a folder owned by root, so that the
-    # app can't redirect it.
+    # The next three paths are prefixes, to which @blue or @green is appended. `app_temporary` is a
+    # slot's /tmp. Root owns its parent folder, so that the app can't replace it with a symlink.
     app_temporary = AppPath("/var/cache/session-cluster/{app}")
     saved_sessions = AppPath("/var/lib/session-cluster-sessions/{app}")
     slot_runtime = AppPath("/run/session-cluster-{app}")
-    # roles/agent/slots/slot.py describes its files.
+    # The state of the slots. roles/agent/slots/slot.py describes the files in this folder.
     slots = AppPath("/var/lib/session-cluster/{app}/slots")
-    # The Java library (library/README.md).
+    # The kit's Java library, which runs inside the app (library/README.md).
     loader_jar = AppPath("/usr/local/lib/session-cluster-{app}/loader.jar")
     library_jar = AppPath("/usr/local/lib/session-cluster-{app}/library.jar")
-    # Not in /etc, where the app's own drop-ins are.
+    # The kit's systemd drop-ins. They are kept out of /etc, which holds the operator's drop-ins.
     slot_options = AppPath("/usr/local/lib/systemd/system/{app}@.service.d/00-slot.conf")
     unit_options = AppPath("/usr/local/lib/systemd/system/{app}.service.d/zz-log.conf")
     supervisor_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-slots.service")
     supervisor_program = AppPath("/var/lib/session-cluster/{app}/supervisor.py")
-    # The unit that notes which files a slot has started from.
+    # The unit that records the checksum of the files that a slot starts from.
     sum_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-sum@.service")
-    # What earlier kits have installed for both slots.
+    # The files that previous kit versions installed for both slots.
     earlier_shared_paths = AppPath(
         "/etc/{app}/slot.xml /etc/{app}/slot.properties "
         "/var/lib/session-cluster/{app}/supervisor.sh"
     )
-    # The revision that last passed every health check.
+    # The revision (a release plus its settings) that last passed every health check.
     healthy = AppPath("/var/lib/session-cluster/{app}/healthy")
-    # Only earlier kits have written it.
+    # A sysctl file that only previous kit versions wrote.
     sysctl_of_apps = "/etc/sysctl.d/60-session-cluster-app.conf"
 
     @property
@@ -71,12 +71,15 @@ class AppPaths(SitePaths):
 
     @property
     def active_unit(self) -> str:
-        """A shell word for the unit of the active slot; before format 3, for the app's only one."""
+        """A shell expression that expands to the name of the active slot's unit.
+
+        On a host that has no slots yet (before state format 3), it expands to the app's only unit.
+        """
         return f"{self.app_name}$(readlink {self.slots}/active | sed s/^/@/).service"
 
     @property
     def app_units(self) -> tuple[str, ...]:
-        """The units in which the app may run; before format 3 it had no slots."""
+        """The units that may run the app: the slots, or the single unit of older kit versions."""
         return self.unit, *map(self.slot_unit, SLOTS)
 
     def release(self, release: str) -> str:
@@ -84,5 +87,5 @@ class AppPaths(SitePaths):
 
     @property
     def layout(self) -> Layout:
-        """The paths that the agent needs for the slots."""
+        """The paths that the agent (the kit's code on the hosts) needs to manage the slots."""
         return Layout(*(getattr(self, name) for name in Layout._fields))

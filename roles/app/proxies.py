@@ -34,7 +34,7 @@ INTERNAL_PATTERNS = (
 
 
 def internal_proxies(addresses: Iterable[str]) -> str | None:
-    """Return the pattern of Tomcat's trusted proxies; None if its default covers the addresses."""
+    """Return a regex for Tomcat's default proxies plus `addresses`; None if they add nothing."""
     others = [
         address
         for address in addresses

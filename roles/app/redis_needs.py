@@ -9,7 +9,8 @@ from roles.app.profile_expression import accepts
 
 SESSION_ANNOTATION = re.compile(r"EnableRedis(Indexed)?(Http|Web)Session")
 PROFILE = "org.springframework.context.annotation.Profile"
-# A RedisTemplate bean alone stores nothing, so a template counts only outside of configurations.
+# Matches the use of a RedisTemplate. Classes with @Bean methods don't count, because merely
+# defining a template stores nothing in Redis.
 TEMPLATE = re.compile(rb"data/redis/core/\w*(Template|Operations)")
 OTHER_DATA = re.compile(
     rb"data/redis/(core/RedisHash;|cache/RedisCacheManager|listener/\w*ListenerContainer)"
@@ -21,9 +22,11 @@ KEEP_REDIS = (
 
 @dataclass(frozen=True)
 class RedisNeed:
-    """A class that puts the sessions into Redis with `session_annotation`, or else its own data.
+    """A class that needs Redis, either for the sessions or for the app's own data.
 
-    `profiles` has the expressions of each @Profile on the class and on the classes around it.
+    `session_annotation` names the annotation that puts the sessions into Redis, and is "" if the
+    class uses Redis for data. `profiles` has the expressions of each @Profile on the class and on
+    its enclosing classes.
     """
 
     class_name: str
@@ -35,7 +38,7 @@ class RedisNeed:
 
 
 class RedisNeeds:
-    """Collects the needs of an app's classes."""
+    """Scans the app's classes one by one, and collects the classes that need Redis."""
 
     def __init__(self) -> None:
         self._found: list[tuple[str, str]] = []
@@ -62,7 +65,11 @@ class RedisNeeds:
             self._conditional.add(name)
 
     def result(self) -> tuple[RedisNeed, ...]:
-        """Leave out classes with a @Conditional…, which only the running app can evaluate."""
+        """Return the classes that need Redis.
+
+        Classes with a @Conditional… annotation are omitted, because only the running app can
+        evaluate the condition.
+        """
         needs = []
         for name, annotation in self._found:
             classes = dict.fromkeys((name, name.rpartition("$")[0], name.partition("$")[0]))

@@ -1,4 +1,4 @@
-"""Selects the revision of a rollback: a release with the settings that it ran with."""
+"""Selects the revision (a release plus its settings) that a rollback restores."""
 
 from collections.abc import Collection, Mapping, Sequence
 
@@ -6,16 +6,17 @@ from roles.app.facts import AppFacts, Revision
 from roles.engine.errors import RefusedError
 from roles.profile import Profile
 
-# As `release`: the site from before its adoption.
+# The value of the `release` setting that restores the hand-made site which the kit took over.
 ORIGINAL = "original"
 
 
 def revision_to_go_back_to(all_facts: Mapping[str, AppFacts], named: str) -> Revision:
-    """Return the revision before the newest one that runs, or the `named` release or revision.
+    """Return the target revision of a rollback; raises RefusedError if there is none.
 
-    `all_facts` has the app servers' facts. Revisions that were rolled back are skipped, so that
-    an interrupted rollback continues with the same target. New and reinstalled servers don't count.
-    Raises RefusedError if there is no such revision.
+    The target is the `named` release or revision, or by default the predecessor of the newest
+    running revision. The default skips revisions that were already rolled back, so that an
+    interrupted rollback resumes with the same target. `all_facts` has the facts of each app server.
+    New and reinstalled servers don't affect the choice.
     """
     kept = {revision.name: revision for facts in all_facts.values() for revision in facts.revisions}
     order = [name for name in _history(all_facts.values()) if name in kept]
@@ -29,9 +30,10 @@ def revision_to_go_back_to(all_facts: Mapping[str, AppFacts], named: str) -> Rev
 
 
 def revision_to_stay_with(all_facts: Mapping[str, AppFacts], profile: Profile) -> Revision:
-    """Return the first app server's revision, for a run in which each server keeps its own.
+    """Return the first app server's revision, for a command that changes no server's revision.
 
-    Raises RefusedError if a server has no healthy revision, or one with another session profile.
+    Raises RefusedError if a server has no healthy revision, or if its session profile is not
+    `profile`.
     """
     running = []
     for name, facts in all_facts.items():
@@ -48,7 +50,8 @@ def revision_to_stay_with(all_facts: Mapping[str, AppFacts], profile: Profile) -
 
 
 def _history(all_facts: Collection[AppFacts]) -> Sequence[str]:
-    # A server that was away for long may have a long history without the current revisions.
+    # Prefer the history that covers the most running revisions. The longest history could belong to
+    # a server that has missed the recent deploys.
     running = [facts.revision for facts in all_facts]
     return max(
         (facts.history for facts in all_facts),
@@ -78,7 +81,7 @@ def _before(
     left = {name for facts in all_facts for name in facts.rolled_back}
     draining = [facts.slot("draining") for facts in all_facts]
     if running.isdisjoint(left) and any(s.revision in left and not s.until for s in draining):
-        # A rollback was interrupted after its cutover.
+        # A rollback was interrupted after its cutover, so its target is already running.
         return kept[max(filter(None, running), key=order.index)]
     newest = max(order.index(name) for name in running if name) if running else 0
     if older := [name for name in order[:newest] if name not in left]:

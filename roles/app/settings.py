@@ -41,7 +41,8 @@ FileName = Annotated[
     ),
 ]
 ACCOUNT = "[A-Za-z_][A-Za-z0-9_.-]*"
-# systemd would interpret % and a backslash, and drop a space at the end.
+# Rejects % and backslashes, which systemd would interpret, and a trailing space, which it would
+# drop.
 WORKING_DIRECTORY = r"^(/|/[^\x00-\x1f\x7f-\x9f%\\]*[^\x00-\x20\x7f-\x9f%\\])?$"
 
 
@@ -112,7 +113,7 @@ class AppSettings(SiteSettings):
     @field_validator("app_folders")
     @classmethod
     def _check_folders(cls, folders: list[str], info: ValidationInfo) -> list[str]:
-        # An invalid app_name is missing here, and has its own error.
+        # If app_name is invalid, pydantic omits it from info.data and reports it separately.
         paths = AppPaths(info.data.get("app_name", ""))
         return [checked_folder(folder, paths) for folder in folders]
 
@@ -157,7 +158,7 @@ class AppSettings(SiteSettings):
 
     @property
     def group(self) -> str:
-        """The group that the app runs with; "" is the primary one of app_user."""
+        """The group that the app runs as; "" means the primary group of app_user."""
         return self.app_user.partition(":")[2] if self.app_user else self.app_name
 
     @property
@@ -170,7 +171,10 @@ class AppSettings(SiteSettings):
 
     @property
     def env_file_variables(self) -> dict[str, str]:
-        """The variables of app_env_file, unless a check has replaced them in app_environment."""
+        """The variables of app_env_file, except any that app_environment also sets.
+
+        The `check` command uses app_environment to replace variables such as the database URL.
+        """
         replaced = set(map(canonical, self.app_environment))
         found = read_env_file(self.app_env_file).variables
         return {name: value for name, value in found.items() if canonical(name) not in replaced}
@@ -187,7 +191,7 @@ class AppSettings(SiteSettings):
 
     @property
     def given_properties(self) -> tuple[dict[str, Any], ...]:
-        """The settings with the operator's properties for Spring; the later one wins."""
+        """The operator's Spring properties from each setting, in ascending precedence."""
         return (
             self.file_properties,
             self.spring_properties,

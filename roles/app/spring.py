@@ -52,17 +52,20 @@ REDIS_OVERRIDES = (
     "spring.data.redis.cluster",
     "spring.data.redis.masterreplica",
 )
-# Exactly these types: YAML can't represent subclasses, such as enumerations.
+# The scalar types allowed in spring_properties. Subclasses such as enums are rejected, because they
+# can't be written as YAML.
 PLAIN = (str, int, float, bool, type(None))
 ACCEPTED = "a string, a number, true or false, null, a list or a dictionary"
 SHUTDOWN_PHASE = "SPRING_LIFECYCLE_TIMEOUTPERSHUTDOWNPHASE"
 # The time limit of each phase of Spring's shutdown, such as finishing open requests.
 SHUTDOWN_SECONDS = 20
-# Requests, background work such as queue listeners, and the beans that those need.
+# The number of shutdown phases to allow time for: open requests, background work such as queue
+# listeners, and the beans that both depend on.
 SHUTDOWN_PHASES = 3
 # Extra time for the JVM to exit.
 SPARE_SECONDS = 10
-# The times that Spring itself reads. It would take a plain number for milliseconds.
+# Matches a duration with a unit, in Spring's syntax. A plain number is rejected, because Spring
+# would read it as milliseconds.
 SPRING_TIME = re.compile(r"(?i)[0-9]+([num]?s|[mhd])|P([0-9]+D)?(T[0-9.HMS]+)?")
 
 
@@ -115,7 +118,7 @@ def reason_to_own(name: str) -> str | None:
 
 
 def owned_property(properties: Mapping[str, Any], setting: str) -> str | None:
-    """Report the first property that only the kit may set, and what to do; None if none is."""
+    """Return an error message for the first property that only the kit may set, or None."""
     for name, _ in flattened(properties):
         if reason := reason_to_own(name):
             return f"{setting} has {shortened(name)}, which the kit sets itself: {reason}."
@@ -159,7 +162,7 @@ def _type_error(value: object, path: str) -> str | None:
 
 
 def shutdown_error(*settings: Mapping[str, Any]) -> str | None:
-    """Report a shutdown time limit that is not in seconds; None if all are."""
+    """Return an error message if a shutdown timeout is not a duration with a unit; else None."""
     for value in configured_values(SHUTDOWN_PHASE, *settings):
         if _spring_seconds(value) is None:
             return (
@@ -170,7 +173,7 @@ def shutdown_error(*settings: Mapping[str, Any]) -> str | None:
 
 
 def shutdown_seconds(*settings: Mapping[str, Any]) -> int:
-    """Return the time limit of a shutdown phase: the operator's, or else the kit's."""
+    """Return the timeout of one shutdown phase: the operator's value, or the kit's default."""
     values = configured_values(SHUTDOWN_PHASE, *settings)
     return (_spring_seconds(values[-1]) or 0) if values else SHUTDOWN_SECONDS
 
@@ -188,10 +191,15 @@ def stop_seconds(*settings: Mapping[str, Any]) -> int:
 
 
 def boot2_variables(environment: Mapping[str, str], configured: Set[str]) -> dict[str, str]:
-    """Return the kit's variables under the names of Boot 2; parts/candidate.sh has the same rule.
+    """Return aliases of the kit's environment variables, with the names that Spring Boot 2 reads.
 
-    Each refers to the newer variable, so that a new password or address is changed in one place.
-    An operator who has `configured` Redis's address gets none of the kit's login.
+    Each alias is a placeholder for the newer variable, so that a password or address only has to be
+    changed in one place. roles/agent/slots/environment.py applies the same naming rule on the
+    hosts.
+
+    `configured` has the canonical names of the operator's properties. If they include a Redis
+    address, the Redis aliases are omitted, so that the app doesn't use the kit's credentials for
+    the operator's Redis.
     """
     has_own_redis = not configured.isdisjoint(
         map(canonical, ("spring.redis.host", "spring.redis.url"))

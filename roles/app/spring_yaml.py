@@ -1,6 +1,7 @@
-"""Reads YAML into dictionaries, lists, strings and None: Spring converts types by its own rules.
+"""Reads YAML into dictionaries, lists, strings and None.
 
-PyYAML only parses, because its loader has no limits, and fails for keys that Spring accepts.
+Scalars remain strings, because Spring converts types by its own rules. Only PyYAML's event parser
+is used, because its loader has no size limits, and fails on some keys that Spring accepts.
 """
 
 from collections.abc import Iterator
@@ -11,7 +12,8 @@ import yaml
 from roles.app.limits import Allowance, check_depth
 from roles.engine.value_limits import MOST_LEVELS
 
-# libyaml is ten times as fast, but refuses some of what Spring accepts, such as "\ud83d\ude00".
+# Try libyaml first, which is ten times as fast. The Python parser is the fallback, because libyaml
+# rejects some input that Spring accepts, such as "\ud83d\ude00".
 PARSERS: tuple[Any, ...] = (*([yaml.CSafeLoader] if yaml.__with_libyaml__ else []), yaml.SafeLoader)
 NULLS = ("", "~", "null", "Null", "NULL")
 MERGE = "<<"
@@ -23,7 +25,8 @@ def read_yaml(content: bytes | str, allowance: Allowance) -> list[Any] | None:
         try:
             return _Builder(yaml.parse(content, parser), allowance).documents()
         except (yaml.YAMLError, ValueError, OverflowError) as error:
-            # libyaml looks ahead, so it may reach its own, higher limit first.
+            # libyaml reads ahead, so it may hit its own nesting limit before the kit's lower limit
+            # is checked. Raise the kit's LimitError in that case too.
             if "maximum nesting depth" in str(error):
                 check_depth(MOST_LEVELS + 1)
     return None
@@ -43,7 +46,7 @@ class _Builder:
             yield event
 
     def _value(self, event: yaml.NodeEvent, depth: int, name: int) -> Any:
-        """Return what starts with an event; `name` is the length of its full name."""
+        """Build the value that starts at `event`; `name` is the length of its property name."""
         check_depth(depth)
         if isinstance(event, yaml.AliasEvent):
             if event.anchor not in self._anchors:
@@ -54,7 +57,8 @@ class _Builder:
             self._allowance.spend(1, name + len(event.value))
             return self._scalar(event)
         self._allowance.spend(1, name)
-        # An alias within its own anchor has no end.
+        # An alias inside its own anchor would nest endlessly. Until the value is complete, bind the
+        # anchor to a list that contains itself, so that such an alias exceeds the depth limit.
         self._anchors[event.anchor] = endless = list[Any]()
         endless.append(endless)
         value: Any

@@ -1,4 +1,4 @@
-"""Steps on app servers: the user, folders, kernel settings and releases."""
+"""Deploy steps that prepare an app server: its user, folders, kernel settings and releases."""
 
 from collections.abc import Mapping, Set
 from functools import partial
@@ -37,7 +37,7 @@ from roles.engine.steps.changes import (
 from roles.engine.steps.run import RoleRun
 from roles.engine.steps.transfers import upload
 
-# A network mount may hang.
+# The timeout for checking or creating the app's folders, because a network mount may hang.
 FOLDER_SECONDS = 60
 AppRun = RoleRun[AppSettings, AppFacts]
 
@@ -50,7 +50,10 @@ def restore_tcp_timeout(run: AppRun, member: Member) -> Commands:
 
 @step("Set up the two slots")
 def install_slots(run: AppRun, member: Member) -> Commands:
-    """Install the files that the slots share; a JVM of an earlier kit moves into one."""
+    """Install the files that both slots (the server's two JVM instances) share.
+
+    A JVM that a kit version without slots has started is assigned to one of the slots.
+    """
     shared = shared_files(run.settings, member.url_address)
     if run.facts(member).shared_by_slots != shared_sum(shared):
         paths = run.settings.paths
@@ -61,7 +64,8 @@ def install_slots(run: AppRun, member: Member) -> Commands:
 def incoming_file(run: AppRun, kind: str) -> str:
     """Return the path for an upload on a host.
 
-    Each run has its own, so an upload that outlives the run's lock can't damage another run's.
+    The path is unique to this run (one execution of a command). An upload that continues after its
+    run has lost the deploy lock therefore can't corrupt the upload of another run.
     """
     return f"{run.settings.paths.releases}/incoming-{run.lease.id}.{kind}"
 
@@ -72,7 +76,7 @@ def install_release(run: AppRun, member: Member, artifact: Artifact) -> Commands
     release = artifact.release(run.settings.release_label)
     if release in facts.whole:
         return
-    # Its files match their checksums, or else it isn't among the whole releases.
+    # Reuse the running release's libraries only if its files still match their checksums.
     kept = facts.libraries if facts.release in facts.whole else ()
     parts = delta(artifact.path, frozenset(kept))
     yield from upload(run, parts.path, incoming, run.settings.paths.uploads)
@@ -98,14 +102,14 @@ def _release_variables(run: AppRun, release: str, java: str) -> dict[str, str]:
 
 
 def archive_service(run: AppRun, release: str, java: str) -> dict[str, str]:
-    """Return the variables with which background.sh makes a release's class archive."""
+    """Return the variables with which background.sh runs archive.sh for a release."""
     variables = {**step_variables(run), **_release_variables(run, release, java)}
     return {"service": run.settings.paths.archive_unit, "text": script_text("archive", variables)}
 
 
 @step("Prepare a faster start of the release, in the background")
 def archive_classes(run: AppRun, member: Member, artifact: Artifact) -> Commands:
-    """Start to make the release's class archive, once it serves visitors."""
+    """Start creating the release's class data sharing archive, once the release is live."""
     if run.failure:
         return
     facts, release = run.facts(member), artifact.release(run.settings.release_label)
@@ -131,7 +135,7 @@ def installed_files(
 def _is_prepared(run: AppRun, member: Member) -> bool:
     """Return whether the app's user and folders exist as required.
 
-    The facts show it; pyinfra would read all users of the host, one by one.
+    Checking the gathered facts avoids pyinfra's own check, which reads every user of the host.
     """
     facts, paths, user = run.facts(member), run.settings.paths, run.settings.app_name
     folders = {paths.home: "root:root 755", paths.releases: f"root:{user} 750"}
@@ -149,7 +153,7 @@ def prepare(run: AppRun, member: Member) -> None:
         system=True,
         home=run.settings.paths.home,
         create_home=False,
-        # It would belong to the user.
+        # pyinfra would make the user the owner of the home folder, which root must own.
         ensure_home=False,
         shell=SHELL,
     )
@@ -157,7 +161,8 @@ def prepare(run: AppRun, member: Member) -> None:
         name="Create the app's folder",
         prepare=files.directory,
         path=run.settings.paths.home,
-        # Write access here controls where root unpacks to and what the unit starts.
+        # Anyone who can write to this folder could redirect where root unpacks releases, and change
+        # what the systemd unit starts.
         user="root",
         group="root",
         mode="755",

@@ -1,1 +1,1 @@
-"""The database migrations in an app's JAR, and what they do to the release before it."""
+"""Finds the database migrations in an app's JAR, and rates their risk to the running release."""

@@ -13,15 +13,16 @@ LONGEST_REASON = 100
 
 @dataclass
 class NewColumn:
-    """A new column of an old table. The running release's rows don't name it."""
+    """A column added to an existing table. The running release's INSERTs omit this column."""
 
     is_required: bool
     has_default: bool
-    # The number of the migration that decided this.
+    # The index of the migration that last set `is_required` or `has_default`.
     changed_by: int
-    # It was added with IF NOT EXISTS.
+    # Whether the column may have existed already, for example if it was added with IF NOT EXISTS.
     may_be_old: bool = False
-    # Existing rows have got other values, so they no longer show that its default is valid.
+    # Whether existing rows may hold values other than the default. A constraint that accepts these
+    # rows could then still reject the default.
     is_filled: bool = False
 
     @property
@@ -30,40 +31,44 @@ class NewColumn:
 
 
 class Batch:
-    """`new` has the tables, views and so on that the running release can't know.
+    """The state of the analysis while it goes through the pending migrations of one release.
 
-    Those that are `perhaps_new` were created with IF NOT EXISTS.
+    `new` has the tables, views and other objects that these migrations create, which the running
+    release can't be using. `perhaps_new` has the objects that may have existed already, such as
+    tables created with IF NOT EXISTS. `current` is the index of the migration being analysed.
     """
 
     def __init__(self, history: History) -> None:
         self.history, self.current = history, 0
-        # The tables and columns of unique constraints that the running release obeys.
+        # The table and columns of each dropped unique constraint. The running release still
+        # satisfies these constraints, so adding one back is harmless.
         self.dropped_uniques: list[tuple[str, set[str]]] = []
         # The last statement, if it was a query.
         self.last_query = ""
         self.new: set[str] = set()
-        # Dropped with IF EXISTS, and unknown to the history: a habit, if they are created next.
+        # Objects that were dropped with IF EXISTS, and that no earlier migration mentions. If such
+        # an object is created next, the DROP was only a precaution.
         self.cleared: set[str] = set()
         self.perhaps_new: set[str] = set()
-        # These hide an old table of the same name, until they are dropped.
+        # Temporary tables. Each may shadow an existing table of the same name until it is dropped.
         self.temporary: set[str] = set()
         self.columns: dict[tuple[str, str], NewColumn] = {}
         self._found: dict[int, list[tuple[Risk, str]]] = defaultdict(list)
 
     def report(self, risk: Risk, reason: str, about: str = "") -> None:
-        """Note a risk, unless it is `about` something new."""
+        """Record a risk for the current migration, unless `about` names a newly created object."""
         if about not in self.new and not (risk == "unknown" and about in self.perhaps_new):
             self._found[self.current].append((risk, reason))
 
     def doubt_new(self) -> None:
-        """From now on, the names of what is new may mean something old."""
+        """Stop treating the objects and columns created so far as new: they may have existed."""
         self.new.clear()
         self.perhaps_new.clear()
         for column in self.columns.values():
             column.may_be_old = True
 
     def switch_schema(self, schema: str) -> None:
-        """From now on, each name may mean another object."""
+        """Switch the schema, and forget the tracked names, which may now mean other objects."""
         self._report_required_columns()
         self.columns.clear()
         self.cleared.clear()
@@ -73,7 +78,11 @@ class Batch:
 
     @contextmanager
     def perhaps_skipped(self) -> Iterator[None]:
-        """Keep the harm of the statements within, but don't rely on what they create or cure."""
+        """Wrap the analysis of statements that the migration tool may skip.
+
+        Their risks are recorded, but later statements can't rely on the objects that they create,
+        or on fixes such as an added default.
+        """
         new = set(self.new)
         columns = {key: replace(column) for key, column in self.columns.items()}
         yield
@@ -89,7 +98,7 @@ class Batch:
                 self.columns[key].has_default = False
 
     def restore(self, name: str) -> None:
-        """Note that something which this migration may have dropped is back, with all it had."""
+        """Withdraw the current migration's "drops" risk for an object that it fully recreates."""
         found = self._found[self.current]
         found[:] = [each for each in found if each != ("breaking", f"drops {name}")]
 
@@ -100,7 +109,11 @@ class Batch:
             self.new.add(new)
 
     def create(self, name: str, is_table: bool, identity: str) -> None:
-        """Note something new. A view or a routine that has just been dropped may be as before."""
+        """Record a newly created object.
+
+        If an object other than a table was dropped before, the risk of the drop is lowered to
+        "unknown", because a recreated view or routine may work as it did.
+        """
         dropped = ("breaking", f"drops {name}")
         if not is_table:
             for found in self._found.values():
@@ -111,7 +124,7 @@ class Batch:
 
     def verdicts(self, count: int) -> list[tuple[Risk, str]]:
         """Return each migration's greatest risk, with the first reason for it."""
-        # Only the end counts: a default may be added or dropped by a later statement.
+        # Check NOT NULL columns only now, because any statement could add or drop their default.
         self._report_required_columns()
         return [_worst(self._found[number]) for number in range(count)]
 

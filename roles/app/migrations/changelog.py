@@ -1,4 +1,4 @@
-"""Read a changelog of Liquibase into the same tree, whatever its format is."""
+"""Parses a Liquibase changelog in XML, YAML, JSON or SQL into a common tree of nodes."""
 
 import json
 import re
@@ -28,12 +28,16 @@ VALID_CHECKSUM = re.compile(r"^[ \t]*--[ \t]*validCheckSum", re.I | re.M)
 
 @dataclass
 class Node:
-    """An element. The names of its `values` are in lower case; its own text is that of "body"."""
+    """An element of a changelog.
+
+    `values` has the attributes by lower-case name, and the element's text under the key "body".
+    """
 
     tag: str
     values: dict[str, str] = field(default_factory=dict)
     children: list["Node"] = field(default_factory=list)
-    # It has an item that is neither a value nor an element, or a value twice.
+    # Whether the element has a duplicate attribute, or an item that is neither an attribute nor a
+    # child element.
     is_malformed: bool = False
 
     def __getitem__(self, name: str) -> str:
@@ -84,11 +88,12 @@ def read_changelog(files: ClassPath, path: str) -> Node:
 
 
 def _parse_xml(content: bytes, allowance: Allowance) -> ElementTree.Element:
-    # Entities can make a small file stand for a huge one. UTF-16 has zeros between the letters.
+    # Reject entities, which can expand a small file into a huge one. Zero bytes are removed so that
+    # the search also works for UTF-16.
     if b"<!ENTITY" in content.replace(b"\0", b""):
         raise UnreadableError
     allowance.spend(content.count(b"<"))
-    # The parser itself knows no encoding with several bytes, apart from Unicode's.
+    # Decode the text first, because the XML parser supports no multi-byte encoding except Unicode.
     declared = re.match(rb"<\?xml[^>]*encoding=[\"']([\w-]+)", content)
     return ElementTree.fromstring(content.decode(declared[1].decode()) if declared else content)
 
@@ -125,7 +130,7 @@ def _from_data(tag: str, data: Any) -> Node:
             elif isinstance(value, dict | list):
                 node.children.append(_from_data(str(name), value))
             elif tag == "changes":
-                # Such as `- sql: drop table loan`.
+                # A change written as a scalar, such as `- sql: drop table loan`.
                 node.children.append(Node(str(name), {"body": str(value or "")}))
             elif value is not None:
                 if str(name).lower() in node.values:

@@ -1,4 +1,7 @@
-"""Write a change of Liquibase as SQL, as exactly as its judgement needs."""
+"""Translates Liquibase changes into SQL, so that the rules for SQL can rate their risk.
+
+The SQL is never executed, and has only the details that affect the risk.
+"""
 
 import re
 from collections.abc import Iterator
@@ -7,7 +10,7 @@ from roles.app.migrations.changelog import Node
 from roles.app.migrations.values import boolean
 
 ALTER = "ALTER TABLE {tableName} "
-# The changes that do no harm, whatever they are about.
+# The change types that are compatible with the running release, whichever object they affect.
 HARMLESS = (
     *("addAutoIncrement", "createIndex", "dropAllForeignKeyConstraints", "dropCheckConstraint"),
     *("dropForeignKeyConstraint", "dropIndex", "dropPrimaryKey", "dropUniqueConstraint", "empty"),
@@ -18,7 +21,7 @@ TEMPLATES = {
     "addForeignKeyConstraint": (
         "ALTER TABLE {baseTableName} ADD FOREIGN KEY ({baseColumnNames}) REFERENCES other"
     ),
-    # Its defaultNullValue fills the rows that exist, but is no default for new ones.
+    # This change's defaultNullValue fills existing rows, but is not a default for new rows.
     "addNotNullConstraint": ALTER + "ALTER COLUMN {columnName} SET NOT NULL",
     "addPrimaryKey": ALTER + "ADD PRIMARY KEY ({columnNames})",
     "addUniqueConstraint": ALTER + "ADD UNIQUE ({columnNames})",
@@ -39,12 +42,12 @@ TEMPLATES = {
     "renameTable": "ALTER TABLE {oldTableName} RENAME TO {newTableName}",
     "renameView": "ALTER VIEW {oldViewName} RENAME TO {newViewName}",
 }
-# The booleans that decide what a change does.
+# The boolean attributes that affect what a change does.
 FLAGS = ("nullable", "primaryKey", "unique", "replaceIfExists", "fullDefinition")
-# The values that hold SQL.
+# The attributes that hold SQL.
 SCRIPTS = ("body", "sql", "selectquery", "proceduretext", "procedurebody")
 SCRIPT_CHANGES = ("sql", "sqlFile", "createProcedure")
-# The elements that a change with a judgement of its own may contain.
+# The child elements that the kit understands in addColumn, update and the SCRIPT_CHANGES.
 PARTS = ("column", "constraints", "comment", "where", "whereParams", "param")
 TABLE_OPTIONS = re.compile(
     r"(?i)(?:[\s,]*+(?:DEFAULT )?(?:ENGINE|CHARSET|CHARACTER SET|COLLATE|ALGORITHM|LOCK|ROW_FORMAT"
@@ -53,7 +56,7 @@ TABLE_OPTIONS = re.compile(
 
 
 def unclear_parts(changes: list[Node]) -> Iterator[str]:
-    """Yield what as_sql() leaves out of a change set, although it may matter."""
+    """Yield a description of each detail that `as_sql` omits, but that may affect the risk."""
     only_creates = all(each.tag in ("createTable", "createIndex", "modifySql") for each in changes)
     for change in changes:
         if change.tag == "modifySql":
@@ -85,7 +88,10 @@ def _unclear_parts_of(change: Node) -> Iterator[str]:
 
 
 def as_sql(change: Node) -> str:
-    """Return statements; a change that isn't known becomes its name, which is no SQL."""
+    """Return the SQL for a change.
+
+    For an unknown change type, return the type's name, which rules.py rates as an unknown risk.
+    """
     columns = change.all("column")
     names = [_names(column["name"]) for column in columns]
     match change.tag:
@@ -99,14 +105,15 @@ def as_sql(change: Node) -> str:
             delimiter = change["endDelimiter"].replace("\\n", "").replace("\\", "").strip()
             if delimiter in ("", "$$"):
                 return script
-            # Semicolons go on separating, because one piece may have several statements.
+            # Replace the custom delimiter with semicolons. Existing semicolons still separate
+            # statements, because the text between two delimiters may hold several.
             return re.sub(rf"(?m)(?<!\*){re.escape(delimiter)}[ \t]*$", ";", script)
         case "addColumn":
             return _filled(ALTER, change) + ", ".join(map(_added, columns))
         case "addDefaultValue" if not _has_default(change):
             return _filled(TEMPLATES["dropDefaultValue"], change)
         case "createTable":
-            # Later migrations look for these names.
+            # List the column names, because the analysis of later migrations looks them up.
             return f"{_filled('CREATE TABLE {tableName}', change)} ({', '.join(names)})"
         case "dropColumn":
             dropped = names or [_names(change["columnName"])]
@@ -121,7 +128,7 @@ def as_sql(change: Node) -> str:
             verb = "CREATE OR REPLACE" if change.is_true("replaceIfExists") else "CREATE"
             return _filled(verb + " VIEW {viewName}", change)
         case "modifySql" if change.children == change.all("append"):
-            # Such as ENGINE InnoDB.
+            # Ignore appended text such as ENGINE InnoDB. `unclear_parts` reports risky additions.
             return ""
         case "update":
             where = change["where"] or "".join(each["body"] for each in change.all("where"))
@@ -136,7 +143,7 @@ def as_sql(change: Node) -> str:
 def _defaults(node: Node) -> list[str]:
     kinds = ("Numeric", "Boolean", "Date", "Computed", "SequenceNext")
     values = [node[f"defaultValue{kind}"] for kind in kinds if node[f"defaultValue{kind}"]]
-    # Only a text can be empty.
+    # An empty defaultValue counts as a default (the empty string), unlike the typed attributes.
     return [*values, node["defaultValue"]] if "defaultvalue" in node.values else values
 
 
@@ -145,7 +152,7 @@ def _has_default(node: Node) -> bool:
 
 
 def _is_required(column: Node) -> bool:
-    # Liquibase passes on whatever follows the name of a type.
+    # Liquibase copies any text after the type name into the SQL, so `type` may hold constraints.
     if re.search(r"(?i)\b(NOT\s+NULL|PRIMARY\s+KEY)\b", column["type"]):
         return True
     rules = (column, *column.all("constraints"))
@@ -160,7 +167,8 @@ def _added(column: Node) -> str:
             r"(?i)serial|\b(DEFAULT(?!\s+NULL)|GENERATED|AUTO_INCREMENT)\b", column["type"]
         )
     )
-    # Liquibase's types depend on the database. No other type counts as wider than this one.
+    # The real column type depends on the database. json is a safe stand-in, because the kit never
+    # treats a later change from json to another type as a harmless widening.
     parts = [f"ADD COLUMN {_names(column['name'])} json"]
     if _is_required(column):
         parts.append("NOT NULL")

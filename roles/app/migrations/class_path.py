@@ -1,4 +1,4 @@
-"""The files that an app finds on its class path: its own, and those of its libraries."""
+"""Reads files from the app's class path, which covers its own resources and its nested JARs."""
 
 import re
 from collections.abc import Iterator
@@ -20,11 +20,12 @@ from roles.app.limits import (
 )
 from roles.app.migrations.migration import Migration, checksum_of, checksum_of_parts, opaque
 
-# The last record of a ZIP archive, and where it has the position of the list of files.
+# The signature of a ZIP archive's end record, and the bytes of that record that hold the offset of
+# the central directory (the list of files).
 END_RECORD, POSITION = b"PK\x05\x06", slice(16, 20)
-# That record with the longest comment.
+# The maximum size of the end record, including the archive's comment.
 END_SIZE = 22 + 2**16
-# What an unreadable changelog may include.
+# The extensions of the files that an unreadable changelog might include.
 INCLUDED = (".csv", ".groovy", ".json", ".sql", ".xml", ".yaml", ".yml")
 PREFIX = re.compile(r"^(optional:)?(classpath\*?:)?/*")
 
@@ -34,15 +35,15 @@ class UnreadableError(Exception):
 
 
 def on_class_path(location: str) -> str:
-    """Return a location without `classpath:`; one that is elsewhere keeps its prefix."""
+    """Return a location without its `classpath:` prefix. A prefix such as `filesystem:` is kept."""
     return PREFIX.sub("", location.replace("\\", "/"))
 
 
 class ClassPath:
-    """Opens only those libraries that have a file that is asked for."""
+    """The files on the class path. A nested JAR is opened only if it may have a requested file."""
 
     def __init__(self, archive: ZipFile, jar: IO[bytes]) -> None:
-        """`jar` is the archive's file, which must stay open."""
+        """Index the app's own files. `jar` is the file behind `archive`, and must stay open."""
         self._archive, self._jar, self._left = archive, jar, ALL_MIGRATIONS_SIZE
         self._unopened = [
             entry
@@ -109,7 +110,10 @@ class ClassPath:
         return text.replace("\r\n", "\n").replace("\r", "\n")
 
     def opaque(self, place: str) -> Migration:
-        """Return a placeholder whose checksum covers the files that the location may include."""
+        """Return a placeholder migration for an unreadable location.
+
+        The placeholder's checksum covers the files that the location might include.
+        """
         folder = place.partition("{")[0]
         checksums = [
             (path, archive.getinfo(name).CRC)
@@ -134,7 +138,7 @@ class ClassPath:
                     self._files.setdefault(name, (archive, name))
 
     def _list_of_files(self, library: ZipInfo) -> bytes:
-        """Return a library's list of files as bytes: to search it is much faster than to parse."""
+        """Return a nested JAR's list of files as bytes; searching is much faster than parsing."""
         with self._stream(library) as stream:
             stream.seek(-min(END_SIZE, library.file_size), SEEK_END)
             _, record, fields = stream.read(END_SIZE).rpartition(END_RECORD)

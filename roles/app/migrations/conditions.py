@@ -1,4 +1,4 @@
-"""Decides whether Liquibase uses an element of a changelog, and what its properties stand for."""
+"""Evaluates the conditions (dbms, context, labels) and the properties in a Liquibase changelog."""
 
 import re
 from dataclasses import replace
@@ -13,13 +13,13 @@ from roles.app.profile_expression import accepts
 from roles.app.spring import canonical
 
 OPERATORS = {"and": "&", "or": "|", ",": "|", "not": "!", "@": ""}
-# Liquibase ignores these conditions on other elements.
+# The elements that support `dbms` and `context`. Liquibase ignores both on other elements.
 WITH_DBMS = ("changeSet", "property", "modifySql", "sql", "sqlFile", "createProcedure", "insert")
 WITH_CONTEXT = ("changeSet", "property", "modifySql", "include", "includeAll")
 
 
 class Applies(IntEnum):
-    """Of several conditions, the lowest counts."""
+    """Whether Liquibase uses an element. Several conditions are combined with min()."""
 
     NO = 0
     PERHAPS = 1
@@ -42,7 +42,11 @@ class Conditions:
         self._has_property_file = False
 
     def define(self, node: Node, applies: Applies) -> None:
-        """Note a property. Its first definition counts, which may be in a file of properties."""
+        """Record a changelog property. As in Liquibase, the first definition wins.
+
+        Once the changelog has loaded a properties file, later values are treated as unknown,
+        because that file may have defined them first.
+        """
         if node["file"]:
             self._has_property_file = True
         is_sure = (
@@ -54,12 +58,13 @@ class Conditions:
         self._properties.setdefault(node["name"].lower(), node["value"] if is_sure else None)
 
     def with_values(self, node: Node) -> Node:
-        """Return a copy in which the known properties are replaced."""
+        """Return a copy of a node in which each known ${property} is replaced with its value."""
         values = {name: expanded(text, self._value_of) for name, text in node.values.items()}
         return replace(node, values=values, children=list(map(self.with_values, node.children)))
 
     def _value_of(self, name: str) -> str | None:
-        # The JVM's variables and system properties come before the changelog's own.
+        # Environment variables and system properties override the changelog's properties, so the
+        # value is uncertain if the name is also set outside the JAR.
         entry = self._configuration.entries.get(canonical(name))
         if entry and not entry.source.startswith(CLASSES):
             return None
@@ -83,7 +88,8 @@ class Conditions:
         names = dbms.replace(",", " ").split()
         if not names or "all" in names:
             return Applies.YES
-        # In formatted SQL, a list ends at its first space.
+        # A trailing comma means that the list was cut off: in formatted SQL it ends at the first
+        # space.
         is_readable = all(re.fullmatch(r"!?[\w-]+", name) for name in names) and not dbms.endswith(
             ","
         )
@@ -94,17 +100,18 @@ class Conditions:
             return Applies.NO
         if not wanted or self._vendor in wanted:
             return Applies.YES
-        # Liquibase tells MariaDB from MySQL by the server, which the URL doesn't.
+        # A jdbc:mysql URL may lead to a MariaDB server, which Liquibase would detect as mariadb.
         return Applies.PERHAPS if self._vendor == "mysql" and "mariadb" in wanted else Applies.NO
 
     def _by_context(self, context: str) -> Applies:
         if not context or not self._contexts:
-            # With @, a context must be named; the app's code may do that.
+            # A context with @ applies only if it is explicitly activated, which the app's code may
+            # do.
             return Applies.PERHAPS if "@" in context else Applies.YES
         if re.search(r"[^\w\s.,@!()-]", context):
             return Applies.PERHAPS
         expression = re.sub(r"[,@]|[\w.-]+", lambda m: OPERATORS.get(m[0], m[0]), context)
         if accepts(expression, self._contexts):
             return Applies.YES
-        # If it is invalid, neither an expression nor its opposite is accepted.
+        # If the negation doesn't match either, the expression is invalid and the result is unknown.
         return Applies.NO if accepts(f"!({expression})", self._contexts) else Applies.PERHAPS

@@ -1,4 +1,4 @@
-"""Find Flyway's migrations as Flyway does."""
+"""Finds the Flyway migrations in a JAR, following Flyway's rules for locations, names and order."""
 
 import re
 from collections import defaultdict
@@ -15,7 +15,7 @@ from roles.app.spring import canonical
 VERSION = r"\d+(?:[._]\d+)*"
 ADVICE = "set spring.flyway.locations in spring_properties."
 NONE_FOUND = f"The app has Flyway, but the kit finds no migration. If there are some, {ADVICE}"
-# The events of a start that succeeds.
+# The callback events that Flyway fires during a successful start of the app.
 CALLBACK = (
     r"(?:(?:before|after)(?:Migrate|EachMigrate|EachMigrateStatement|Validate)|afterConnect"
     r"|beforeRepeatables|afterVersioned|afterMigrate(?:Applied|OperationFinish))"
@@ -27,7 +27,7 @@ WILDCARD = re.compile(r"(\*\*/|\*\*|\*|\?)")
 def flyway_migrations(
     files: ClassPath, configuration: Configuration, vendor: str, reported: Sequence[str]
 ) -> Iterator[Migration]:
-    """Yield the unreadable locations, then the migrations and callbacks as they run."""
+    """Yield placeholders for unreadable locations, then the migrations and callbacks in order."""
     paths, unreadable, doubt = list[str](), list[Migration](), ""
     configured = configuration.values("spring.flyway.locations") or ["db/migration"]
     locations = [each.replace("{vendor}", vendor or "{vendor}") for each in configured]
@@ -41,7 +41,8 @@ def flyway_migrations(
     yield from unreadable
     pattern = _file_name(configuration)
     if not unreadable and not any(pattern.fullmatch(basename(path)) for path in paths):
-        # The app's code, or a file that the kit doesn't read, may name the location.
+        # The location may be set in the app's code or in a file that the kit doesn't read, so
+        # search the whole class path.
         paths = [path for path in files.ending_with(".sql") if pattern.fullmatch(basename(path))]
         folders = ", ".join(sorted(set(map(dirname, paths)))[:3])
         doubt = f"The kit takes the files in {folders} for Flyway's migrations. If not, {ADVICE}"
@@ -54,7 +55,7 @@ def flyway_migrations(
 
 
 def _is_reported(location: str, reported: Sequence[str]) -> bool:
-    """Return whether the running release has told what a location with {vendor} stands for."""
+    """Return whether a location contains {vendor}, and the running app has reported it resolved."""
     start, placeholder, end = on_class_path(location).rstrip("/").partition("{vendor}")
     pattern = re.compile(rf"{re.escape(start)}\w+{re.escape(end)}/?")
     return bool(placeholder) and any(pattern.fullmatch(on_class_path(each)) for each in reported)
@@ -104,17 +105,19 @@ def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> l
         for path in paths
         if path.endswith(".conf") and _has_condition(files, path)
     }
-    # The newest come first, because only new ones are judged, and the texts have a common limit.
+    # Read the newest migrations first. All files share one size limit, and only new migrations are
+    # rated, so the limit should cut off the oldest.
     migrations, may_change = [], boolean(setting("validate-on-migrate")) is False
     for repeats, version, key, folder, path in sorted(set(found), reverse=True):
         has_twin = len(folders[key]) > 1
         variant = "/".join(name for name in folder.split("/") if name in variant_names)
         code = Migration(
-            # One Flyway would refuse a version twice, so the app has one for each folder.
+            # Flyway rejects duplicate versions. If two folders have the same version, the app must
+            # use them separately, so the key includes the folder.
             key=f"{key}@{folder}" if has_twin else key,
             name=basename(path).removesuffix(".class"),
             file=path,
-            # Flyway has no checksum for code.
+            # Flyway has no checksum for Java migrations. `_with_text` sets it for SQL files.
             checksum=checksum_of(""),
             repeats=repeats,
             may_change=may_change,
@@ -128,7 +131,7 @@ def _read(files: ClassPath, configuration: Configuration, paths: list[str]) -> l
 
 
 def _differing_names(folders: set[str]) -> set[str]:
-    """Return h2 and mysql for db/h2/2024 and db/mysql/2024."""
+    """Return the first path components that differ: h2 and mysql for db/h2/1 and db/mysql/1."""
     common = commonpath([f"/{each}" for each in folders])
     return {f"/{each}".removeprefix(common).strip("/").partition("/")[0] for each in folders} - {""}
 
@@ -139,14 +142,16 @@ def _with_text(files: ClassPath, migration: Migration, configuration: Configurat
     except UnreadableError:
         return files.opaque(migration.file)
     if migration.file.endswith(".class"):
-        # A repeatable class decides by itself when it runs again.
+        # A repeatable Java migration decides itself when it runs again, so treat it as pending
+        # whenever its bytecode changes.
         if migration.repeats:
             return replace(migration, checksum=with_inputs(migration.checksum, checksum))
         return migration
     try:
         script = files.text(migration.file, configuration.value("spring.flyway.encoding").strip())
     except UnreadableError:
-        # It is too large. With its key and checksum, it is new only once.
+        # The file is too large to analyse. Keep its key and checksum, so that it is reported as
+        # pending only until it has been deployed.
         return replace(migration, checksum=checksum, is_opaque=True)
     replaces = boolean(configuration.value("spring.flyway.placeholder-replacement")) is not False
     text = _with_values(script, configuration) if replaces else script
@@ -157,7 +162,8 @@ def _with_text(files: ClassPath, migration: Migration, configuration: Configurat
     return replace(
         migration,
         checksum=checksum,
-        # The line ending tells an empty file from code.
+        # Append a newline, because an empty `text` means a Java migration rather than an empty
+        # file.
         text=f"{text}\n",
         always_runs=migration.always_runs or has_timestamp,
     )
@@ -185,7 +191,7 @@ def _has_condition(files: ClassPath, script_configuration: str) -> bool:
 
 def _paths(files: ClassPath, folder: str) -> list[str]:
     if "/" not in folder:
-        # A location may be written like a package.
+        # A location may be written like a Java package, such as db.migration.
         folder = folder.replace(".", "/")
     parts = WILDCARD.split(f"{folder.rstrip('/')}/".lstrip("/"))
     pattern = re.compile("".join(WILDCARDS.get(part) or re.escape(part) for part in parts))
@@ -193,7 +199,10 @@ def _paths(files: ClassPath, folder: str) -> list[str]:
 
 
 def _file_name(configuration: Configuration) -> re.Pattern[str]:
-    """Return the pattern of the names; undo and baseline migrations and callbacks don't match."""
+    """Return the regex for the file names of versioned and repeatable migrations.
+
+    Undo migrations, baseline migrations and callbacks don't match.
+    """
 
     def setting(name: str, default: str) -> str:
         name = f"spring.flyway.{name}"
@@ -204,7 +213,7 @@ def _file_name(configuration: Configuration) -> re.Pattern[str]:
     repeatable = setting("repeatable-sql-migration-prefix", "R")
     separator = setting("sql-migration-separator", "__")
     return re.compile(
-        # A class with $ in its name is a part of another one.
+        # Skip nested classes, which have $ in their name.
         rf"(?!.*\$.*\.class$)(?:{versioned}(?P<version>{VERSION})|{repeatable}(?={separator}))"
         rf"(?:{separator}(?P<description>.*))?(?i:{_suffixes(configuration)}|\.class)",
         re.DOTALL,

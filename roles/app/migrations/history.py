@@ -1,4 +1,7 @@
-"""Looks things up in the migrations that have run. It keeps no schema, and may not know."""
+"""Looks up tables, columns and constraints in the migrations that have already been applied.
+
+The lookups search the SQL text instead of modelling the schema, so a result may be unknown.
+"""
 
 import re
 from collections.abc import Iterator, Sequence
@@ -25,7 +28,8 @@ KEEPS_DEFINITIONS = re.compile(
     r"(?:INSERT|UPDATE|DELETE|SELECT|COMMENT|GRANT|CREATE (?:FULLTEXT )?INDEX)\b", re.IGNORECASE
 )
 READS_TABLE = re.compile(r"CREATE (?:OR REPLACE )?(?:VIEW|TRIGGER|UNIQUE INDEX) ", re.IGNORECASE)
-# A key lists columns, but doesn't define them.
+# Matches a key or constraint. Group 1 omits the column list, which must not be mistaken for a
+# definition of these columns.
 KEY = re.compile(r"^((?:ADD )?(?:CONSTRAINT|INDEX|KEY|UNIQUE|FOREIGN)\b[^(]*).*", re.IGNORECASE)
 DEFINES = re.compile(rf"^(?:(?:ADD|MODIFY)(?: COLUMN)?|CHANGE(?: COLUMN)? {PART}) ", re.IGNORECASE)
 UNIQUE = re.compile(
@@ -38,27 +42,28 @@ def _word(name: str) -> re.Pattern[str]:
 
 
 def _with_schemas(migration: Migration) -> Iterator[tuple[str, str]]:
-    """Yield each statement with the schema that it is about."""
+    """Yield each statement of a migration, with the schema that the statement applies to."""
     schema, mysql = DEFAULT_SCHEMA, is_mysql(migration.text, migration.vendor)
     for statement, switch in statements_and_switches(migration.text, mysql):
         if switch is not None:
             schema = switch
         elif (table := TABLE.match(statement)) and table["name"].startswith("public."):
-            # As pg_dump writes it.
+            # pg_dump qualifies table names with "public.", so the search path doesn't matter.
             yield statement, DEFAULT_SCHEMA
         else:
             yield statement, schema
 
 
 class History:
-    """The earlier migrations, oldest first.
+    """The migrations that have already been applied, oldest first.
 
-    Those that are `repeated` have run with another text, which may have had the same names.
+    `repeated` are pending migrations that have run before with a different text. The old text is
+    unknown, so any object that the new text names may exist already.
     """
 
     def __init__(self, migrations: Sequence[Migration], repeated: Sequence[Migration]) -> None:
         self._migrations, self._repeated = migrations, repeated
-        # Where names are looked up at present.
+        # The schema in which unqualified names are currently resolved.
         self.schema = DEFAULT_SCHEMA
 
     @cached_property
@@ -77,7 +82,7 @@ class History:
 
     @cached_property
     def _is_complete(self) -> bool:
-        """Whether they have made all of the schema, with names that the kit can read."""
+        """Whether the applied migrations created the whole schema, with names the kit can read."""
         if any(not each.text or each.shares_schema or each.unclear for each in self._migrations):
             return False
         builds_names = re.search(
@@ -96,7 +101,11 @@ class History:
         return set(re.findall(r"\w+", name.rpartition(".")[2])) <= self._words
 
     def may_have(self, name: str) -> bool:
-        """Return whether they mention a name, or say nothing about the present schema."""
+        """Return whether an object of that name may exist.
+
+        That is the case if the applied migrations mention the name, or never use the current
+        schema.
+        """
         if self.schema != DEFAULT_SCHEMA and self.schema not in self._schemas:
             return True
         return self.mentions(name)
@@ -114,7 +123,11 @@ class History:
         return table in created and not has_others and not _word(name).search(said)
 
     def about(self, name: str) -> Iterator[str]:
-        """Yield the statements that may define something, newest first, as far as that is sure."""
+        """Yield the statements that may define or alter the named object, newest first.
+
+        The search stops where the history becomes uncertain: at a migration without SQL text, or at
+        a matching statement that may have been skipped or may belong to another schema.
+        """
         word = _word(name)
         for each in reversed(self._migrations):
             if not each.text:
@@ -129,7 +142,7 @@ class History:
                 yield statement
 
     def definition(self, table: str, name: str) -> str:
-        """Return the last thing said about a column or a constraint; "" if that is unknown."""
+        """Return the latest SQL clause that defines or alters a column or constraint, or ""."""
         word = _word(name)
         for statement in self.about(table):
             if READS_TABLE.match(statement):

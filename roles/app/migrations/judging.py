@@ -1,4 +1,4 @@
-"""Judge what a release's migrations do to the release that is running."""
+"""Rates each pending migration as compatible, unknown or breaking for the running release."""
 
 from collections.abc import Sequence
 from contextlib import nullcontext
@@ -11,14 +11,16 @@ def judge(
     earlier: Sequence[Migration] = (),
     repeated: Sequence[Migration] = (),
 ) -> list[Judgement]:
-    """Judge the pending migrations of one release, in the order in which they run.
+    """Rate the risk of one release's pending migrations, in the order in which they run.
 
-    Those that are `repeated` have run before, with another text.
+    `earlier` are the migrations that have already been applied. `repeated` are the pending
+    migrations that have run before with a different text.
     """
     if not migrations:
         return []
     worst = [Judgement(each, "compatible") for each in migrations]
-    # Each variant is for another database, so what one creates or cures doesn't help the others.
+    # Each variant (a folder such as h2 or mysql) is for a different database. Rate the variants
+    # separately, so that a table or default that one variant adds can't hide a risk in another.
     variants = sorted({each.variant for each in (*earlier, *migrations) if each.variant})
     for variant in variants or [""]:
         own = {n: each for n, each in enumerate(migrations) if each.variant in ("", variant)}
@@ -33,7 +35,7 @@ def judge(
 def _judge_together(
     migrations: Sequence[Migration], earlier: Sequence[Migration], repeated: Sequence[Migration]
 ) -> list[Judgement]:
-    # sqlglot is slow to import.
+    # Import these modules only when needed, because they load sqlglot, which is slow to import.
     from roles.app.migrations.batch import Batch
     from roles.app.migrations.history import History
     from roles.app.migrations.rules import apply_script

@@ -1,4 +1,4 @@
-"""Find Liquibase's change sets as Liquibase does."""
+"""Finds the Liquibase change sets in a JAR, following Liquibase's rules for includes."""
 
 import posixpath
 import re
@@ -21,7 +21,7 @@ NONE_FOUND = (
     "spring.liquibase.change-log in spring_properties."
 )
 NO_CHANGES = ("comment", "preconditions", "rollback", "validchecksum")
-# Liquibase reads these with an extension.
+# Changelog formats that Liquibase reads through a plug-in, and that the kit can't parse.
 OTHER_FORMATS = (".groovy", ".kts")
 FILTERS = ("filter", "resourceFilter", "minDepth", "maxDepth")
 
@@ -37,7 +37,11 @@ class Changelogs:
         self._seen: set[str] = set()
 
     def migrations(self, reported: Sequence[str]) -> Iterator[Migration]:
-        """`reported` are the running release's changelogs, which this one may no longer have."""
+        """Yield the change sets of the configured changelog and of the `reported` changelogs.
+
+        `reported` are the changelogs that the running release uses. The new JAR may no longer
+        contain them.
+        """
         paths = [on_class_path(each) for each in reported]
         others = [p for p in paths if p != self._first and (":" in p or self._files.has(p))]
         if not others or self._first != DEFAULT or self._files.has(DEFAULT):
@@ -59,7 +63,7 @@ class Changelogs:
             yield from (replace(each, doubt=doubt) for each in self._read(path))
 
     def _masters(self) -> list[str]:
-        """Return the files that are named like a first changelog, and are one."""
+        """Return the valid changelogs whose file name suggests a root changelog."""
         found = []
         for path in self._files.own(MASTER):
             with suppress(UnreadableError):
@@ -115,7 +119,9 @@ class Changelogs:
         self, written: Node, path: str, logical_path: str, applies: Applies
     ) -> Iterator[Migration]:
         unread = self._load_files(written, path)
-        # A placeholder stands for the whole change set, unless it won't count as new.
+        # If a file of the change set is unreadable, a placeholder replaces the change set. Yield
+        # the change set too if the placeholder would not show up as pending, because the file is
+        # outside the JAR or already has a placeholder.
         if not unread or unread.is_outside or unread.file in self._unread_files:
             yield self._migration(written, path, logical_path, applies)
         if unread:
@@ -123,7 +129,10 @@ class Changelogs:
             yield unread
 
     def _load_files(self, change_set: Node, path: str) -> Migration | None:
-        """Give the changes the texts of their files; return a placeholder if one is unreadable."""
+        """Load the file that each change refers to into the "body" of that change.
+
+        Return a placeholder migration for the first unreadable file, or None if all are readable.
+        """
         for change in _changes(change_set):
             attribute = "file" if change.tag in ("loadData", "loadUpdateData") else "path"
             if not change[attribute]:
@@ -139,7 +148,11 @@ class Changelogs:
     def _migration(
         self, written: Node, path: str, logical_path: str, applies: Applies
     ) -> Migration:
-        """The key and the checksum come from the text as it is written, as in the hosts' lists."""
+        """Convert a change set to a Migration.
+
+        The key and the base checksum come from the text before properties are substituted, so that
+        they match the lists of migrations that are stored on the hosts.
+        """
         node = self._conditions.with_values(written)
         identity = f"{written['id']}::{written['author']}"
         changes = [each for each in _changes(node) if self._conditions.applies(each) != Applies.NO]
@@ -153,7 +166,8 @@ class Changelogs:
         unclear = next(unclear_parts(changes), "")
         if node.is_malformed or node["sql"] or node["sqlFile"] or node["body"]:
             unclear = "has a part that the kit can't read (changeSet)"
-        # Whether such a file is a part of the checksum depends on the property.
+        # If the `dbms` of a change is a ${property}, its value decides whether the change's file is
+        # part of the checksum. The checksum can then differ although nothing was edited.
         has_optional_file = any(each["path"] and "${" in each["dbms"] for each in written.children)
         is_optional = _is_optional(node)
         return Migration(
@@ -174,7 +188,10 @@ class Changelogs:
         )
 
     def _unread(self, file: str) -> Migration:
-        """Return a placeholder for a missing file, or for a large one, which is new only once."""
+        """Return a placeholder migration for a file that is missing or too large.
+
+        A large file keeps its own checksum, so it is not reported again until its content changes.
+        """
         try:
             return opaque(file, self._files.checksum(file))
         except UnreadableError:
@@ -195,7 +212,7 @@ def _changes(change_set: Node) -> list[Node]:
 
 
 def _is_optional(change_set: Node) -> bool:
-    """Return whether Liquibase may go on without it, if a precondition fails."""
+    """Return whether Liquibase may skip the change set and continue if a precondition fails."""
     return any(
         child[event].upper() not in ("", "HALT", "WARN")
         for child in change_set.children
@@ -205,7 +222,7 @@ def _is_optional(change_set: Node) -> bool:
 
 
 def _may_be_missing(include: Node, place: str) -> bool:
-    """Return whether an include is optional, and the kit has looked in the right place."""
+    """Return whether an include is optional, and has a literal path that the kit can look up."""
     if ":" in place or "${" in place + include["relativeToChangelogFile"] or "*" in place:
         return False
     return include.is_false("errorIfMissing") or include.is_false("errorIfMissingOrEmpty")

@@ -1,4 +1,4 @@
-"""A migration, and what is new about those of a release."""
+"""Defines a migration, and finds which migrations of a release are pending or were edited."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -16,11 +16,12 @@ CALLBACK_KEY = "callback:"
 
 @dataclass(frozen=True)
 class Migration:
-    """A file of Flyway, or a change set of Liquibase.
+    """A Flyway migration file or a Liquibase change set.
 
-    `key` is its identity in the tool's history table, `name` is for people, and `file` is its path
-    on the class path. One that `repeats` runs again whenever its checksum has changed.
-    One that `is_opaque` stands for a place or a file whose migrations the kit can't see.
+    `key` identifies the migration in the tool's history table, `name` is for display, and `file` is
+    the path on the class path. If `repeats` is true, the migration runs again whenever its checksum
+    changes. If `is_opaque` is true, this object is a placeholder for a location or file that the
+    kit can't read.
     """
 
     key: str
@@ -28,28 +29,30 @@ class Migration:
     file: str
     checksum: str
     repeats: bool = False
-    # What it does, in the form that judging.py reads; "" for code.
+    # The SQL that judging.py analyses; "" for a Java migration or a placeholder.
     text: str = field(default="", repr=False)
     is_opaque: bool = False
-    # The tool accepts an edit, as with Liquibase's validCheckSum.
+    # Whether the tool accepts edits after the migration has run, as with Liquibase's validCheckSum.
     may_change: bool = False
     # The database, by the name in its JDBC URL; "" if it isn't known.
     vendor: str = ""
-    # It runs at each start.
+    # Whether the migration runs at every start of the app.
     always_runs: bool = False
-    # The tool may skip it, because the database has its tables already.
+    # Whether the tool may skip the migration because its tables exist already.
     is_baseline: bool = False
-    # The database may have tables that no migration has made.
+    # Whether the database may have tables that no migration has created.
     shares_schema: bool = False
-    # A sentence for the plan, if the kit had to guess where migrations are, or has found none.
+    # A warning for the deploy's plan, if the kit had to guess where migrations are, or found none.
     doubt: str = ""
-    # What the reader has not understood, such as "has an unclear value for nullable".
+    # What the kit could not interpret, such as "has an unclear value for nullable".
     unclear: str = ""
-    # It has a condition that the kit can't evaluate: its harm counts, but nothing may rely on it.
+    # Whether the migration has a condition that the kit can't evaluate. Its risks are reported, but
+    # the analysis of later migrations doesn't assume that it has run.
     may_be_skipped: bool = False
-    # Tells apart folders that have the same versions, such as "h2" and "mysql".
+    # The distinguishing folder name, such as "h2" or "mysql", if several folders have the same
+    # versions.
     variant: str = ""
-    # A name without a schema is not in `public`.
+    # Whether unqualified names refer to a schema other than `public`.
     has_own_schema: bool = False
 
     @property
@@ -59,7 +62,10 @@ class Migration:
 
     @property
     def keys(self) -> tuple[str, ...]:
-        """Its key, and the one that it gets once another folder has the same version."""
+        """The keys under which the migration may have been recorded: without and with its folder.
+
+        A key includes the folder while another folder has a migration with the same version.
+        """
         return self.key, f"{self.key}@{dirname(self.file)}"
 
     @property
@@ -70,7 +76,7 @@ class Migration:
 
 @dataclass(frozen=True)
 class Judgement:
-    """A migration's risk for the running release; `reason` is such as "drops loan.title"."""
+    """A migration's risk for the running release, with a `reason` such as "drops loan.title"."""
 
     migration: Migration
     risk: Risk
@@ -78,7 +84,7 @@ class Judgement:
 
 
 def opaque(place: str, checksum: str) -> Migration:
-    """Return a placeholder for an unreadable location; it is new whenever `checksum` changes."""
+    """Return a placeholder for an unreadable location, which is pending when `checksum` changes."""
     return Migration(
         f"{UNREADABLE_KEY}{place}", place, place, checksum, repeats=True, is_opaque=True
     )
@@ -96,15 +102,16 @@ def checksum_of_parts(parts: Iterable[str]) -> str:
 
 
 def with_inputs(checksum: str, inputs: str) -> str:
-    """Add what makes a migration run again although its text is the same, such as a placeholder.
+    """Extend a checksum with inputs that make an unchanged migration run again.
 
-    It is a separate part, because the lists of earlier kits don't have it.
+    The values of placeholders are such inputs. Their checksum is appended after a "+", so that the
+    first part can still be compared with the checksums that previous kit versions have stored.
     """
     return f"{checksum}+{checksum_of(checksum + inputs)}"
 
 
 def pending(migrations: Sequence[Migration], applied: Mapping[str, str]) -> list[Migration]:
-    """Return those that will run; `applied` has the checksums of those that have run, by key."""
+    """Return the migrations that will run. `applied` maps applied migrations' keys to checksums."""
     return [each for each in migrations if _is_pending(each, applied_checksum(each, applied))]
 
 
@@ -127,7 +134,7 @@ def _is_other_text(migration: Migration, applied: str | None) -> bool:
 
 
 def edited(migrations: Sequence[Migration], applied: Mapping[str, str]) -> list[Migration]:
-    """Return those that have changed since they ran, which both tools refuse."""
+    """Return the migrations that were edited after they ran, which Flyway and Liquibase reject."""
     return [
         each
         for each in migrations

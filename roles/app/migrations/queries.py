@@ -1,4 +1,4 @@
-"""The risk of UPDATE, SELECT and WITH."""
+"""Rates the risk of a migration's UPDATE, SELECT and WITH statements to the running release."""
 
 import re
 
@@ -16,8 +16,9 @@ HARMLESS_FUNCTIONS = (
 
 
 def apply_query(batch: Batch, statement: str, mysql: bool) -> None:
-    """Tell the batch what a query does. Filling new columns or empty fields does no harm."""
-    # Without their values, the many updates of a data file are parsed once.
+    """Record a query's risks in the batch. Filling new columns or NULL values is harmless."""
+    # Blank out the literals, so that consecutive UPDATEs that differ only in their values are
+    # parsed only once.
     statement = re.sub(r"\b\d+\b", "0", MYSQL_STRING.sub("= ''", statement) if mysql else statement)
     if statement == batch.last_query:
         return

@@ -19,16 +19,17 @@ OTHER_DRIVERS = ("mssql-jdbc", "jtds-", "ojdbc", "jcc-")
 # From version 4, Spring Boot runs a tool only if it has the module for it.
 MODULAR_BOOT = re.compile(r"spring-boot-([4-9]|\d\d)\.")
 CONTROL = re.compile(r"[\x00-\x1f\x7f\x85\u2028\u2029\ud800-\udfff]")
-# Where a running app has its migrations: each is a tool and a place, as in "flyway classpath:db".
+# The migration locations that a running app reports, each with its tool: "flyway classpath:db".
 Locations = tuple[str, ...]
 
 
 def read_migrations(
     artifact: Artifact, configuration: Configuration, reported: Locations = ()
 ) -> tuple[Migration, ...]:
-    """Return the migrations in the order in which they run; what can't be read is opaque.
+    """Return the JAR's migrations in running order, with placeholders for unreadable ones.
 
-    The configured locations count next to the `reported` ones: a release may have changed them.
+    The configured locations are searched as well as the locations that the running app has
+    `reported`, because the new release may have changed them.
     """
     places = {
         tool: [each.partition(" ")[2] for each in reported if each.startswith(f"{tool} ")]
@@ -51,7 +52,7 @@ def read_migrations(
         if schema_mode(configuration) == "update":
             each = replace(each, shares_schema=True)
         if key in unique and unique[key].checksum != each.checksum:
-            # The tool runs one of the two, or refuses both.
+            # Two different migrations have the same key. The tool runs only one, or rejects both.
             unique[key] = replace(unique[key], may_be_skipped=True)
             each = replace(each, may_be_skipped=True)
             key = f"{key}#{each.checksum}"
@@ -70,7 +71,7 @@ def _read(
     if tool == "flyway":
         found = flyway_migrations(files, configuration, vendor, reported)
     else:
-        # Only these apps wait for the import of the XML parser.
+        # Import late, so that apps without Liquibase don't wait for the XML parser to load.
         from roles.app.migrations.liquibase import Changelogs
 
         found = Changelogs(files, configuration, vendor).migrations(reported)
@@ -87,7 +88,7 @@ def schema_mode(configuration: Configuration) -> str:
         or configuration.value("spring.jpa.hibernate.ddl-auto")
     )
     mode = mode.strip().lower()
-    # Spring Boot passes "none" on by leaving the property out, so generate-ddl then applies.
+    # For "none", Spring Boot leaves Hibernate's property unset, so generate-ddl still applies.
     return "update" if generates and mode in ("", "none") else mode
 
 
@@ -95,7 +96,7 @@ def _runs(tool: str, artifact: Artifact, configuration: Configuration, is_report
     is_enabled = configuration.value(f"spring.{tool}.enabled").strip().lower() != "false"
     is_modular = any(map(MODULAR_BOOT.match, artifact.libraries))
     has_module = has_library(artifact, f"spring-boot-{tool}-") or not is_modular
-    # An app that runs the tool itself needs neither Spring Boot's switch nor its module.
+    # An app that calls the tool itself needs neither spring.TOOL.enabled nor Spring Boot's module.
     runs_it_itself = is_reported or tool in artifact.own_migration_tools
     return has_library(artifact, f"{tool}-core") and (runs_it_itself or (is_enabled and has_module))
 
@@ -114,7 +115,7 @@ def _default_schema(tool: str, configuration: Configuration) -> str:
 
 
 def _vendor(artifact: Artifact, url: str) -> str:
-    """Return the database's name from its URL, or else from the only driver; "" if in doubt."""
+    """Return the database vendor from the JDBC URL, or else the JAR's only driver; "" if unsure."""
     if found := re.match(r"jdbc:(?:[\w-]+:)*?(postgresql|mysql|mariadb|h2)[:+_]", url):
         return found[1]
     if OTHER_URL.match(url) or has_library(artifact, *OTHER_DRIVERS):

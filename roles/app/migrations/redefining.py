@@ -1,10 +1,10 @@
-"""Decides whether a new definition of a column or a view still does all that the old one did."""
+"""Decides whether a new definition of a column or view is backward compatible with the old one."""
 
 from sqlglot import exp
 
 from roles.app.migrations.syntax import parse, plain
 
-# MySQL's types; each holds all values of those before it.
+# Families of MySQL types. Each type can hold all values of the types before it in its family.
 WIDER = (
     ("SMALLINT", "MEDIUMINT", "INT", "BIGINT"),
     ("USMALLINT", "UMEDIUMINT", "UINT", "UBIGINT"),
@@ -15,7 +15,11 @@ COMPARABLE = {"CHAR", "DATE", "DATETIME", "DECIMAL", "DOUBLE", "TINYINT", "BOOLE
 
 
 def is_wider_column(old_definition: str, new: exp.ColumnDef) -> bool:
-    """For MySQL's MODIFY, which drops whatever it doesn't repeat, such as a default."""
+    """Return whether a column accepts everything after MySQL's MODIFY that it accepted before.
+
+    MODIFY drops every attribute that it doesn't repeat, such as a default, so the attributes are
+    compared as well as the type.
+    """
     tree = parse(f"ALTER TABLE t ADD COLUMN {old_definition}", True)
     old = tree.find(exp.ColumnDef) if tree else None
     if not (old and old.kind and new.kind) or plain(old.name) != plain(new.name):
@@ -44,11 +48,11 @@ def _is_wider(old: exp.DataType, new: exp.DataType) -> bool:
 
 
 def is_wider_view(old_statement: str, new_statement: str, mysql: bool) -> bool:
-    """Return whether a view only gets more columns, after those that it has."""
+    """Return whether a view's new definition only appends columns to the old definition."""
     old, new = (parse(each, mysql) if each else None for each in (old_statement, new_statement))
     if not (isinstance(old, exp.Create) and isinstance(new, exp.Create)) or old.this != new.this:
         return False
-    # The texts of strings are unknown here.
+    # `statements` has emptied all string literals, so views that contain any can't be compared.
     if not isinstance(new.expression, exp.Select) or not old.expression or "''" in old_statement:
         return False
     shortened = new.expression.copy()

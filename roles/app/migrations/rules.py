@@ -1,7 +1,7 @@
-"""The risk of each kind of statement.
+"""Rates the risk of each kind of SQL statement in a migration to the running release.
 
-Statements are told apart by their first words, because sqlglot doesn't parse many of those that
-migrations use. It parses those whose details matter.
+Statements are classified by their first words, because sqlglot can't parse many statements that
+migrations use. sqlglot is used only where the details of a statement matter.
 """
 
 import re
@@ -43,7 +43,8 @@ ALTER_TABLE = _pattern(rf"ALTER (?:IGNORE |ONLINE )?TABLE {TARGET} ?(?P<actions>
 UNIQUE_INDEX = _pattern(rf"CREATE UNIQUE INDEX .*?\bON {TARGET} ?(?:USING \w+ ?)?(?P<columns>\(.*)")
 RENAME = _pattern(rf"(?:RENAME TABLES? )?(?P<name>{NAME}) TO (?P<new>{NAME})")
 TRUNCATE = _pattern(r"TRUNCATE (?:TABLE )?(?P<names>.+)")
-# The first one that matches applies, unless its `name` is new.
+# Each rule is a pattern, a risk and a reason. The first matching rule applies. Its risk is ignored
+# if the pattern's `name` group is an object that the pending migrations have created.
 RULES: tuple[tuple[str, Risk, str], ...] = (
     (rf"INSERT (?:IGNORE )?(?:INTO )?{TARGET}.*\b(?:DO|KEY) UPDATE\b", "unknown", ROWS),
     (rf"(?:REPLACE|MERGE|INSERT OR REPLACE|INSERT OVERWRITE) (?:INTO )?{TARGET}", "unknown", ROWS),
@@ -81,7 +82,8 @@ RULES: tuple[tuple[str, Risk, str], ...] = (
     ),
     (r"(?:DO|CALL|EXECUTE|PREPARE|customChange|executeCommand)\b", "unknown", "runs code"),
 )
-# SQL Server needs nothing between two statements, and PostgreSQL has some within others.
+# Matches a second statement inside a statement. SQL Server needs no separator between statements,
+# and PostgreSQL allows some statements to be nested.
 RUNS_ON = _pattern(
     r"[ (](?:(?:DROP|ALTER|TRUNCATE|RENAME) (?:TABLE|VIEW)|DELETE FROM|EXEC sp_rename"
     rf"|(?<!ON )UPDATE {NAME}(?: AS)?(?: \w+)? SET) |; ?\w"
@@ -100,18 +102,20 @@ PUBLIC = _pattern(r"""(?<![\w.])["`]?public["`]? ?\.""")
 
 
 def apply_script(batch: Batch, migration: Migration) -> None:
-    """Tell the batch what a migration's script does."""
+    """Record the effects and risks of a migration's SQL in the batch."""
     script = migration.text
     mysql, batch.last_query = is_mysql(script, migration.vendor), ""
     if PLACEHOLDER.search(script):
-        # It may stand for any earlier name.
+        # A placeholder could name any existing object, so the history can't show that a name is
+        # unused.
         batch.history.distrust()
     if "\\'" in script and CHANGES_ESCAPES.search(script):
         batch.report("unknown", "changes how strings are read")
     has_switched = False
     for statement, switch in statements_and_switches(placeholders_as_names(script), mysql):
         if migration.has_own_schema or batch.history.schema != DEFAULT_SCHEMA:
-            # public.loan is another table than loan here, and plain() removes one prefix.
+            # Outside the default schema, public.loan and loan are different tables. Double the
+            # prefix, because `plain` removes one "public.".
             statement = PUBLIC.sub("public.public.", statement)
         _apply(batch, statement, mysql)
         if switch is not None:
@@ -160,7 +164,11 @@ def _apply(batch: Batch, statement: str, mysql: bool) -> None:
 
 
 def _identity(name: str, kind: str) -> str:
-    """A new routine may have the name of an old table, and a new view has the rows of one."""
+    """Return the key under which the batch tracks an object.
+
+    Routines and views get a prefix, so that they aren't mistaken for new tables. A new routine may
+    have the name of an existing table, and writing to a new view changes an existing table's rows.
+    """
     if kind.upper() in ROUTINES:
         return f"routine {name}"
     return f"view {name}" if kind.upper() == "VIEW" else name
@@ -173,7 +181,7 @@ def _drop_or_empty(batch: Batch, found: re.Match[str], verb: str) -> None:
         name = plain(target["name"]) if target else "something"
         if found.groupdict().get("perhaps") and _is_absent(batch, name, kind):
             batch.cleared.add(name)
-        # A routine may be an old one with other arguments.
+        # Even if a routine of this name is new, the DROP may target an existing overload.
         is_overloaded = kind in ROUTINES and "(" in part and batch.history.mentions(name)
         about = "" if is_overloaded or kind in CONTAINERS else _identity(name, kind)
         batch.report("breaking", f"{'drops' if verb == 'DROP' else 'empties'} {name}", about)
@@ -182,7 +190,8 @@ def _drop_or_empty(batch: Batch, found: re.Match[str], verb: str) -> None:
 
 
 def _is_absent(batch: Batch, name: str, kind: str) -> bool:
-    # Schemas, extensions and the sequences of serial columns can exist without being named.
+    # Schemas, extensions and the sequences of serial columns can exist although no migration names
+    # them, so the history can only rule out the following kinds.
     is_named = kind.upper() in (
         "TABLE",
         "VIEW",
@@ -197,7 +206,8 @@ def _is_absent(batch: Batch, name: str, kind: str) -> bool:
 def _create(batch: Batch, found: re.Match[str], mysql: bool) -> None:
     name, kind = plain(found["name"]), found["kind"].upper()
     if kind in CONTAINERS:
-        # An old table may have the same name.
+        # Don't record the name as new, which would hide risks to an existing table of the same
+        # name.
         return
     identity = _identity(name, kind)
     if TEMPORARY.match(found.string) and not batch.history.lacks(name):
@@ -214,6 +224,7 @@ def _create(batch: Batch, found: re.Match[str], mysql: bool) -> None:
         batch.create(name, kind == "TABLE", identity)
     elif kind == "TABLE":
         batch.report("breaking", f"replaces {name}", name)
-    # PostgreSQL refuses a view that lacks a column of the one that it replaces.
+    # Replacing a view is not reported for PostgreSQL, which rejects a replacement that lacks a
+    # column.
     elif mysql or kind != "VIEW":
         batch.report("unknown", f"may replace {name}", identity)

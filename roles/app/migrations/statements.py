@@ -1,6 +1,7 @@
-"""Split a script into statements, and follow which schema their names are looked up in.
+"""Splits an SQL script into statements, and detects the statements that switch the schema.
 
-sqlglot's tokenizer knows no DELIMITER, and takes seconds for each megabyte of data.
+sqlglot's tokenizer is not used, because it doesn't support DELIMITER, and takes seconds for each
+megabyte of data.
 """
 
 import re
@@ -10,7 +11,7 @@ from functools import cache
 MYSQL = ("mysql", "mariadb")
 PLAIN_STRING = r"'[^']*+(?:''[^']*+)*+'"
 ESCAPED_STRING = r"'[^'\\]*+(?:(?:\\.|'')[^'\\]*+)*+'"
-# What is left of a statement in which a quote is never closed.
+# Yielded in place of a statement with an unclosed quote or comment.
 UNCLOSED = "?"
 COMMENT_MARK = re.compile(r"/\*|\*/")
 
@@ -18,9 +19,11 @@ DEFAULT_SCHEMA, UNKNOWN_SCHEMA = "", "?"
 SELECTS_SCHEMA = re.compile(
     r'(?:USE\b|SET (?:SESSION )?"?(?:search_path|SCHEMA)\b"? ?(?:=|TO\b)?)(?P<names>.*)', re.I
 )
-# A statement has lost the texts of its strings, so this one must become a name before.
+# Matches a schema name given as a string literal. The name must be unquoted first, because
+# `statements` empties all string literals.
 SCHEMA_AS_STRING = re.compile(r"(SET\s+(?:SCHEMA|search_path\s*(?:=|TO)))\s*'(\w+)'", re.I)
-# A role has its own search path, and SET LOCAL ends with the transaction.
+# Matches statements after which the schema is unknown. For example, another role has its own search
+# path, and SET LOCAL lasts only until the end of the transaction.
 MAY_CHANGE_SCHEMA = re.compile(
     r'(?:RE)?SET (?:\w+ )?"?(?:\w*search_path|\w*SCHEMA|PATH|CATALOG|DATABASE|ROLE|AUTHORIZATION'
     r"|session_authorization|ALL)\b",
@@ -38,7 +41,8 @@ def is_mysql(script: str, vendor: str) -> bool:
 @cache
 def _tokens(mysql: bool, delimiter: str) -> re.Pattern[str]:
     if mysql:
-        # MySQL runs what is in /*!50001 ... */.
+        # MySQL executes the content of /*!50001 ... */, so remove only the markers of such a
+        # comment.
         comment = r"--[^\n]*|\#[^\n]*|/\*M?!\d*|/\*.*?\*/|\*/"
         string = ESCAPED_STRING
         name = r'`[^`]*`|"(?:[^"\\]|\\.)*+"'
@@ -48,7 +52,7 @@ def _tokens(mysql: bool, delimiter: str) -> re.Pattern[str]:
         name = r'`[^`]*`|"[^"]*"'
     rows = r"(?<=stdin);\n.*?^\\\.$"
     end = rf"^[ \t]*{delimiter}[ \t]*$" if delimiter in ("/", "GO") else re.escape(delimiter)
-    # SQL Server's scripts use it without saying so.
+    # GO always ends a statement, because SQL Server scripts use it without declaring a delimiter.
     end += r"|^[ \t]*GO[ \t]*$"
     return re.compile(
         rf"^[ \t]*DELIMITER[ \t]+(?P<delimiter>\S+)|(?P<comment>{comment})|(?P<end>{rows}|{end})"
@@ -92,7 +96,7 @@ def statements(script: str, mysql: bool) -> Iterator[str]:
 
 
 def _end_of_comment(script: str, start: int) -> int | None:
-    """Except in MySQL, a comment may contain others."""
+    """Return the end of a block comment, allowing for nested comments; None if it is unclosed."""
     depth = 0
     for mark in COMMENT_MARK.finditer(script, start):
         depth += 1 if mark[0] == "/*" else -1
@@ -120,7 +124,7 @@ def split_list(text: str) -> list[str]:
 
 def statements_and_switches(script: str, mysql: bool) -> Iterator[tuple[str, str | None]]:
     """Yield each statement with the schema that it switches to; None if it doesn't."""
-    # The arguments of set_config are strings, which a statement no longer has.
+    # Search the whole script for the arguments of set_config, because `statements` empties strings.
     names_setting = SCHEMA_SETTING.search(script)
     may_be_local = False
     for statement in statements(SCHEMA_AS_STRING.sub(r"\1 \2", script), mysql):

@@ -1,4 +1,4 @@
-"""Parse SQL with sqlglot, and spell names in one way."""
+"""Parses SQL with sqlglot, within limits, and normalises SQL identifiers."""
 
 import logging
 import re
@@ -12,19 +12,20 @@ from sqlglot.tokenizer_core import Token, TokenType
 
 PART = r'(?:"[^"]+"|`[^`]+`|[\w$]+)'
 NAME = rf"{PART}(?: ?\. ?{PART})*"
-# Longer statements are data, and would take too long.
+# The maximum length of a statement to parse. Longer statements are bulk data, and take too long.
 LONGEST_PARSED = 20_000
-# sqlglot backtracks, which doubles its work with each level of some constructs: it reads
-# DATE(...) as a type first, and then as a call. It counts its nodes, but not those of types.
+# Limits against exponential parsing time. sqlglot backtracks, which doubles its work with each
+# nesting level of some constructs. For example, it tries DATE(...) as a type, and then as a call.
+# Its max_nodes limit doesn't count the nodes of types, so nested types need a separate limit.
 NODES_PER_TOKEN, MOST_NESTED_TYPES = 20, 5
 
-# It warns about each statement that it doesn't know, and quotes it.
+# Silence sqlglot, which would log the text of every statement that it doesn't support.
 logging.getLogger("sqlglot").setLevel(logging.CRITICAL)
 
 
 @lru_cache
 def parse(statement: str, mysql: bool) -> exp.Expr | None:
-    """Return a statement's tree; None if neither dialect has such a statement."""
+    """Return a statement's syntax tree; None if it can't be parsed as MySQL or as PostgreSQL."""
     if len(statement) > LONGEST_PARSED:
         return None
     for dialect in ("mysql", "postgres") if mysql else ("postgres", "mysql"):
@@ -43,7 +44,7 @@ def _parse_within_limits(text: str, dialect: Dialect) -> exp.Expr | None:
     if _nests_too_many_types(tokens):
         return None
     trees = dialect.parser(max_nodes=NODES_PER_TOKEN * len(tokens)).parse(tokens, text)
-    # With another delimiter, a piece may have several statements.
+    # With a custom DELIMITER, the text may hold several statements. Treat that as unparsable.
     return trees[0] if len(trees) == 1 else None
 
 

@@ -1,4 +1,4 @@
-"""Booleans and placeholders, which both tools have."""
+"""Parses booleans and expands placeholders, for both Flyway and Liquibase."""
 
 import re
 from collections.abc import Callable
@@ -12,7 +12,7 @@ PLACEHOLDER = re.compile(r"\$\{([\w.:-]*)\}")
 
 
 def boolean(text: str) -> bool | None:
-    """Return what YAML, XML or Spring mean by a text; None if it is no boolean."""
+    """Parse a boolean as written in YAML, XML or Spring properties; None for any other text."""
     word = text.strip().lower()
     return word in TRUE if word in TRUE + FALSE else None
 
@@ -22,7 +22,7 @@ def map_entry(configuration: Configuration, prefix: str, key: str) -> str | None
     for name in (f"{prefix}.{key}", f"{prefix}[{key}]"):
         if entry := configuration.entries.get(canonical(name)):
             value = configuration.value(name)
-            # A variable that the kit doesn't know has become empty.
+            # A text that resolves to "" refers to a variable whose value the kit doesn't know.
             return None if entry.text and not value else value
     return None
 
@@ -30,7 +30,11 @@ def map_entry(configuration: Configuration, prefix: str, key: str) -> str | None
 def expanded(
     text: str, value_of: Callable[[str], str | None], placeholder: re.Pattern[str] = PLACEHOLDER
 ) -> str:
-    """Replace placeholders. One without a value, or beyond the limit, is left as ${name}."""
+    """Replace the placeholders in a text with their values.
+
+    A placeholder is left as ${name} if it has no value, or if the values would exceed 1 MB in
+    total.
+    """
     room = MB
 
     def replacement(found: re.Match[str]) -> str:
@@ -45,6 +49,10 @@ def expanded(
 
 
 def placeholders_as_names(script: str) -> str:
-    """A placeholder mostly stands for a name. If it stands for a statement, no rule will match."""
-    # The underscores keep ${comment} from being a keyword, and ${loan} from being that table.
+    """Replace each unresolved ${placeholder} with an SQL identifier.
+
+    Most placeholders stand for names. If a placeholder stands for a whole statement, no rule
+    matches the identifier, and the risk is reported as unknown.
+    """
+    # Add underscores, so that ${comment} isn't read as a keyword, or ${loan} as the table loan.
     return PLACEHOLDER.sub(lambda found: re.sub(r"\W", "_", f"_{found[1]}_"), script)

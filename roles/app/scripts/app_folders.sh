@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Fails unless the app's user can write to all folders. With `creates`, it first makes the missing ones.
+# Fails unless the app's user can write to every folder in `folders`. If `creates` is set, the script first creates the
+# missing folders.
 . engine/scripts/parts/common.sh
 . app/scripts/parts/entering.sh
 
@@ -10,9 +11,10 @@ create() { # create FOLDER
     fi
 }
 
-# An existing folder may be another program's, so it keeps its owner.
+# Exits unless the app's user can write to FOLDER. The owner is never changed, because an existing folder may belong to
+# another program.
 require() { # require FOLDER
-    # A folder in a home is mounted for the app, so those above it don't matter.
+    # A folder below /home or /root is bind-mounted for the app, so the permissions of its parents don't matter.
     case $1 in /home/* | /root/*) path=. ;; *) path=$1 ;; esac
     ! (cd "$1" 2>/dev/null && setpriv --reuid="$user" --regid="${group:-$(id -g "$user")}" --init-groups \
         sh -c "[ -d $path/. ] && [ -w $path ]") || return 0

@@ -1,12 +1,12 @@
 # shellcheck shell=sh
-# Makes an archive of the classes that a release loads at its start, for a faster start the next time. Runs in
-# the background once the release serves visitors.
+# Creates a class data sharing (CDS) archive of the classes that a release loads at start-up, so that later starts are
+# faster. Runs in the background once the release serves visitors.
 . engine/scripts/parts/common.sh
 . app/scripts/parts/confinement.sh
 . app/scripts/parts/java.sh
 
 give_up() { # give_up WHY
-    # The JVM skips this line. The next deploy sees that the archive has been tried.
+    # The JVM ignores this comment in java.options. Because the file is no longer empty, the next deploy won't retry.
     echo "# no class archive: $1" >"$release_folder/java.options"
     rm -rf "$release_folder/.app.jsa" "$release_folder/app.jsa" "$scratch"
     say "no class archive: $1"
@@ -18,16 +18,17 @@ renice -n 19 -p $$ >/dev/null
 scratch=${release_folder%/*}/.archiving
 jar=app.jar
 [ -e "$release_folder/$jar" ] || jar=app.war
-# An older app would not exit after its start, and take the site's memory until the time is up.
+# Before Spring Boot 3.2, the app ignores spring.context.exit. It would keep running, and take memory from the live
+# site, until the timeout.
 ! grep -aqE 'INF/lib/spring-boot-([12]|3\.[01])\.' "$release_folder/$jar" || give_up "it needs Spring Boot 3.2"
-# With less, this JVM could push a draining slot out of memory.
+# With less than 512 MB available, the extra JVM could leave too little memory for an old JVM that is still draining.
 awk '/^MemAvailable:/ { exit $2 < 512 * 1024 }' /proc/meminfo ||
     give_up "the host has less than 512 MB of memory available"
-# A class archive also contains classes of the JDK.
+# The size limit of the archive. The extra 150 MB are for the JDK's classes, which the archive also contains.
 most=$((2 * $(du -sb "$release_folder" | cut -f1) + 150 * 1024 * 1024))
 
-# The archive contains the path of each JAR, so it is made where the release runs. Only a regular file counts
-# as an archive: links are not followed, and pipes are not waited for.
+# The archive records the path of each JAR, so the JVM must run from the final release folder. The app could leave a
+# symlink or a named pipe in place of the archive, so dd neither follows links nor blocks.
 made=$release_folder/.app.jsa
 began=$(cut -d. -f1 /proc/uptime)
 if take "$java $confined_java -XX:ArchiveClassesAtExit=$scratch/app.jsa \
@@ -38,7 +39,7 @@ if take "$java $confined_java -XX:ArchiveClassesAtExit=$scratch/app.jsa \
     sync "$made"
     library=$(java_library "$java")
     [ ! -e "$library" ] || touch -r "$library" "$made"
-    # Replaced, not overwritten: the running JVM has the previous archive open.
+    # Rename instead of overwriting, because the running JVM has the previous archive open.
     mv "$made" "$release_folder/app.jsa"
     echo "-XX:SharedArchiveFile=$release_folder/app.jsa" >"$release_folder/java.options"
 else

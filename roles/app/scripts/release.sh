@@ -8,14 +8,15 @@ wait_for_other_runs "$state" "$busy_timeout"
 unpacked=$(dirname "$release_folder")/.unpacking
 scratch=$unpacked.scratch
 
-# Replaces the checksum of each kept library by its path.
+# Filters the list of pieces: in each line `kept CHECKSUM`, replaces the checksum with the path of that library in the
+# running release.
 with_paths() {
     awk -v sums="$current/SHA256SUMS" '
         BEGIN { while ((getline line <sums) > 0) path[substr(line, 1, 64)] = substr(line, 67) }
         { print $1, ($1 == "kept" ? path[$2] : $2) }'
 }
 
-# Only the parts of the JAR that the running release lacks were uploaded.
+# Reassembles the JAR from the uploaded parts and the libraries of the running release (see roles/app/delta.py).
 put_together() (
     umask 077
     exec 3<"$incoming"
@@ -35,7 +36,7 @@ if [ "$(sha256sum <"$incoming" | cut -d' ' -f1)" != "$sha256" ]; then
     exit 1
 fi
 layers=$unpacked.layers
-# Layers are about as large as their JAR.
+# The size limit for the extracted layers, which are normally about as large as their JAR.
 most=$((2 * $(stat -c %s "$incoming") + 1024 * 1024))
 rm -rf "$unpacked" "$unpacked.sums" "$layers"
 mkdir -m 0755 "$unpacked"
@@ -43,14 +44,15 @@ mkdir -m 0700 "$layers"
 mv "$incoming" "$unpacked/$jar"
 chmod 0644 "$unpacked/$jar"
 
-# Root would follow a link elsewhere, and a sparse file can be far larger than the data that was sent.
+# Succeeds if FOLDER has only regular files and folders, within the size limit. Root could follow a symlink out of the
+# folder, and a sparse file can be far larger than the tar stream that it came from.
 holds_files_only() { # holds_files_only FOLDER
     [ -z "$(find "$1" ! -type d ! -type f -print -quit)" ] &&
         [ "$(du -s --apparent-size -B1 "$1" | cut -f1)" -le "$most" ]
 }
 
-# A JAR without Boot's own tools (before 3.3) runs as it is. tar makes root the owner of the files, and
-# removes setuid and setgid bits, which would grant root's permissions.
+# If the extraction fails, as it does before Spring Boot 3.3, the JAR is run unextracted. tar makes root the owner of
+# the files, and removes setuid and setgid bits, which would grant root's permissions.
 if [ "$jar" = app.jar ] &&
     take "$java $confined_java -Djarmode=tools -jar $unpacked/app.jar extract \
     --destination $scratch/layers >/dev/null && tar -c -C $scratch/layers ." |
@@ -64,14 +66,14 @@ rm -rf "$layers" "$scratch"
 rm -rf "$unpacked/version"
 [ -z "$version" ] || echo "$version" >"$unpacked/version"
 chmod -R u=rwX,go=rX "$unpacked"
-# One waits for the disk, and the other needs the processor.
+# Sync the files and compute their checksums in parallel, because sync is disk-bound and sha256sum is CPU-bound.
 find "$unpacked" -type f -exec sync {} + &
 (cd "$unpacked" && find . -name '*.[jw]ar' -exec sha256sum {} + >"$unpacked.sums")
 wait $!
 sync "$unpacked.sums"
 rm -rf "$release_folder"
 mv "$unpacked" "$release_folder"
-# Uploads of runs that were interrupted before they unpacked them.
+# Delete the uploads that interrupted deploys have left behind.
 rm -f "$(dirname "$release_folder")"/incoming*.jar*
-# Written last: a release without it was cut off and is unpacked again.
+# SHA256SUMS is written last and marks the release as complete. A release without that file is unpacked again.
 mv "$unpacked.sums" "$release_folder/SHA256SUMS"

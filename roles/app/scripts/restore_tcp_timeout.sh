@@ -1,10 +1,10 @@
 # shellcheck shell=sh
-# Versions up to 0.3.0 set net.ipv4.tcp_retries2 = 4 for the whole host. This gives it the value that a reboot
-# without their file would: Linux's default, or the operator's.
+# Kit versions up to 0.3.0 set net.ipv4.tcp_retries2 = 4 for the whole host. This script removes their sysctl file, and
+# applies the value that a reboot would then set: Linux's default, or the value that the operator has configured.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"
-# The file goes last, so that an interrupted run is repeated.
+# Empty the file now, but delete it last. If this script is interrupted, the next deploy finds the file and retries.
 : >"$sysctl_of_apps"
 switch=/proc/sys/net/ipv4/tcp_retries2
 # In a container, /proc/sys may be read-only.

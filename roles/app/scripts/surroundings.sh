@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Prints what a host lacks to run the app as app_user. That user controls the paths, so only that user looks at them.
+# Prints the first thing that a host lacks to run the app as app_user. The paths are checked as that user rather than as
+# root, because that user controls them.
 lacks() {
     echo "lacks $1"
     exit 0

@@ -3,15 +3,16 @@
 # only to a scratch folder, which is also mounted over the app's own folders and is deleted afterwards. Root
 # opens no path that this code could change, and uses only what a command in the sandbox prints.
 
-# The heap is small because the host is serving visitors, and it is enough for a start. An app that needs
-# more, or whose own heap is 32 GB or more (uncompressed pointers), only gets no archive. The run is too
-# short to benefit from the optimizing compiler, which would take CPU time from the visitors.
+# The heap is just large enough for a start, because the host is serving visitors. If an app needs more, or normally
+# runs with a heap of 32 GB or more (uncompressed pointers), it merely starts without a class data sharing archive. The
+# optimizing compiler is off, because it would take CPU time from the visitors without speeding up so short a run.
 confined_java="-Xmx256m -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1"
 
 # The time limit of a command, in seconds.
 longest=120
 
-# It has this script's priority. It ends with the service that makes the archive, and before it.
+# Runs COMMAND in the sandbox, with the same priority as this script. When the service that creates the class archive is
+# stopped, systemd stops COMMAND first.
 confined() ( # confined COMMAND
     command=$1
     set -f
@@ -34,14 +35,15 @@ confined() ( # confined COMMAND
         sh -c "exec 2>/dev/null; $command"
 )
 
-take() { # take COMMAND: prints its output, `most` bytes at most
+take() { # take COMMAND: runs COMMAND in the sandbox, and prints up to `most` bytes of its output
     rm -rf "$scratch" "$work/all"
     install -d -m 0700 -o "$app_name" "$scratch" "$scratch/state" "$scratch/logs" \
         "$scratch/cache" "$scratch/tmp"
-    # Has a time limit, since another process of the app's user could keep the pipe open forever. The reader
-    # of this output may stop early, hence no error messages.
+    # head has a timeout, because another process of the app's user could keep the pipe open forever. Its error messages
+    # are discarded, because the caller may stop reading early.
     { confined "$1" && : >"$work/all"; } | timeout -k 5 150 head -c "$most" 2>/dev/null
 }
 
-# A pipeline returns only the exit code of its last command.
+# Succeeds if the command of the last `take` succeeded. A marker file is needed because a pipeline returns only the exit
+# code of its last command.
 took_all() { [ -e "$work/all" ]; }

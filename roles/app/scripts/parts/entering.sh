@@ -1,12 +1,12 @@
 # shellcheck shell=sh disable=SC2154
-# The app may place a link anywhere in its folders, at any moment. So root enters a path step by step, checks
-# where it has arrived, and then works on ".".
+# Lets root change into a folder without following symlinks, which the app could create in its folders at any moment.
+# Root enters the path one component at a time, verifies the physical path, and then operates only on ".".
 
-enter() { # enter FOLDER: fails if a link leads there
+enter() { # enter FOLDER: fails if the path contains a symlink
     cd -P "$1" 2>/dev/null && [ "$(pwd -P)" = "$1" ]
 }
 
-create_and_enter() { # create_and_enter FOLDER MODE OWNER: makes a missing one; fails behind a link
+create_and_enter() { # create_and_enter FOLDER MODE OWNER: creates FOLDER if missing; fails on a symlink in its path
     cd / || exit
     reached='' remaining=${1#/}/
     while [ -n "$remaining" ]; do

@@ -1,7 +1,8 @@
 # shellcheck shell=sh disable=SC2154
-# Reports an app server's user and Java. The agent reports its slots, revisions and releases.
+# Prints the facts about an app server's user and Java, which roles/app/facts.py parses. The agent (the kit's Python
+# code on the host) prints the facts about the slots, revisions and releases.
 
-print_javas() { # sets java to the one in the app's unit, or else the configured one
+print_javas() { # also sets `java` to the executable in the app's unit, or else to the configured executable
     java=$(desired_java "$java_command" "$java_package")
     version=
     [ -z "$java" ] || { version=$(version_of_java "$java") && printf 'java %s\njava_version %s\n' "$java" "$version"; }

@@ -1,9 +1,9 @@
 # shellcheck shell=sh disable=SC2016,SC2154
 # Finds the Java of an app server, and its version.
 
-# Uses the package's own path, which doesn't change if other versions are installed: /usr/bin/java is
-# always the newest one.
-java_of() { # java_of PACKAGE: prints nothing if it contains no Java
+# Prints the path of a package's Java executable. /usr/bin/java is not used, because it switches to the newest version
+# when another Java is installed.
+java_of() { # java_of PACKAGE: prints nothing if the package contains no Java
     dpkg -L "$1" 2>/dev/null | while read -r path; do
         case "$path" in
         /usr/lib/jvm/*) [ ! -x "$path/bin/java" ] || { readlink -f "$path/bin/java" && break; } ;;
@@ -11,10 +11,11 @@ java_of() { # java_of PACKAGE: prints nothing if it contains no Java
     done
 }
 
-# The app's user may not exist yet. And a Java may belong to app_user, whom root must not trust.
+# Runs a command as nobody. The app's user may not exist yet, and root must not run a Java that app_user could have
+# modified.
 as_nobody() { setpriv --reuid=nobody --regid=nogroup --clear-groups -- "$@"; }
 
-# The sandbox of the app's unit hides some folders from it.
+# Succeeds if COMMAND is executable, and is not in a folder that the systemd sandbox hides from the app.
 app_may_run() { # app_may_run COMMAND
     leads_to=$(readlink -f "$1")
     for folder in $hidden_folders; do
@@ -25,7 +26,7 @@ app_may_run() { # app_may_run COMMAND
     as_nobody sh -c '[ -f "$1" ] && [ -x "$1" ]' sh "$1" 2>/dev/null
 }
 
-desired_java() { # desired_java COMMAND PACKAGE: prints nothing if it is not installed
+desired_java() { # desired_java COMMAND PACKAGE: prints the path of the configured Java, if it is installed
     if [ -n "$1" ]; then
         ! app_may_run "$1" || echo "$1"
     elif [ -n "$2" ]; then
@@ -43,14 +44,14 @@ version_of_java() { # version_of_java COMMAND: prints the major version, such as
     echo "${said%%[!0-9]*}"
 }
 
-# A JDK uses only class archives that it made itself, and silently ignores others, for example after a
-# security update. So an archive gets the modification time of its JDK.
+# Prints the path of a JDK's libjvm.so. A JDK silently ignores a class data sharing archive from another build, for
+# example after a security update. To detect that, the kit gives each archive the modification time of libjvm.so.
 java_library() { # java_library COMMAND
     leads_to=$(readlink -f "$1")
     echo "${leads_to%/bin/java}/lib/server/libjvm.so"
 }
 
-wants_archive() { # wants_archive COMMAND RELEASE_FOLDER: succeeds if there is none yet, or another JDK's
+wants_archive() { # wants_archive COMMAND RELEASE_FOLDER: succeeds if the class archive is yet to be made, or stale
     [ -e "$2/java.options" ] || return 1
     [ -s "$2/java.options" ] || return 0
     library=$(java_library "$1")
