@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.serialization import Encoding
 
 from roles.certificates.pem import certified_key, has_issued
 
-# A run refuses certificates that expire within this time.
+# The kit rejects certificates that expire within this time.
 ABOUT_TO_END = timedelta(days=3)
 RENEW = "renew it, then run this again."
 
@@ -27,7 +27,7 @@ class Certificate:
     chain_is_broken: bool = False
 
     def ends_soon(self, now: datetime, most: timedelta) -> bool:
-        """Return whether less than `most`, or less than a quarter of its lifetime, is left."""
+        """Return whether the time left is below both `most` and a quarter of the lifetime."""
         return self.ends - now < min(most, (self.ends - self.begins) / 4)
 
     def days_left(self, now: datetime) -> int:
@@ -64,7 +64,7 @@ def has_root(pem: bytes) -> bool:
 
 
 def _names(certificate: x509.Certificate) -> list[str]:
-    """Return the subject alternative names; browsers ignore all others."""
+    """Return the subject alternative names; browsers ignore the common name."""
     try:
         found = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
     except x509.ExtensionNotFound:
@@ -74,9 +74,9 @@ def _names(certificate: x509.Certificate) -> list[str]:
 
 
 def covers(names: Iterable[str], wanted: str) -> bool:
-    """Return whether a certificate's names cover another name (RFC 6125, 6.4.3).
+    """Return whether a certificate's names cover the name `wanted` (RFC 6125, 6.4.3).
 
-    A * stands for exactly one label, the first, and does not cover another *.
+    A * stands for exactly one label, the first. A wildcard is covered only by the same wildcard.
     """
     names = [name.lower() for name in names]
     _, dot, parent = wanted.partition(".")

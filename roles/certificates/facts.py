@@ -8,9 +8,10 @@ from roles.engine.facts import content, facts, number, text
 
 @dataclass(frozen=True)
 class FoundAcme:
-    """The CA of a load balancer's certificate, and whether the certificate is renewed.
+    """certbot's state for the app's certificate.
 
-    `hook` is the checksum of the hook that loads renewed certificates; None if there is none.
+    `directory` is the CA's ACME URL. `hook` is the checksum of the hook that loads renewed
+    certificates, or None without a hook. `renews` tells whether certbot's timer is active.
     """
 
     directory: str
@@ -27,13 +28,14 @@ def _acme(found: Found) -> FoundAcme | None:
 
 @dataclass(frozen=True)
 class CertificateFacts:
-    """The certificate that nginx should use, the one that it serves, and the session ticket key."""
+    """The certificate on disk, the certificate that nginx serves, and the TLS ticket key."""
 
     certificate: bytes | None = content()
     shown_certificate: bytes | None = content()
-    # For the operator's own files: their checksum, and the public key.
+    # If the operator keeps the certificate and key on the host: their checksum, and the public key.
     certificate_sum: str | None = text()
     certificate_key: bytes | None = content()
+    # The checksum of the ticket key, and the key's age in seconds.
     tickets: str | None = text()
     tickets_age: int | None = number()
     acme: FoundAcme | None = facts(_acme)

@@ -6,7 +6,7 @@ from roles.engine.paths import AppPath, EnginePaths
 class CertificatePaths(EnginePaths):
     """nginx's certificate and session ticket key, and the app's files in certbot's folders."""
 
-    # Only root can read it.
+    # The folder for private keys, which only root can read.
     nginx_secrets = "/etc/nginx/session-cluster"
     ticket_key = "/etc/nginx/session-cluster/tickets.key"
     # The key, the certificate and its chain.
@@ -22,5 +22,5 @@ class CertificatePaths(EnginePaths):
     lineage_folder = AppPath("/etc/letsencrypt/live/session-cluster-{app}")
     renewal_file = AppPath("/etc/letsencrypt/renewal/session-cluster-{app}.conf")
     renewal_hook = AppPath("/etc/letsencrypt/renewal-hooks/deploy/session-cluster-{app}")
-    # Runs the hook again if nginx could not load the certificate.
+    # A systemd drop-in that runs the hook again if nginx could not load the certificate.
     renewal_retry_file = AppPath("/etc/systemd/system/certbot.service.d/session-cluster-{app}.conf")

@@ -20,7 +20,7 @@ BLOCK = re.compile(r"-----BEGIN ([A-Z0-9 ]+)-----.+?-----END \1-----", re.DOTALL
 
 
 def public_key_of(pem: bytes) -> bytes | str:
-    """Return the public key of a PEM private key, or what is wrong with the latter."""
+    """Return the public key (DER) of a PEM private key, or an error message as a str."""
     try:
         key = load_pem_private_key(pem, password=None).public_key()
     except TypeError:
@@ -47,8 +47,8 @@ def key_in(content: bytes) -> bytes:
 def chain_in(content: bytes, key: bytes) -> bytes:
     """Return the certificate that belongs to a key, followed by its chain of issuers.
 
-    If there is no issuer, the file's other CAs follow, so that the check of the chain
-    reports them.
+    If the file lacks the certificate's issuer, all CA certificates in the file are appended
+    instead, so that validation reports a broken chain.
     """
     blocks = _blocks(content, "CERTIFICATE")
     try:
@@ -61,7 +61,7 @@ def chain_in(content: bytes, key: bytes) -> bytes:
     while after := next((each for each in rest if has_issued(each, chain[-1])), None):
         chain.append(after)
         rest.remove(after)
-    # With a complete chain, the others are unrelated; without one, they were meant to be the chain.
+    # If an issuer was found, the remaining CA certificates are unrelated and are dropped.
     kept = chain if len(chain) > 1 else [*chain, *rest]
     return b"".join(each.public_bytes(Encoding.PEM) for each in kept)
 
@@ -73,7 +73,7 @@ def missing_issuer(chain: bytes) -> str | None:
         last.extensions.get_extension_for_class(x509.AuthorityInformationAccess)
     except (ValueError, x509.ExtensionNotFound):
         return None
-    # Not parsed, because cryptography objects to the serial numbers of some old roots.
+    # Search the roots as bytes: `cryptography` objects to the serial numbers of some old roots.
     roots = ssl.create_default_context(cafile=certifi.where()).get_ca_certs(binary_form=True)
     is_known = any(last.issuer.public_bytes() in root for root in roots)
     return None if is_known or last.issuer == last.subject else last.issuer.rfc4514_string()

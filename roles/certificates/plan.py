@@ -8,9 +8,9 @@ from roles.certificates.facts import CertificateFacts
 from roles.certificates.pem import public_key
 from roles.certificates.settings import KNOWN_TO_NGINX, CertificateSettings, Tls
 
-# Status reports a certificate with less time left: its renewal should have happened by then.
+# `status` warns if a certificate expires within this time, because its renewal is then overdue.
 ENDS_SOON = timedelta(days=14)
-# Certificates that the kit creates are replaced when less time is left.
+# The kit replaces a self-signed certificate that expires within this time.
 MADE_ANEW_BEFORE = timedelta(days=30)
 # Certificates from a CA are renewed in the last third of their lifetime, as certbot does.
 RENEWED_IN_THE_LAST = 3
@@ -22,17 +22,17 @@ def found_certificate(facts: CertificateFacts) -> Certificate | None:
 
 
 def shows_another(facts: CertificateFacts) -> bool:
-    """Return whether nginx serves another certificate than its file contains."""
+    """Return whether the certificate that nginx serves differs from the certificate on disk."""
     return is_other_certificate(facts.shown_certificate, facts.certificate)
 
 
 def is_shown(facts: CertificateFacts) -> bool:
-    """Return whether nginx is known to serve the certificate in its file."""
+    """Return whether nginx is known to serve the certificate that is on disk."""
     return bool(facts.shown_certificate and facts.certificate) and not shows_another(facts)
 
 
 def shown_or_found(facts: CertificateFacts) -> Certificate | None:
-    """Return the certificate that nginx serves, or else the one in its file."""
+    """Return the certificate that nginx serves, or else the certificate on disk."""
     return read_certificate(facts.shown_certificate or b"") or found_certificate(facts)
 
 
@@ -51,7 +51,7 @@ def certificate_on_host_error(
 
 
 def certificate_warnings(facts: CertificateFacts, tls: Tls, now: datetime) -> list[str]:
-    """Report that a load balancer's certificate ends soon, or is still the self-signed one."""
+    """Return warnings if the certificate expires soon, or if ACME hasn't issued one yet."""
     certificate = shown_or_found(facts)
     if certificate is None or tls == "off":
         return []
@@ -70,7 +70,7 @@ def needs_self_signed(
 ) -> bool:
     """Return whether a load balancer must create a self-signed certificate.
 
-    With certificates from a CA, it needs one only until it gets the first of these.
+    With ACME, a self-signed certificate is only a placeholder until the CA issues a certificate.
     """
     found = found_certificate(facts)
     if found is None:
@@ -86,7 +86,8 @@ def needs_acme_certificate(
 ) -> bool:
     """Return whether a load balancer must request a certificate from the CA.
 
-    It needs none if it has one from that CA, for exactly these names, that lasts.
+    The current certificate is kept if it is from the configured CA, has exactly the configured
+    names, and isn't due for renewal.
     """
     found = found_certificate(facts)
     if found is None or found.is_self_signed or facts.acme is None:

@@ -12,9 +12,10 @@ from roles.engine.text_files import is_one_line
 
 _LABEL = r"[a-z0-9]([a-z0-9-]*[a-z0-9])?"
 Tls = Literal["off", "self_signed", "files", "acme"]
-# The prefix of files that exist on the load balancers.
+# Marks a path in tls_certificate or tls_key as a file on the load balancers, not on this machine.
 ON_THE_HOST = "host:"
-# In place of a path, if nginx_site gets its certificate from another file or through a variable.
+# The value of tls_certificate and tls_key if the kit doesn't know the paths, because the operator's
+# nginx_site gets its certificate from another file or through a variable.
 KNOWN_TO_NGINX = ON_THE_HOST
 # The default of `acme_directory`.
 LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory"
@@ -48,7 +49,7 @@ Email = Annotated[str, StringConstraints(pattern=r"^([A-Za-z0-9._+-]+@[A-Za-z0-9
 
 
 class CertificateSettings(RoleSettings):
-    """The names, and where their certificate comes from."""
+    """The site's host names, and the source of its certificate."""
 
     server_names: list[ServerName] = setting(
         example=["shop.example", "www.shop.example"],
@@ -73,7 +74,7 @@ class CertificateSettings(RoleSettings):
 
     @property
     def site_host(self) -> str | None:
-        """Return the site's first full host name; None if there is none."""
+        """Return the site's first host name that isn't a wildcard; None if there is none."""
         return next((name for name in self.server_names if not name.startswith("*.")), None)
 
     @property
@@ -81,9 +82,10 @@ class CertificateSettings(RoleSettings):
         return self.acme_directory or LETS_ENCRYPT
 
     def certificate_files(self, kit_file: str) -> tuple[str, str]:
-        """Return the paths of nginx's certificate and key; `kit_file` has both.
+        """Return the paths of the certificate and the key on a load balancer.
 
-        They are "" if only nginx knows them.
+        If the kit installs the certificate, both paths are `kit_file`. For KNOWN_TO_NGINX, both are
+        "".
         """
         if not self.has_certificate_on_hosts:
             return kit_file, kit_file

@@ -1,7 +1,8 @@
-"""Each load balancer signs its own certificate, or requests one from a CA such as Let's Encrypt.
+"""Steps that create a self-signed certificate, or request one from a CA such as Let's Encrypt.
 
-The CA may send its challenge to any load balancer, so nginx must run already: it forwards
-challenges that it can't answer to the others. Until then it uses a self-signed certificate.
+Each load balancer gets its own certificate. The CA's validation request may reach any load
+balancer, so nginx must already be running, to forward unknown challenges to the other load
+balancers. nginx uses a self-signed certificate until the CA has issued a certificate.
 """
 
 from collections.abc import Iterable
@@ -20,13 +21,13 @@ from roles.engine.steps.changes import Commands, script_step, step
 from roles.engine.steps.run import RoleRun
 from roles.engine.templates import render
 
-# How long the hook waits for a deploy that is changing nginx's files, in seconds.
+# How long certbot's renewal hook waits for a deploy that is changing nginx's files, in seconds.
 HOOK_BUSY_TIMEOUT = 300
-# Time limits for the CA, and for checking one name, in seconds.
+# The timeouts for requesting the certificate, and for checking one host name, in seconds.
 ASK_TIMEOUT = 300
 NAME_TIMEOUT = 60
-# The longest lifetime that browsers accept (CA/Browser Forum's rule until March 2026, which some of
-# them apply to self-signed certificates too).
+# The longest lifetime under the CA/Browser Forum's rule until March 2026. Some browsers apply that
+# limit to self-signed certificates too.
 SELF_SIGNED_DAYS = 397
 SELF_SIGNED_TIMEOUT = 60
 CertificateRun = RoleRun[CertificateSettings, CertificateFacts]
@@ -72,7 +73,7 @@ def render_renewal_retry(paths: CertificatePaths) -> str:
 
 
 def hook_sum(paths: CertificatePaths) -> str:
-    """Return the checksum of both files, as facts.sh computes it."""
+    """Return the checksum of the renewal hook and its systemd drop-in, as facts.sh computes it."""
     return checksum(render_renewal_hook(paths), render_renewal_retry(paths))
 
 

@@ -1,4 +1,4 @@
-"""The operator's certificate and key on this machine, checked before any host is contacted."""
+"""Reads and validates the operator's local certificate and key, before any host is contacted."""
 
 from datetime import UTC, datetime
 from pathlib import Path
@@ -10,7 +10,8 @@ from roles.certificates.settings import CertificateSettings
 from roles.engine.errors import RefusedError
 from roles.engine.setting_types import RoleSettings
 
-# For TLS 1.2. TLS 1.3 ciphers and curves are OpenSSL's defaults, which newer versions extend.
+# The ciphers for TLS 1.2. TLS 1.3 ciphers and curves are left at OpenSSL's defaults, which newer
+# OpenSSL versions extend.
 TLS_CIPHERS = ":".join(
     [
         "ECDHE-ECDSA-AES128-GCM-SHA256",
@@ -35,7 +36,10 @@ def supplied_certificate(settings: CertificateSettings) -> bytes | None:
 
 
 def check_certificate(settings: CertificateSettings) -> None:
-    """Refuse an unusable certificate or key; the preflight checks those on load balancers."""
+    """Raise RefusedError if the local certificate or key is unusable.
+
+    Files on the load balancers are validated later, by `certificate_on_host_error`.
+    """
     if settings.tls != "files" or settings.has_certificate_on_hosts:
         return
     certificate, key = read_pair(settings, "tls")
@@ -49,9 +53,9 @@ def check_certificate(settings: CertificateSettings) -> None:
 
 
 def read_pair(settings: RoleSettings, prefix: Literal["tls", "redis_tls"]) -> tuple[bytes, bytes]:
-    """Return the certificate with its chain, and its key, from the files of two settings.
+    """Return the chain and key from the settings `<prefix>_certificate` and `<prefix>_key`.
 
-    Raises RefusedError if one can't be read.
+    Raises RefusedError if either file can't be read.
     """
     certificate = _read(settings, f"{prefix}_certificate")
     key = key_in(_read(settings, f"{prefix}_key"))

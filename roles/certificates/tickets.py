@@ -1,4 +1,4 @@
-"""The session ticket key: all load balancers share it, so that any can resume a TLS session."""
+"""Manages the TLS ticket key, which load balancers share to resume each other's TLS sessions."""
 
 from collections.abc import Sequence
 from functools import cache
@@ -8,7 +8,8 @@ from secrets import token_bytes
 from roles.certificates.steps import CertificateRun
 from roles.engine.member import Member
 
-# The key's name, an HMAC key and an AES-256 key (nginx's ssl_session_ticket_key).
+# The size of an ssl_session_ticket_key file, which holds a key name, an HMAC key and an AES-256
+# key.
 KEY_BYTES = 80
 # The first deploy after a week replaces the key.
 OLDEST_SECONDS = 7 * 24 * 3600
@@ -29,10 +30,10 @@ def ticket_sum(run: CertificateRun, lbs: Sequence[Member]) -> str:
 
 
 def new_ticket_key(run: CertificateRun, lbs: Sequence[Member]) -> bytes | None:
-    """Return a new key if load balancers have none, different ones or an old one; else None.
+    """Return a new key if the load balancers' keys are missing, unequal or too old; else None.
 
-    An existing key never leaves its host. It is replaced regularly because it can decrypt recorded
-    TLS 1.2 connections; visitors then need one full handshake.
+    An existing key is never copied from its host. The key is replaced regularly because it can
+    decrypt recorded TLS 1.2 connections. A replacement costs each visitor one full handshake.
     """
     if not run.settings.uses_tls:
         return None

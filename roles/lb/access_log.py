@@ -1,4 +1,4 @@
-"""Reads what visitors got from a load balancer's access log."""
+"""Reads visitors' requests and their outcomes from a load balancer's access log."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -15,27 +15,32 @@ from roles.engine.steps.run import Hosts
 from roles.lb.paths import LbPaths
 
 READ_SECONDS = 15
-# About 5,000 requests, which show how pages have answered before a run.
+# How much of the log is read to learn how pages responded before a deploy: about 5,000 requests.
 BASELINE_BYTES = 2 * 2**20
-# Earlier kits logged this page instead of a request that no server has answered.
+# If no server responded, previous kit versions logged this page instead of the requested page.
 UNKNOWN_PAGE = "GET /_errors/502.html"
 
 
 @dataclass(frozen=True)
 class OpenRequests:
-    """The output of the query open_requests."""
+    """The requests that are in progress, and so not logged yet (the query `open_requests`)."""
 
-    # The seconds for which each has waited for a server.
+    # How long each request has waited for an app server, in seconds.
     waits: tuple[float, ...] = all_of(read=float)
+    # The number of requests that nginx is delaying during a restart.
     held: int = number(0, "held_requests")
-    # For how long nginx has run.
+    # nginx's uptime.
     nginx_seconds: int | None = number()
 
 
 def parse_log(lines: list[str], now: float) -> tuple[list[Requests], str]:
-    """Return the requests and the next position from the output of the query read_log."""
+    """Return the requests and the next log position from the output of the query `read_log`.
+
+    Each `requests` line sums up similar requests. Its time is converted to this machine's clock.
+    """
     found = facts_in(lines)
-    # In whole seconds, so a small difference is only the delay of the answer.
+    # The host prints whole seconds, and its output arrives with a delay, so a small skew is
+    # ignored.
     skew = now - int(found["now"][0])
 
     def read(value: str) -> Requests:
@@ -50,15 +55,16 @@ def parse_log(lines: list[str], now: float) -> tuple[list[Requests], str]:
 
 
 class AccessLog:
-    """A load balancer's log from a `position`, such as the fact `log_end`."""
+    """Reads a load balancer's log from a `position` (inode and offset), such as `log_end`."""
 
     def __init__(self, hosts: Hosts, lb: Member, position: str) -> None:
         self.hosts, self.lb, self.position = hosts, lb, position
 
     def read(self, back: int = 0, since: int = 0, until: int = 0) -> list[Requests] | None:
-        """Return the new requests, or those of `back` bytes before; None if the host is down.
+        """Return the requests after `position`, and advance it; None if the host is down.
 
-        Only requests after `since` and before `until` count, Unix times by the host's clock.
+        With `back`, read that many bytes before `position` (or before `until`, if given), and don't
+        advance. `since` and `until` limit the result, as Unix times on the host's clock.
         """
         part = read_log.Part(self.paths.access_log, self.position, back, since, until)
         result = self.hosts.ask(self.lb, *call_of(read_log.main, part), READ_SECONDS)
@@ -73,7 +79,7 @@ class AccessLog:
         return LbPaths(self.hosts.paths.app_name)
 
     def open_requests(self, ports: Iterable[int], patience: int = 0) -> OpenRequests:
-        """Return the requests that are open now, and still are after so many seconds."""
+        """Give the open requests `patience` seconds to finish, and return the unfinished ones."""
         asked = open_requests.AppPorts(" ".join(map(str, ports)), patience, self.paths.hold_socket)
         call = call_of(open_requests.main, asked)
         result = self.hosts.ask(self.lb, *call, READ_SECONDS + 2 * patience)

@@ -1,4 +1,4 @@
-"""The slots of app servers, as load balancers see them."""
+"""A load balancer's record of each slot (one of the two JVM instances of an app server)."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -7,33 +7,42 @@ from typing import Literal
 from roles.profile import Profile
 
 Balancing = Literal["ip_hash", "cookie", "round_robin"]
-# A slot's ID reveals no address. JVMs that an earlier kit has started have a shorter one.
+# The length of a slot's ID, which visitors see instead of the slot's address. JVMs that were
+# started by a previous kit version may have shorter IDs.
 ID_LENGTH = 10
-# The state of an app that was started by hand. It gets only visitors who have a session there.
+# The state of an app that was started by hand before the kit took over the site. Such a backend
+# gets only the visitors whose sessions it has.
 ADOPTED = "adopted"
-# To the hold service, the prefixes then look like a family that no slot ID belongs to.
+# Separates `prefixes` from the IDs in a backend's line. The hold service splits at "+", so it
+# parses the prefixes as one more entry of `families`. The "@" keeps that entry from matching a
+# slot's ID.
 BEFORE_PREFIXES = "+@"
 
 
 @dataclass(frozen=True)
 class Backend:
-    """A line of nginx's upstream file, which the hold service reads too."""
+    """A slot, as stored in a comment line of nginx's upstream file.
 
-    # Visitors have it in their cookies. It changes when the slot gets another profile.
+    The hold service, which delays requests while their slot restarts, parses these lines too.
+    """
+
+    # The slot's ID, which appears in visitors' cookies. It changes with the slot's session profile.
     id: str
-    # With the port.
+    # HOST:PORT.
     address: str
     profile: Profile
-    # Only "active" gets new visitors. "out" doesn't respond, "draining" is being replaced,
-    # "standby" has handed its sessions over, and "removed" has left the inventory.
+    # Only an "active" slot gets new visitors. An "out" slot doesn't respond, a "draining" slot is
+    # being replaced, a "standby" slot has handed its sessions over to the active slot, and the
+    # server of a "removed" slot is no longer in the inventory.
     state: str = "active"
     # The Unix time at which draining ends.
     until: int = 0
-    # The ID of the run that is restarting it.
+    # The ID of the run (execution of a command) that is restarting the slot; "" if there is none.
     held_by: str = ""
-    # It also has the sessions of earlier slots, whose IDs begin like this.
+    # The first characters of the IDs of earlier slots whose sessions this slot has taken over.
     families: tuple[str, ...] = ()
-    # nginx sends this slot the sessions from Redis whose IDs begin with one of these characters.
+    # When sessions move from Redis into memory, this slot gets the sessions whose IDs begin with
+    # one of these characters.
     prefixes: str = ""
 
     @classmethod
@@ -54,7 +63,8 @@ class Backend:
         )
 
     def __str__(self) -> str:
-        # In one word, so that earlier kits can still read the line.
+        # The ID, families and prefixes form one word, so that previous kit versions can parse the
+        # line.
         ids = "+".join([self.id, *self.families])
         if self.prefixes:
             ids += BEFORE_PREFIXES + self.prefixes
@@ -78,7 +88,7 @@ class Backend:
 
 
 def balancing_of(backends: Iterable[Backend], sticky_by: str) -> Balancing:
-    """Return the method for new visitors."""
+    """Return the load balancing method for new visitors."""
     if not any(each.state == "active" and each.profile.pins_visitors for each in backends):
         return "round_robin"
     return "cookie" if sticky_by == "cookie" else "ip_hash"

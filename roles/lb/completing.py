@@ -1,7 +1,8 @@
-"""Adds to the operator's nginx file what the kit's server block needs from it.
+"""Completes the operator's nginx file (`nginx_site`) with the directives that the kit needs.
 
-Only completed locations name the socket's upstream. So no location can pass on a visitor's own
-version of the headers that the kit's block trusts.
+Each location that proxies to the app is pointed at the kit's server block, behind a Unix socket,
+and sets the headers that this block trusts. No other location is pointed at the socket, so a
+visitor's forged versions of these headers can't reach the kit's block.
 """
 
 import re
@@ -20,19 +21,20 @@ from roles.lb.settings import LbSettings
 from roles.lb.syntax import Directive, parse, word
 from roles.lb.upstream import INNER, variable_name
 
-# The kit sets these in each location, with the operator's values where it can.
+# The headers that the kit sets in each location for the app, with the operator's values if
+# possible.
 KITS_HEADERS = re.compile(
     r"(?i)host|connection|forwarded|x-real-ip|x-forwarded-(for|host|port|proto|prefix|ssl)"
 )
-# The kit's block takes care of these. The values are nginx's defaults.
+# The directives that the kit overrides in each location for the app, with nginx's default values.
 REPLACED = {
     **dict.fromkeys(TIMEOUTS, "60s"),
     "proxy_next_upstream": "error timeout",
     "proxy_http_version": "1.0",
 }
-# nginx's statuses for an app that doesn't answer.
+# The statuses that nginx generates if the app doesn't respond.
 UNANSWERED = ("502", "504")
-# nginx refuses sizes that don't fit each other.
+# If the operator sets any of these sizes, the kit sets none: nginx rejects inconsistent sizes.
 BUFFERS = (
     "proxy_buffer_size",
     "proxy_buffers",
@@ -43,13 +45,13 @@ BUFFERS = (
 
 @dataclass(frozen=True)
 class Completed:
-    """The file for the load balancers; `origins` has the operator's line for each of its own."""
+    """The completed file. For each line of `text`, `origins` has the line number in nginx_site."""
 
     text: str
     origins: list[int]
 
     def located(self, message: str, installed: str, path: str) -> str:
-        """Return nginx's message with the operator's path and line instead of `installed`."""
+        """Rewrite nginx's message to refer to the operator's file `path` instead of `installed`."""
 
         def place(found: re.Match[str]) -> str:
             return f"{path}:{self.origins[min(int(found[1]), len(self.origins)) - 1]}"
@@ -58,16 +60,17 @@ class Completed:
 
 
 class OwnPages:
-    """Shows the operator's `error_page` if the app doesn't answer.
+    """Makes nginx serve the operator's `error_page` if the app doesn't respond.
 
-    To the operator's block, the kit's page would be a response like any other. So the kit's block
-    redirects to a named location there, which has those pages and fails with the same status.
+    The operator's server block would pass on the kit's error page like any proxied response. So the
+    kit's block redirects internally to a named location in the operator's block. That location
+    repeats the operator's `error_page` directives and returns the same error status.
     """
 
     def __init__(self, own: OwnSite, settings: LbSettings) -> None:
         self.variable = variable_name(settings)
         self.statuses = () if "502" in settings.error_pages else UNANSWERED
-        # Each server's sets of pages, numbered.
+        # For each server block, a number for each distinct set of `error_page` directives.
         self.numbers: dict[Directive, dict[tuple[Directive, ...], int]] = {}
         for each in own.passes:
             of_server = self.numbers.setdefault(each.server, {})
@@ -92,7 +95,7 @@ class OwnPages:
 
 
 def complete(own: OwnSite, settings: LbSettings, values: Mapping[str, object]) -> Completed:
-    """Return the completed file; `values` are those of the site's templates."""
+    """Return the completed file; `values` are the variables for the site's templates."""
 
     def rendered(name: str, **more: object) -> str:
         return render(f"nginx/sites-available/own-site/{name}.conf.j2", **values, **more)
@@ -135,18 +138,26 @@ def _server_values(server: Directive, settings: LbSettings) -> dict[str, object]
 
 
 def _states(server: Directive, *names: str) -> bool:
-    """Return whether the file sets a directive for a server. A setting wins over other files."""
+    """Return whether nginx_site sets one of these directives for a server block.
+
+    Directives inherited from other files are ignored, so that the kit's settings override them.
+    """
     return any(each.parent is server or not each.file for each in server.inherited(*names))
 
 
 def _without(text: str, server: Directive) -> str:
-    """Remove the TLS options that the operator has set too, since nginx accepts each only once."""
+    """Remove from `text` the TLS options that the operator has set; nginx rejects duplicates."""
     kits = [each for each in parse(text).children if each.name.startswith("ssl_")]
     return edited(text, [replacing(each) for each in kits if _states(server, each.name)])[0]
 
 
 def _to_socket(own: OwnSite, each: Pass, settings: LbSettings) -> Edit:
-    """A variable chooses a persistent connection where that is safe, unless it changes the path."""
+    """Return the edit that points a `proxy_pass` at the kit's server block.
+
+    Normally a variable selects the upstream, so that requests that are safe to retry use keepalive.
+    But with a variable, nginx treats a literal path in `proxy_pass` differently, and rejects
+    `proxy_redirect default`. Such locations get the upstream without keepalive.
+    """
     url = f"http://{own.app_name}"
     start = own.text.index(url, each.directive.start)
     has_plain_path = each.path and "$" not in each.path
@@ -161,7 +172,10 @@ def _is_replaced(directive: Directive) -> bool:
 
 
 def _without_replaced(location: Directive) -> Iterator[Edit]:
-    """Remove what the kit sets. The rest of an included file takes the place of its `include`."""
+    """Yield edits that remove the operator's versions of the directives that the kit sets.
+
+    If an included file has such a directive, the file's other directives replace the `include`.
+    """
     for each in (each for each in location.children if not each.file):
         included = [other for other in location.children if other.include is each]
         if _is_replaced(each):
@@ -172,7 +186,7 @@ def _without_replaced(location: Directive) -> Iterator[Edit]:
 
 
 def _as_inherited(nested: Directive) -> Iterator[str]:
-    """Yield what a location for another backend would have inherited without the kit's lines."""
+    """Yield directives that undo the kit's overrides in a nested location for another backend."""
     for name, default in {"proxy_set_header": "Host $proxy_host", **REPLACED}.items():
         if not nested.named(name):
             yield from [each.written for each in nested.inherited(name)] or [f"{name} {default};"]
@@ -189,7 +203,7 @@ def _location_values(each: Pass, settings: LbSettings) -> dict[str, object]:
     }
     return {
         "headers": {name: word(value) for name, value in headers.items()},
-        # A block that sets one header inherits none.
+        # A block that sets any header inherits no headers, so the inherited ones are repeated.
         "inherited_headers": [
             header.written
             for header in location.inherited("proxy_set_header")
@@ -204,7 +218,11 @@ def _location_values(each: Pass, settings: LbSettings) -> dict[str, object]:
 
 
 def _redirected_prefix(each: Pass) -> tuple[str, str] | None:
-    """Return the prefixes that redirects must swap, unless that would run two words together."""
+    """Return the public path prefix and the app's prefix for `proxy_redirect`, or None.
+
+    If only one prefix ends with a slash, the result is None, because replacing the prefix could
+    join two path segments.
+    """
     prefixes = moved_prefix(each)
     if not prefixes or each.location.inherited("proxy_redirect"):
         return None

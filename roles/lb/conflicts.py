@@ -1,4 +1,4 @@
-"""Finds conflicts between the app's site and others in an existing nginx."""
+"""Finds conflicts between the app's site and the other sites of an existing nginx."""
 
 from collections.abc import Iterator
 
@@ -14,7 +14,7 @@ from roles.lb.upstream import is_upstream
 
 
 def nginx_clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
-    """Yield the conflicts with existing nginx files, and what to do without changing those."""
+    """Yield an error message, with a remedy, for each conflict with existing nginx files."""
     if settings.own_site:
         for ours in settings.own_site.sites:
             yield from _clashes_of_own(settings, facts, ours)
@@ -40,7 +40,7 @@ def nginx_clashes(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
 
 
 def added_tls_error(settings: LbSettings, facts: LbFacts) -> str | None:
-    """Report HTTPS that was added to the kit's own file, as by `certbot --nginx`; None if none."""
+    """Return an error if a deploy would undo HTTPS added on the host, as by `certbot --nginx`."""
     own = own_files(settings.paths, facts.entries)
     if settings.paths.own_site_file not in facts.edited_by_hand:
         own.remove(settings.paths.own_site_link)
@@ -60,7 +60,7 @@ def added_tls_error(settings: LbSettings, facts: LbFacts) -> str | None:
 
 
 def displaced_defaults(settings: LbSettings, facts: LbFacts) -> Iterator[str]:
-    """Yield warnings about sites that are the default of a port only because they come first."""
+    """Yield a warning for each site that will stop being the implicit default server of a port."""
     if settings.nginx_site:
         return
     for port in settings.listen_ports:
@@ -82,7 +82,7 @@ def ports_without_default(settings: LbSettings, facts: LbFacts) -> list[int]:
 
 
 def unused_defaults(settings: LbSettings, facts: LbFacts) -> list[str]:
-    """Return the kit's default servers that neither this site nor another one needs."""
+    """Return the files of the kit's default servers for ports that no site uses any more."""
     ports = {settings.http_port, settings.https_port}
     ports -= set() if settings.nginx_site else settings.listen_ports.keys()
     return [nginx_default_file(p) for p in sorted(ports) if not _others(settings, facts, p)]
@@ -98,7 +98,10 @@ def _others(settings: LbSettings, facts: LbFacts, port: int) -> list[NginxSite]:
 
 
 def _clashes_of_own(settings: LbSettings, facts: LbFacts, ours: NginxSite) -> Iterator[str]:
-    """nginx would accept these, and give one site's visitors to the other."""
+    """Yield the conflicts between a server block of nginx_site and other sites.
+
+    nginx would load such a configuration, but send one site's visitors to the other site.
+    """
     for port in sorted(ours.ports):
         for site in _others(settings, facts, port):
             for name in sorted({*(site.names or ["_"])} & {*(ours.names or ["_"])}):

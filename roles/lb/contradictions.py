@@ -11,7 +11,7 @@ from roles.lb.upstream import variable_name
 
 
 def edge_contradiction(settings: LbSettings) -> str | None:
-    """Report the first contradiction, and what to do; None if there is none."""
+    """Return an error message for the first contradiction; None if there is none."""
     return next(_contradictions(settings), None)
 
 

@@ -1,7 +1,8 @@
-"""Decides by which cookies nginx recognizes a session in memory, and one in Redis.
+"""Determines the cookies by which nginx tells sessions in memory from sessions in Redis.
 
-An app can name its session cookie in the operator's properties, in the JAR or in its code, and the
-name can differ between the profiles. So the name that each JVM has reported counts.
+The session cookie's name can be set in the operator's properties, in the JAR or in the app's code,
+and can differ between the session profiles. So the name that a running JVM has reported takes
+precedence over the properties.
 """
 
 import re
@@ -15,7 +16,8 @@ from roles.profile import Profile
 SERVLET_COOKIE = "JSESSIONID"
 # The default name of Spring Session's session cookie.
 SPRING_COOKIE = "SESSION"
-# Spring Session's default value is a UUID in base64, where three of its hyphens become t, L and t.
+# Matches Spring Session's default cookie value, a Base64-encoded UUID. Three of the UUID's hyphens
+# always produce the letters t, L and t.
 ENCODED_UUID = r"\w{11}t\w{12}L\w{6}t\w{16}"
 PLAIN_UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"
 COOKIE_START = "(^|[; ])"
@@ -25,11 +27,13 @@ COOKIE_START = "(^|[; ])"
 class CookieNames:
     """The known names of the session cookie."""
 
-    # From the operator's properties.
+    # The name in the operator's Spring properties.
     configured: str | None = None
-    # By slot ID. A JVM that version 0.4.0 or an earlier one has started has reported none.
+    # The name that each slot (JVM instance) has reported, by slot ID. JVMs started by kit version
+    # 0.4.0 or earlier report no name.
     of_slots: Mapping[str, str] = field(default_factory=dict)
-    # Each profile's name in its newest revision: visitors keep a cookie after its slot has stopped.
+    # The name in each profile's newest revision (release plus settings). It is needed because
+    # visitors still send a cookie after the slot that set it has stopped.
     of_profiles: Mapping[Profile, str] = field(default_factory=dict)
 
 
@@ -51,7 +55,10 @@ class SessionCookies:
 
     @property
     def is_redis_name_reported(self) -> bool:
-        """The name is forgotten with the last kept revision that uses Redis."""
+        """Return whether a JVM has reported the cookie name for sessions in Redis.
+
+        The name is lost when the last stored revision that uses Redis is deleted.
+        """
         return bool(self._reported(Profile.CLUSTERED))
 
     @property
@@ -67,7 +74,7 @@ class SessionCookies:
 
     @property
     def may_delete_other_cookie(self) -> bool:
-        """Return whether nginx may delete one profile's cookie when the app sets the other's."""
+        """Return whether nginx may delete a profile's cookie when the app sets the other cookie."""
         pair = (self.in_memory, self.in_redis)
         if self.in_memory == self.in_redis or not all(map(fits_nginx_variable, pair)):
             return False
@@ -85,10 +92,11 @@ class SessionCookies:
         return next(names, self.names.of_profiles.get(profile))
 
     def _redis_value(self, name: str) -> str:
-        """Return a pattern for the cookie's value; "" matches any.
+        """Return a pattern for the cookie value of a session in Redis; "" matches any value.
 
-        An adopted app's session IDs name no slot. If its cookie has the same name, only a UUID
-        tells that the session is in Redis.
+        The session IDs of an adopted app (started by hand, before the kit took over) contain no
+        slot ID. If that app uses the same cookie name, only the UUID format identifies a session in
+        Redis.
         """
         has_adopted = any(each.state == ADOPTED for each in self.backends)
         return f"({ENCODED_UUID}|{PLAIN_UUID})" if has_adopted and name == self.in_memory else ""

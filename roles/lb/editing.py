@@ -12,7 +12,7 @@ REST_OF_LINE = re.compile(r"[ \t]*(#.*)?$", re.MULTILINE)
 
 @dataclass(frozen=True)
 class Edit:
-    """Replaces a part of a text."""
+    """The replacement of the characters from offset `start` to `end` with `text`."""
 
     start: int
     end: int
@@ -34,7 +34,7 @@ def adding(text: str, block: Directive, lines: Sequence[str]) -> Edit:
 
 
 def edited(text: str, edits: Sequence[Edit]) -> tuple[str, list[int]]:
-    """Return the new text, and for each of its lines the number of the line that it came from."""
+    """Apply the edits. Return the new text, and the original line number of each new line."""
     pieces, origins, done, line = [], [1], 0, 1
     for edit in [*sorted(edits, key=lambda each: (each.start, each.end)), Edit(len(text), 0)]:
         kept = text[done : edit.start]

@@ -10,16 +10,16 @@ from roles.lb.syntax import Directive, files_in, parse
 PLACE = re.compile(r"(?P<port>\d{1,5})|(?P<address>\[.*\]|[^:]+)(?::(?P<at>\d{1,5}))?")
 EVERYWHERE = ("", "*", "0.0.0.0", "[::]")
 LOOPBACK = re.compile(r"127\.[\d.]+|localhost|\[::1\]")
-# nginx's default.
+# The port that nginx uses if a server block specifies none.
 PORT = 80
 
 
 @dataclass(frozen=True)
 class NginxSite:
-    """A server block; `ports` are those on which it listens at all addresses.
+    """A server block; `ports` are the ports on which it listens at all addresses.
 
-    It is explicitly the default server of the ports `default_at`, and uses TLS and the PROXY
-    protocol on those of `tls_at` and `proxied_at`.
+    `default_at`, `tls_at` and `proxied_at` are the subsets of `ports` with the options
+    `default_server`, `ssl` and `proxy_protocol`.
     """
 
     file: str
@@ -45,7 +45,7 @@ class NginxUpstream:
 
 @dataclass(frozen=True)
 class Listen:
-    """A port of a server block; `address` is "" if the directive has none."""
+    """A `listen` directive; `address` is "" if the directive has only a port."""
 
     address: str
     port: int
@@ -66,14 +66,14 @@ def read_nginx(text: str) -> Iterator[NginxSite | NginxUpstream]:
 
 
 def http_blocks(file: Directive, *names: str) -> list[Directive]:
-    """Return complete blocks, except those of `stream` and `mail`, which have the same names."""
+    """Return the blocks with these names, skipping unclosed blocks and `stream` and `mail`."""
     found = (block for block in file.below(*names) if block.inside and block.end)
     return [block for block in found if not (block.around("stream") or block.around("mail"))]
 
 
 def listens_of(server: Directive) -> list[Listen]:
     found = []
-    # Before 1.25.1, this switches all ports of the block to TLS.
+    # Before nginx 1.25.1, `ssl on` switches all ports of the block to TLS.
     implied = ["ssl" for each in server.inherited("ssl") if each.value == "on"]
     for place, *options in filter(None, [d.values for d in server.named("listen")] or [["*"]]):
         if parts := PLACE.fullmatch(place):

@@ -41,7 +41,7 @@ def _in_nginx(kind: type[NginxSite] | type[NginxUpstream]) -> Any:
 
 @dataclass(frozen=True)
 class LbFacts(SystemFacts, CertificateFacts):
-    """nginx, the app's site and its upstream; None if there is none yet."""
+    """The state of nginx, the app's site and its upstream. Missing values are None or empty."""
 
     nginx_version: str | None = text()
     nginx_active: bool = flag("nginx", "active")
@@ -55,41 +55,46 @@ class LbFacts(SystemFacts, CertificateFacts):
             _printed(found.get("nginx_includes", ())) + _printed(found.get("nginx_files", ()))
         )
     )
-    # The output of `nginx -T`, for files that are written back in whatever encoding they have.
+    # The undecoded output of `nginx -T`, so that edited files can keep their encoding.
     nginx_output: bytes | None = content("nginx_files")
+    # Whether the unmodified default site of Debian's package is enabled.
     debians_site: bool = flag()
 
-    # The checksums of the current files, and of those that nginx last loaded.
+    # The checksum of the files on disk, and the checksum of the files that nginx last loaded.
     lb_installed: str | None = text()
     lb_loaded: str | None = text()
     # The site's files that have changed since nginx loaded them.
     edited_by_hand: tuple[str, ...] = all_of()
     own_site_sum: str | None = text()
-    # The version of static_folder that nginx serves, and those that are on the host.
+    # The version of static_folder that nginx serves, and all versions that are on the host.
     static: str = text("")
     static_versions: tuple[str, ...] = all_of()
     balancing: str | None = text()
     upstream: tuple[FoundServer, ...] = all_of(read=_server)
-    # Files before format 3 list none.
+    # The slots (JVM instances) listed in the upstream file; empty before the kit's state format 3.
     backends: tuple[Backend, ...] = all_of("backend", Backend.parse)
-    # Visitors from before an adoption are sent to their old app. Its backends aren't listed above.
+    # Whether nginx still routes some visitors to an app that was started by hand, before the kit
+    # adopted (took over) the site. `backends` omits such apps.
     has_adopted_backends: bool = flag()
-    # "trial" with the run's ID while the host may go back to the old site, and then "done".
+    # The state of the adoption: "trial RUN_ID" while the host may still roll back to the old site,
+    # and then "done".
     adoption: str | None = text()
-    # The service that holds requests has stopped.
+    # Whether the hold service, which delays requests during a restart, is installed but not
+    # running.
     lacks_hold: bool = flag()
     site_enabled: bool = flag()
     maintenance: bool = flag()
-    # The site redirects to HTTPS, as all do for which the kit has set up TLS.
+    # Whether the site redirects to HTTPS, which it always does if the kit has set up TLS.
     redirects_to_tls: bool = flag()
-    # Sites of the kit's first version have no connection limits and trust every X-Forwarded-For.
+    # Traits of sites from previous kit versions. The first version set no connection limits and
+    # trusted every X-Forwarded-For header. Versions up to 0.4.0 could buffer responses.
     lacks_limits: bool = flag()
     buffers_responses: bool = flag()
     trusts_any_proxy: bool = flag()
 
     @property
     def sends_to(self) -> frozenset[str]:
-        """Return the addresses, with ports, to which this load balancer sends or will send."""
+        """Return HOST:PORT of each backend for which nginx is proxying or delaying requests."""
         if not (self.nginx_active and self.site_enabled):
             return frozenset()
         held = {each.address for each in self.backends if each.held_by}

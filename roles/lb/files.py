@@ -23,7 +23,7 @@ LOG_LIMIT = ("logrotate.conf", "systemd/system/logs.service", "systemd/system/lo
 
 
 def lb_paths(settings: LbSettings) -> list[str]:
-    """Return the paths of a load balancer's files, in the order of their checksum."""
+    """Return the paths of a load balancer's files, in the order in which they are checksummed."""
     paths = settings.paths
     pages = [f"{paths.error_pages}/{status}.html" for status in ERROR_PAGES]
     defaults = [nginx_default_file(port) for port in managed_ports(settings)]
@@ -36,7 +36,10 @@ def lb_paths(settings: LbSettings) -> list[str]:
 
 
 def managed_ports(settings: LbSettings) -> list[int]:
-    """With nginx_site, the operator's server blocks decide who gets requests for other names."""
+    """Return the ports for which the kit manages the default server.
+
+    With nginx_site there are none: the operator's server blocks handle unknown host names.
+    """
     return [] if settings.nginx_site else list(settings.listen_ports)
 
 
@@ -60,7 +63,8 @@ def lb_files(
     own = render_own_site(settings, peers, nginx, site)
     texts = [
         upstream,
-        # An announcement that a dead run has left changes the checksum, so the next run reloads.
+        # `announced_file` must not exist. If an interrupted deploy leaves that file behind, the
+        # checksum differs, so the next deploy reloads nginx.
         None,
         render_site(settings, peers, nginx, site),
         *pages,

@@ -1,4 +1,4 @@
-"""Puts nginx's files together as nginx does, so that a block has what it includes and inherits."""
+"""Resolves nginx's `include` directives, so that a parsed block has all that applies to it."""
 
 from collections.abc import Iterator, Mapping
 from fnmatch import fnmatchcase
@@ -10,9 +10,10 @@ from roles.lb.syntax import Directive, parse
 
 # The path and the text of each file.
 NginxFiles = tuple[tuple[str, str], ...]
-# Other blocks, such as `map` and `types`, include data.
+# The blocks that contain directives ("" is a whole file). Blocks such as `map` contain data
+# instead.
 WITH_DIRECTIVES = ("", "http", "server", "location", "if")
-# A file may include itself; nginx reports that.
+# Stops the recursion if a file includes itself. Reporting that mistake is left to nginx.
 DEEPEST_INCLUDE = 8
 
 
@@ -32,7 +33,7 @@ def included_patterns(block: Directive) -> list[str]:
 
 
 def _add_included(block: Directive, files: Mapping[str, str], depth: int = 0) -> Directive:
-    """Put the directives of each included file after its `include`. A missing file has none."""
+    """Insert each included file's directives after the `include`. Skip missing files."""
     children = []
     for child in block.children:
         children.append(child)
@@ -54,16 +55,16 @@ def _included(include: Directive, files: Mapping[str, str], depth: int) -> Itera
 
 @cache
 def http_block(files: NginxFiles) -> Directive:
-    """Return the http block with all that it includes; an empty one if nginx.conf is unknown."""
+    """Return the http block with its includes resolved; an empty block without nginx.conf."""
     texts, main = dict(files), LbPaths.nginx_conf
     whole = _add_included(parse(texts.get(main, ""), main), texts)
     return next(iter(whole.named("http")), Directive(["http"]))
 
 
 def in_configuration(text: str, files: NginxFiles, instead_of: str = "") -> Directive:
-    """Return the directives of a file that the http block includes, with those that it inherits.
+    """Parse a site's file, resolve its includes, and add the directives of the http block.
 
-    `instead_of` is its path, if `files` has a version of it.
+    If `files` contains a version of the same file, pass its path as `instead_of` to leave it out.
     """
     top = _add_included(parse(text), dict(files))
     shared = (each for each in http_block(files).children if each.name != "server")

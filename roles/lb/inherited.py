@@ -1,11 +1,13 @@
 """Keeps the directives of nginx's http block from acting twice on a request.
 
-The operator's server block inherits them, as it always did. The kit's block behind it would too.
+With `nginx_site`, a request passes through the operator's server block and then through the kit's
+server block. Both inherit from the http block, so the kit's block resets the inherited directives.
 """
 
 from roles.lb.own_site import OwnSite
 
-# The values in the kit's block. It always has these, so nginx.conf can change between deploys.
+# Values that switch each directive off. The kit's block always sets them, so that the operator can
+# add such a directive to nginx.conf between deploys.
 NEUTRAL_VALUES = {
     "allow": "all",
     "auth_basic": "off",
@@ -26,7 +28,8 @@ NEUTRAL_VALUES = {
     "satisfy": "all",
     "ssi": "off",
 }
-# It has these only if the http block does: nginx may not know them, or they have a cost.
+# These directives are reset only if the http block uses them, because nginx may lack the module, or
+# because the reset has a cost.
 IF_IN_USE = {
     "add_after_body": '""',
     "add_before_body": '""',
@@ -37,12 +40,12 @@ IF_IN_USE = {
     "proxy_cookie_flags": "off",
     "slice": "0",
     "ssl": "off",
-    # It can't be switched off, but one that changes nothing replaces all others.
+    # sub_filter has no "off" value, but a filter that changes nothing overrides inherited filters.
     "sub_filter": '"<session-cluster>" "<session-cluster>"',
     "sub_filter_types": "text/html",
     "userid": "off",
 }
-# nginx refuses these after the first `map`, and the kit's files come first.
+# nginx rejects these directives after the first `map`, and reads the kit's maps before nginx_site.
 BEFORE_ALL_MAPS = ("map_hash_bucket_size", "map_hash_max_size")
 
 
@@ -53,6 +56,6 @@ def resets(own: OwnSite) -> list[str]:
 
 
 def map_sizes(own: OwnSite | None) -> list[str]:
-    """Return the operator's directives that move to the beginning of the kit's first file."""
+    """Return the map hash sizes in nginx_site, which move to the top of the upstream file."""
     found = own.tree.named(*BEFORE_ALL_MAPS) if own else []
     return [each.written for each in found if not each.file]

@@ -1,7 +1,8 @@
-"""Keeps a load balancer's other sites working when the app leaves, by `retire` or the way back.
+"""Keeps a load balancer's other sites working when the app's nginx_site file is removed.
 
-Other sites can be in the app's nginx_site, because version 0.4.0 adopted whole files, or because
-the operator has added them. They can also have changed, or moved into the kit, since the adoption.
+That happens in `retire`, and when an adoption (the takeover of a hand-made site) is undone. The
+file can contain other sites, because kit version 0.4.0 adopted whole files, or because the operator
+added them. Since the adoption, other sites may also have been edited, or been adopted themselves.
 """
 
 import re
@@ -29,7 +30,7 @@ from roles.lb.other_sites import (
 from roles.lb.paths import LbPaths
 from roles.lb.syntax import Directive, files_in, parse
 
-# The name that a directive of the http block defines for other files.
+# Captures the name of an upstream, log format, variable or zone, which other files may refer to.
 DEFINED_NAME = re.compile(
     r"^(?:upstream|log_format) (\S+)|^(?:map|geo|split_clients) .*\$(\w+)$|zone=([\w-]+):"
 )
@@ -37,7 +38,7 @@ DEFINED_NAME = re.compile(
 
 @dataclass(frozen=True)
 class InstalledSite:
-    """The app's nginx_site as a load balancer has it; `files` is nginx's whole configuration."""
+    """The app's nginx_site as installed on a host; `files` is nginx's whole configuration."""
 
     paths: LbPaths
     files: NginxFiles
@@ -65,7 +66,7 @@ class InstalledSite:
         return [text for path, text in self.files if path not in own]
 
     def _is_apps(self, block: Directive) -> bool:
-        """Return whether a block uses the app's upstream or files, or has its `check_name`."""
+        """Return whether a block uses the app's upstream, static files or `check_name`."""
         name = self.paths.app_name.replace("-", "[-_]")
         is_used = re.search(rf"(//|\$\{{?){name}[-_](inner|static)\b", block.written)
         return bool(is_used) or self.paths.check_name in host_names([block])
@@ -74,7 +75,7 @@ class InstalledSite:
 
     @cached_property
     def kept_text(self) -> str:
-        """Return what other sites need of nginx_site; "" if they need nothing."""
+        """Return the part of nginx_site that other sites need; "" if they need nothing."""
         top = (" ".join(each.words) for each in parse(self.text).children)
         defined = {"".join(names) for line in top for names in DEFINED_NAME.findall(line)}
         used = set(re.findall(r"[\w.-]+", " ".join(self.other_texts)))
@@ -88,7 +89,7 @@ class InstalledSite:
 
     @property
     def kept_file(self) -> str:
-        """Return the file for the other sites after `retire`; "" if nginx would include none."""
+        """Return a path for `kept_text` that nginx includes; "" if there is no such path."""
         folders = map(dirname, (self.paths.own_site_link, self.paths.upstream_file))
         choices = (f"{folder}/{self.paths.app_name}.other-sites.conf" for folder in folders)
         patterns = http_includes(self.files)
@@ -119,12 +120,12 @@ class InstalledSite:
             if others := [path for path in others if "acme" not in path]:
                 yield f"{described([server])} also stops serving {', '.join(others)}."
 
-    # The way back undoes an adoption, and restores the nginx files that the adoption has changed.
+    # The methods below are for undoing an adoption, which restores the original nginx files.
 
     def revised_originals(self, texts: Mapping[str, tuple[str, str]]) -> dict[str, str]:
-        """Return the text to restore for each old file whose original would harm another site.
+        """Return a corrected text for each file whose original text would break another site.
 
-        `texts` has each file's original text, and its current one ("" if the file is gone).
+        `texts` has each file's original text and current text ("" if the file was removed).
         """
         originals = {path: servers_in(original) for path, (original, _) in texts.items()}
         returning = self._returning([each for servers in originals.values() for each in servers])
@@ -140,7 +141,7 @@ class InstalledSite:
         return revised
 
     def _returning(self, originals: Sequence[Directive]) -> list[Directive]:
-        """Return the original server blocks to restore; none if the app's aren't among them.
+        """Return the original server blocks to restore; [] if none of them belongs to the app.
 
         The blocks of other sites are left out, because nginx may have newer versions of them.
         """
@@ -169,14 +170,18 @@ class InstalledSite:
         return assigned
 
     def _base(self, original: str, current: str) -> str:
-        """Return a file without the app's blocks: the current one, if other sites use it."""
+        """Return the text to which the restored server blocks are added.
+
+        That is the current text if other sites use the file, else the original without server
+        blocks.
+        """
         current = current.replace(f"{rewritten_mark(self.paths.adopted)}\n", "")
         if servers_in(current) or (current and _marks(current) != _marks(original)):
             return current
         return edited(original, list(map(replacing, servers_in(original))))[0]
 
     def _with_blocks(self, text: str, blocks: Sequence[Directive]) -> str:
-        """Add blocks in the order in which nginx has them now, with today's default servers."""
+        """Add server blocks to `text`, preserving nginx's current order and default servers."""
 
         def place(block: Directive) -> int:
             return min(
@@ -193,7 +198,7 @@ class InstalledSite:
 
 
 def installed_site(paths: LbPaths, nginx_output: bytes) -> InstalledSite:
-    """Read the output of `nginx -T`. The texts must be written back in ANY_ENCODING."""
+    """Parse the output of `nginx -T`. Encode the texts with ANY_ENCODING to write them back."""
     return InstalledSite(paths, tuple(files_in(nginx_output.decode(ANY_ENCODING)).items()))
 
 
@@ -203,7 +208,7 @@ def _marks(text: str) -> set[str]:
 
 
 def _meaning(block: Directive) -> str:
-    """Return the directives, without the order of server blocks and without `default_server`."""
+    """Return a form for comparing blocks that ignores `default_server` and the servers' order."""
     listens = [[w for w in each.values if w != "default_server"] for each in block.named("listen")]
     # `listen 80` alone means the same as no `listen`.
     ignored = block.named("listen") if listens == [[IMPLICIT_PORT]] else []

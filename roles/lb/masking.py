@@ -10,12 +10,13 @@ PLAIN = re.compile(
     r"listen|server_name|root|index|include|expires|http2|gzip\w*|ssl_certificate\w*"
     r"|\w+_(timeout|size|buffers|buffering)"
 )
-# Other blocks, such as `map`, have data where these have the names of directives.
+# The blocks whose lines begin with a directive's name. In other blocks, such as `map`, the first
+# word is data and must be masked too.
 WITH_DIRECTIVES = {"server", "location", "if", "upstream", "limit_except"}
 
 
 def masked_site(text: str) -> list[Line]:
-    """Return the lines with the names of their directives, and few of the values."""
+    """Return the file's lines, masking the comments and the values of directives not in PLAIN."""
     blocks, words = list[str](), list[str]()
 
     def shown(token: re.Match[str]) -> str:

@@ -1,17 +1,17 @@
-"""nginx's features and limits on a host, derived from its facts."""
+"""Derives nginx's features and worker limits from a host's facts."""
 
 from dataclasses import dataclass, field
 
 from roles.lb.facts import LbFacts
 from roles.lb.includes import NginxFiles
 
-# Earlier versions enable HTTP/2 in `listen`, which is deprecated from this one on.
+# The first nginx version with the `http2` directive. It deprecates the `http2` option of `listen`.
 FIRST_TO_SAY_HTTP2 = (1, 25, 1)
-# A worker allocates half a kilobyte for each possible connection: less than one percent of the
-# host's memory for all workers.
+# Connections per megabyte of the host's memory. nginx allocates half a kilobyte for each possible
+# connection, so all workers together use less than one percent of the memory for this.
 CONNECTIONS_A_MEGABYTE = 16
 FEWEST_CONNECTIONS, MOST_CONNECTIONS = 2048, 65536
-# Each visitor's connection needs a second file: the connection to the app, or a static file.
+# File descriptors per connection: one for the visitor, and one for the app or a static file.
 FILES_A_CONNECTION = 2
 # A worker's other open files: logs, listening sockets, its connection to the master process.
 FURTHER_FILES = 512
@@ -21,9 +21,9 @@ FURTHER_FILES = 512
 class HostNginx:
     """nginx's properties that differ between hosts.
 
-    `says_http2` tells whether HTTP/2 has its own directive. `connections` and `open_files` are the
-    limits of each worker. `files` are those next to nginx_site, which may inherit from them or
-    include them.
+    `says_http2` tells whether nginx has the `http2` directive. `connections` and `open_files` are
+    the limits of each worker. `files` are the host's other nginx files, which the operator's file
+    (nginx_site) may include or inherit from.
     """
 
     ipv6: bool
@@ -34,7 +34,7 @@ class HostNginx:
 
 
 def host_nginx(facts: LbFacts) -> HostNginx:
-    """Return nginx's properties for a host; higher limits that it already has are kept."""
+    """Return nginx's properties for a host, never lowering the host's existing worker limits."""
     connections = max(_fitting_connections(facts), facts.worker_connections or 0)
     needed = FILES_A_CONNECTION * connections + FURTHER_FILES
     return HostNginx(
@@ -46,12 +46,12 @@ def host_nginx(facts: LbFacts) -> HostNginx:
 
 
 def _is_at_least(first: tuple[int, ...], version: str | None) -> bool:
-    # Without nginx, assume a current version.
+    # If nginx isn't installed yet, assume a current version.
     return version is None or tuple(map(int, version.split("."))) >= first
 
 
 def _fitting_connections(facts: LbFacts) -> int:
-    """Return the connections of each worker; nginx has one worker per processor."""
+    """Return the `worker_connections` that suit the host, with one worker per processor."""
     by_memory = facts.memory_mb * CONNECTIONS_A_MEGABYTE // facts.processors
     by_files = (facts.open_files_limit - FURTHER_FILES) // FILES_A_CONNECTION
     within = max(FEWEST_CONNECTIONS, min(by_memory, by_files, MOST_CONNECTIONS))

@@ -1,7 +1,7 @@
-"""Decides what becomes of nginx's files when an adoption takes the old site out.
+"""Decides which nginx files an adoption (the takeover of a hand-made site) removes or edits.
 
-A file that a wildcard includes is removed, unless it has other sites too. Any other file, such as
-nginx.conf, must go on existing, and only loses the app's server blocks.
+A file of the old site that is included through a wildcard is removed, unless it contains other
+sites too. Any other file, such as nginx.conf, must remain, and only loses the app's server blocks.
 """
 
 from posixpath import dirname
@@ -16,30 +16,33 @@ from roles.lb.paths import LbPaths
 from roles.lb.settings import LbSettings
 from roles.lb.syntax import Directive, files_in, parse
 
-# Reads any bytes, and writes them back unchanged.
+# Latin-1 decodes any bytes and encodes them back unchanged, whatever a file's real encoding is.
 ANY_ENCODING = "latin-1"
 
 
 def adopted_files(settings: LbSettings, facts: LbFacts) -> list[str]:
-    """Return the files of the old site, unless its adoption is over or this host has none."""
+    """Return the old site's files; [] if the adoption is over or the host has no old site."""
     has_old_site = any(site.file in settings.adopt_nginx for site in facts.nginx_sites)
     is_pending = facts.adoption != "done" and (facts.adoption or has_old_site)
     return settings.adopt_nginx if is_pending else []
 
 
 def keeps_debians_site(settings: LbSettings, facts: LbFacts) -> bool:
-    """Next to an adopted site, it goes on answering for unknown host names."""
+    """Return whether Debian's default site stays enabled.
+
+    Next to an adopted site, the default site continues to serve requests for unknown host names.
+    """
     return bool(settings.nginx_site and (facts.adoption or adopted_files(settings, facts)))
 
 
 def must_exist(path: str, files: NginxFiles) -> bool:
-    # An app that has moved out of the file earlier may still use its maps and zones.
+    # Another app that was adopted from this file may still use the file's maps and zones.
     is_shared = REWRITTEN in dict(files).get(path, "")
     return path == LbPaths.nginx_conf or path in http_includes(files) or is_shared
 
 
 def staying_servers(settings: LbSettings, facts: LbFacts) -> list[Directive]:
-    """Return the other sites' server blocks that stay in the files from which the app moves."""
+    """Return the server blocks in the old site's files that belong to other sites."""
     adopted, files = adopted_files(settings, facts), _files(facts)
     if not adopted or not settings.own_site:
         return []
@@ -63,7 +66,7 @@ def removed_files(settings: LbSettings, facts: LbFacts) -> list[str]:
 
 
 def remaining_files(settings: LbSettings, facts: LbFacts) -> NginxFiles:
-    """Return the files that nginx will read next to nginx_site."""
+    """Return the files that nginx will read besides the files that the kit writes for the app."""
     if not settings.nginx_site:
         return ()
     paths = settings.paths
@@ -73,10 +76,10 @@ def remaining_files(settings: LbSettings, facts: LbFacts) -> NginxFiles:
 
 
 def unread_files(settings: LbSettings, facts: LbFacts) -> list[str]:
-    """Return patterns for the kit's files that the http block doesn't include.
+    """Return the `include` patterns that the http block lacks for reading the kit's files.
 
-    They match no other file, such as a site that was never enabled. And nginx accepts that a
-    pattern matches nothing, as after `retire`.
+    The patterns match no other file, such as a site that was never enabled. They are globs rather
+    than plain paths, because nginx accepts a glob that matches nothing, as after `retire`.
     """
     paths, patterns = settings.paths, http_includes(_files(facts))
     if not http_block(_files(facts)).children:
@@ -88,7 +91,8 @@ def unread_files(settings: LbSettings, facts: LbFacts) -> list[str]:
     }
     if not settings.nginx_site:
         del needed[paths.own_site_link]
-    # The first is needed only for long or unknown host names, so it alone is no reason.
+    # The session-cluster-*.conf files matter only for long or unknown host names. So their pattern
+    # is returned only if one of the app's files is unread too.
     unread = [
         path
         for path in needed
@@ -117,7 +121,8 @@ def _edits(
 ) -> list[Edit]:
     edits: list[Edit] = []
     if is_adopted and path not in removed_files(settings, facts):
-        # The facts have the same blocks with their includes, but in another encoding.
+        # `known` has the same blocks as `blocks`, but with includes resolved and decoded as UTF-8.
+        # So the two lists are matched by position.
         known = [each for each in http_block(_files(facts)).named("server") if each.file == path]
         others, blocks = staying_servers(settings, facts), servers_in(text)
         staying = [block for block, same in zip(blocks, known, strict=False) if same in others]
@@ -125,6 +130,7 @@ def _edits(
         edits += stating_defaults(staying, _files(facts))
     if path == LbPaths.nginx_conf and (patterns := unread_files(settings, facts)):
         includes = "".join(f"{INDENT}include {pattern};\n" for pattern in patterns)
-        # Last, so that the default servers stay, and the formats of logs are known.
+        # Add the includes at the end of the http block, so that the implicit default servers don't
+        # change, and the included files can use every `log_format`.
         edits += (Edit(each.end - 1, each.end - 1, includes) for each in parse(text).named("http"))
     return edits

@@ -1,6 +1,7 @@
-"""Tells the app's server blocks from those of other sites in the same nginx file.
+"""Distinguishes the app's server blocks from other sites' blocks in the same nginx file.
 
-An adoption, its way back and `retire` use this to leave the other sites working.
+This keeps the other sites working when the kit takes over a hand-made site, undoes that takeover,
+or retires the app.
 """
 
 import re
@@ -42,7 +43,7 @@ def claims(servers: Iterable[Directive]) -> set[tuple[str, str, int]]:
 
 
 def overlapping(servers: Iterable[Directive], others: Iterable[Directive]) -> list[Directive]:
-    """Return the `servers` that get the same requests as one of the `others` would."""
+    """Return the `servers` that share a host name, address and port with one of `others`."""
     claimed = claims(others)
     return [each for each in servers if claims([each]) & claimed]
 
@@ -50,7 +51,7 @@ def overlapping(servers: Iterable[Directive], others: Iterable[Directive]) -> li
 def other_sites(
     servers: Sequence[Directive], of_app: Collection[Directive], files: NginxFiles
 ) -> list[Directive]:
-    """Return the `servers` that other sites need. `of_app` are known to be the app's."""
+    """Return the `servers` that other sites need. `of_app` are the app's known blocks."""
     app_names = host_names(of_app)
     app_names |= {n.removeprefix("www.") for n in app_names} | {f"www.{n}" for n in app_names}
     on_host = [*servers, *http_block(files).named("server")]
@@ -64,7 +65,8 @@ def other_sites(
         return bool(names & other_names) and not _redirect_targets(server) & app_names
 
     rest = [each for each in servers if each not in of_app]
-    # A block without host names serves all sites. It moves with the app only if no other is there.
+    # A block without host names serves all sites. It is assigned to the app only if `servers`
+    # contains no other site.
     has_others = any(map(is_other, rest))
     return [each for each in rest if is_other(each) or (has_others and not host_names([each]))]
 
@@ -87,9 +89,10 @@ def default_sockets(servers: Sequence[Directive]) -> set[str]:
 
 
 def stating_defaults(servers: Sequence[Directive], files: NginxFiles) -> list[Edit]:
-    """Return edits that keep `servers` the default servers when the order of files changes.
+    """Return edits that add `default_server` where one of `servers` is the implicit default.
 
-    Without a `default_server`, the first block of a socket gets the unknown host names.
+    Without `default_server`, the first block on a socket gets the requests for unknown host names.
+    So a change in the order of files could send these requests to another site.
     """
     blocks_at: dict[str, list[Directive]] = {}
     on_host = http_block(files).named("server")

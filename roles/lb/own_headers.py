@@ -1,7 +1,7 @@
-"""Decides which headers the app gets from a location of nginx_site.
+"""Decides which headers the app gets from a location of the operator's file (nginx_site).
 
-The app believes the forwarded headers, so they never come from a visitor. docs/own-nginx.md has
-the rules.
+The app trusts the forwarded headers, so a visitor must not be able to set them. docs/own-nginx.md
+has the rules.
 """
 
 import re
@@ -9,10 +9,11 @@ from collections.abc import Mapping
 
 from roles.lb.syntax import Directive
 
-# What a visitor, or a proxy in front of nginx, has claimed.
+# Matches the variables for incoming forwarded headers, which a visitor can forge.
 CLAIMED = re.compile(r"(?i)\$\{?(http_(x_forwarded_\w+|x_real_ip|forwarded))\}?")
 ADDS_TO_CLAIM = re.compile(r"\$\{?proxy_add_x_forwarded_for\b")
-# Values that say less than the kit's own, which know trusted_proxies.
+# Matches values that only repeat the request as nginx received it. The kit's variables are more
+# accurate, because they take trusted_proxies into account.
 USUAL = re.compile(r"(?i)\$(host(:\$server_port)?|scheme|server_port|proxy_host)|.*\$\{?http_.*")
 
 
@@ -23,13 +24,16 @@ def stated_headers(location: Directive) -> dict[str, str]:
 
 
 def _unusual(stated: Mapping[str, str], *names: str) -> str:
-    """Return the first value that tells something else than nginx has seen."""
+    """Return the first value of these headers that doesn't match USUAL; "" if there is none."""
     values = (stated.get(name, "") for name in names)
     return next((value for value in values if value and not USUAL.fullmatch(value)), "")
 
 
 def origin(stated: Mapping[str, str], variable: str) -> dict[str, str]:
-    """Return the site that a visitor has asked for. Without a port, that follows from the rest."""
+    """Return nginx expressions for the scheme, host, port and prefix that a visitor requested.
+
+    If the port is "", the kit's server block derives it from the host and the scheme.
+    """
     scheme = _unusual(stated, "x-forwarded-proto")
     host = _unusual(stated, "x-forwarded-host", "host")
     has_port = "x-forwarded-port" in stated or not (scheme or host)
@@ -44,7 +48,7 @@ def origin(stated: Mapping[str, str], variable: str) -> dict[str, str]:
 def forwarded_headers(
     stated: Mapping[str, str], variable: str, has_proxies: bool
 ) -> dict[str, str]:
-    """Return the value of each header that describes the visitor's request; "" sends none."""
+    """Return the values of Host and the forwarded headers; nginx omits a header that is ""."""
     asked = origin(stated, variable)
     kits = {
         "Host": asked["Host"],
@@ -60,7 +64,7 @@ def forwarded_headers(
     headers = {
         name: _value(stated.get(name.lower()), value, has_proxies) for name, value in kits.items()
     }
-    # The header may be missing, or name another site than the one that nginx has chosen.
+    # Replace $http_host: the Host header may be missing, or name another site than nginx selected.
     headers |= {name: f"{variable}_host" for name in headers if headers[name] == "$http_host"}
     return headers | {"Host": headers["Host"] or kits["Host"]}
 

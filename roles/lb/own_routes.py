@@ -1,4 +1,4 @@
-"""Finds the path at which visitors reach a page of the app, if the operator's file moves it."""
+"""Maps the app's paths to public paths, which differ if the operator's nginx_site rewrites them."""
 
 import re
 from collections.abc import Iterator
@@ -14,7 +14,7 @@ REPLACED = re.compile(r"([\w/.-]*)\$1")
 
 
 def visitors_path(own: OwnSite, path: str) -> str | None:
-    """Return where visitors request a path of the app; None if no location is known to pass it."""
+    """Return the public path for a path of the app; None if no known location leads to it."""
     server = own.app_servers[0]
     location_of = cache(partial(location_for, server))
     for each in (each for each in own.passes if each.server is server):
@@ -26,14 +26,14 @@ def visitors_path(own: OwnSite, path: str) -> str | None:
 
 
 def moved_prefix(each: Pass) -> tuple[str, str] | None:
-    """Return a location's prefix, and the other one that its proxy_pass puts in that place."""
+    """Return a location's prefix and the prefix that `proxy_pass` replaces it with, or None."""
     outer = "".join(each.location.values[-1:])
     is_moved = outer.startswith("/") and each.path.startswith("/") and "$" not in each.path
     return (outer, each.path) if is_moved and outer != each.path else None
 
 
 def _prefixes(each: Pass) -> Iterator[tuple[str, str]]:
-    """Yield the possible beginnings of a visitor's path, each with what the app gets instead."""
+    """Yield a location's public path prefix, paired with the prefix that the app receives."""
     for pattern, replacement, *_ in (
         r.values for r in each.location.named("rewrite") if r.words[2:]
     ):
@@ -44,7 +44,7 @@ def _prefixes(each: Pass) -> Iterator[tuple[str, str]]:
 
 
 def location_for(block: Directive, path: str) -> Directive | None:
-    """Choose as nginx does: an exact match, else a regular expression, else the longest prefix."""
+    """Return the location that nginx selects: exact match, else regex, else longest prefix."""
     kinds = [(*kind_of(each), each) for each in block.named("location") if each.values]
     for modifier, text, each in kinds:
         if modifier == "=" and text == path:
@@ -61,7 +61,7 @@ def location_for(block: Directive, path: str) -> Directive | None:
 
 
 def matches_pattern(location: Directive, path: str) -> bool:
-    """Test a regular expression. Python names groups differently, and lacks parts of PCRE."""
+    """Return whether a regex location matches a path; False if Python can't compile the regex."""
     modifier, text = kind_of(location)
     pattern = re.sub(r"\(\?<(?=\w)", "(?P<", text)
     with suppress(re.error):
@@ -70,7 +70,7 @@ def matches_pattern(location: Directive, path: str) -> bool:
 
 
 def kind_of(location: Directive) -> tuple[str, str]:
-    """Return a location's modifier and its text, which need no space between them."""
+    """Return a location's modifier and its path or regex, even with no space between them."""
     written = "".join(location.values)
     modifier = next((sign for sign in ("=", "^~", "~*", "~") if written.startswith(sign)), "")
     return modifier, written.removeprefix(modifier)

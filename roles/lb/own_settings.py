@@ -18,7 +18,7 @@ NAME = TypeAdapter[str](ServerName)
 
 
 def implied_settings(settings: LbSettings) -> dict[str, object]:
-    """Return the settings that follow from nginx_site; raises RefusedError if it is unusable."""
+    """Return the settings that nginx_site implies; raises RefusedError for an unusable file."""
     own = settings.own_site
     if own is None:
         return {}
@@ -40,7 +40,7 @@ def _port(listens: list[Listen], configured: int, tls: bool) -> int:
 
 
 def _names(settings: LbSettings, own: OwnSite) -> list[str]:
-    """Return the name that the kit visits, and the others that its own certificate must cover."""
+    """Return the host name for test requests, then the names that need the kit's certificate."""
     others = [each for each in own.servers if settings.uses_tls and needs_certificate(each)]
     full = [name for name in _host_names(own.app_servers[0]) if not name.startswith("*.")]
     return list(dict.fromkeys([*full[:1], *(n for each in others for n in _host_names(each))]))
@@ -76,7 +76,10 @@ def _certificate(server: Directive) -> dict[str, str]:
 
 
 def certificate_error(settings: LbSettings, own: OwnSite) -> str | None:
-    """Report a block for the app with HTTPS and no certificate; `own` knows its host's files."""
+    """Return an error if the app's server block has HTTPS but no certificate, else None.
+
+    `own` must come from `among_files`, because another file on the host may set the certificate.
+    """
     main = own.app_servers[0]
     if settings.tls_certificate != KNOWN_TO_NGINX or not needs_certificate(main):
         return None
@@ -87,7 +90,7 @@ def certificate_error(settings: LbSettings, own: OwnSite) -> str | None:
 
 
 def _mistakes(settings: LbSettings, own: OwnSite) -> Iterator[str]:
-    """Yield what would make the file unusable although nginx might accept it."""
+    """Yield an error for each mistake that the kit can't work with, even if nginx accepts it."""
     for block in own.tree.below("server", "location", "if"):
         if block.inside and not block.end:
             yield f"{own.place(block)}: this {block.name} block is never closed; a }} is missing."

@@ -1,6 +1,6 @@
-"""Reads the operator's own server blocks (`nginx_site`), which are in front of the kit's.
+"""Parses the operator's own server blocks (`nginx_site`), which proxy to the kit's server block.
 
-visitors -> the operator's server block -> a Unix socket -> the kit's server block -> slots
+visitors -> the operator's server block -> a Unix socket -> the kit's server block -> the app
 """
 
 import re
@@ -21,7 +21,7 @@ TIMEOUTS = ("proxy_read_timeout", "proxy_send_timeout")
 
 @dataclass(frozen=True)
 class Pass:
-    """A proxy_pass to the app. `path` follows the upstream's name."""
+    """A `proxy_pass` to the app. `path` is the part of the URL after the upstream's name."""
 
     directive: Directive
     location: Directive
@@ -31,9 +31,10 @@ class Pass:
 
 @dataclass(frozen=True)
 class OwnSite:
-    """The text of the file at `path`, in which the app is the upstream `app_name`.
+    """The operator's nginx file, which refers to the app as the upstream `app_name`.
 
-    With the other `files` of a load balancer, its blocks also have what they include and inherit.
+    If `files` has a load balancer's other nginx files, the parsed blocks also contain the
+    directives that they include or inherit from those files.
     """
 
     path: str
@@ -89,8 +90,8 @@ class OwnSite:
 
     @cached_property
     def header_buffers(self) -> tuple[int, int]:
-        """The number of buffers for a request's headers, and the largest one's size in KB."""
-        # nginx may take those of the port's default server.
+        """The highest count of request header buffers, and the largest header buffer in KB."""
+        # Search all blocks, because nginx may use the buffers of the port's default server.
         limits = [each.values for each in self.tree.below("large_client_header_buffers")]
         counts = [int(each[0]) for each in limits if each and each[0].isdecimal()]
         sizes = [each[-1] for each in limits if each]
@@ -111,7 +112,7 @@ def streams_bodies(location: Directive) -> bool:
 
 
 def other_backends_in(location: Directive, of_app: Collection[Directive]) -> list[Directive]:
-    """Return the locations in one for the app that pass requests elsewhere, and inherit from it."""
+    """Return the locations nested in `location` that proxy to a backend other than the app."""
     nested = (each for each in location.named("location") if not each.file and each not in of_app)
     return [each for each in nested if any(each.below("proxy_pass"))]
 
@@ -122,13 +123,13 @@ def has_tls(server: Directive) -> bool:
 
 @cache
 def among_files(own: OwnSite, files: NginxFiles) -> OwnSite:
-    """Return the site as a load balancer with these other files reads it."""
+    """Return a copy of `own` that includes and inherits from a load balancer's other `files`."""
     return replace(own, files=files)
 
 
 @cache
 def read_own_site(path: str, app_name: str) -> OwnSite:
-    """Read the file once per run, so that all hosts get the same; raises RefusedError."""
+    """Read the file, cached so that all hosts get the same text; raises RefusedError."""
     file = Path(path)
     try:
         if file.is_file() and file.stat().st_size <= MOST_BYTES:

@@ -1,4 +1,4 @@
-"""Finds nginx's files with the app's name that the kit has not made."""
+"""Finds files that the kit didn't create at the paths that it uses on a load balancer."""
 
 from collections.abc import Iterator
 from posixpath import dirname
@@ -12,7 +12,7 @@ def _files(paths: LbPaths) -> list[str]:
 
 
 def named_files(paths: LbPaths) -> list[str]:
-    """Return the paths that the functions below need the entries of."""
+    """Return the files that `entries` must describe for the functions below."""
     return [*_files(paths), paths.site_link]
 
 
@@ -28,7 +28,8 @@ def is_load_balancer(paths: LbPaths, entries: Entries) -> bool:
 def foreign_to_lb(paths: LbPaths, entries: Entries) -> Iterator[str]:
     """Yield the files and folders that the kit must not change or delete."""
     yield from unmarked(entries, _files(paths), {paths.site_link: paths.site_file})
-    # Error pages have no mark, and a failed first deploy may have left them.
+    # Error pages have no comment that marks them as the kit's files. Assume that the kit made them
+    # if it has run on this host before, even if that deploy failed.
     if is_load_balancer(paths, entries) or has_run(paths, entries):
         return
     outer, pages = (entries.get(path) for path in named_folders(paths))

@@ -5,28 +5,30 @@ from roles.engine.paths import AppPath
 
 
 class LbPaths(CertificatePaths):
-    """nginx's files: the app's, and those that all sites share."""
+    """The app's nginx files, and the nginx files that all sites share."""
 
     site_file = AppPath("/etc/nginx/sites-available/{app}")
     site_link = AppPath("/etc/nginx/sites-enabled/{app}")
-    # The operator's own server blocks, and the socket through which they reach the kit's.
+    # The operator's server blocks (nginx_site), and their socket to the kit's server block.
     own_site_file = AppPath("/etc/nginx/sites-available/{app}.session-cluster.conf")
     own_site_link = AppPath("/etc/nginx/sites-enabled/{app}.session-cluster.conf")
     inner_socket = AppPath("/run/session-cluster-{app}.socket")
     socket_unit_options = AppPath("/etc/systemd/system/nginx.service.d/session-cluster-{app}.conf")
     # A folder for each version of static_folder.
     static_releases = AppPath("/var/lib/session-cluster/{app}/static")
-    # Copies of nginx's files as they were edited by hand, before a run replaced them.
+    # Backups of nginx files that were edited by hand and then overwritten by the kit.
     edited_files = AppPath("/var/lib/session-cluster/{app}/edited")
-    # What an adoption has replaced; roles/agent/adoption/old_apps.py describes the files.
+    # What is needed to restore a hand-made site that the kit has taken over.
+    # roles/agent/adoption/old_apps.py describes the files.
     adopted = AppPath("/var/lib/session-cluster/{app}/adopted")
     upstream_file = AppPath("/etc/nginx/conf.d/{app}-upstream.conf")
-    # An empty file for each routing that a newer one has replaced, named by its ID.
+    # Has an empty file for each outdated routing (set of cookie routes), named by the routing's ID.
     outdated_routings = AppPath("/usr/share/{app}/session-cluster-outdated")
-    # The next upstream file, from before any load balancer loads it until this one has.
+    # A copy of the next upstream file. It is written before any load balancer reloads, and removed
+    # when this load balancer installs the new file.
     announced_file = AppPath("/usr/share/{app}/session-cluster-announced.conf")
     error_pages = AppPath("/usr/share/{app}/errors")
-    # The service that holds requests while their slot restarts.
+    # The hold service, which delays requests while their JVM restarts.
     hold_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-hold.service")
     hold_script = AppPath("/usr/share/{app}/hold.py")
     earlier_hold_script = AppPath("/usr/share/{app}/hold.pl")
@@ -34,19 +36,19 @@ class LbPaths(CertificatePaths):
     hold_socket = AppPath("/run/session-cluster-{app}-hold/socket")
     access_log = AppPath("/var/log/nginx/{app}.access.json.log")
     error_log = AppPath("/var/log/nginx/{app}.error.log")
-    # The timer that rotates both when they are large.
+    # The logrotate configuration and systemd units that rotate both logs when they are large.
     log_limit_file = AppPath("/usr/share/{app}/session-cluster-logrotate.conf")
     log_limit_service = AppPath("/etc/systemd/system/session-cluster-{app}-logs.service")
     log_limit_timer = AppPath("/etc/systemd/system/session-cluster-{app}-logs.timer")
-    # The host name for health checks of nginx. It is short because nginx has only 64 bytes for a
-    # name and its own data.
+    # The host name for health checks of nginx. It is short to fit into nginx's default hash bucket
+    # for server names, which has 64 bytes including overhead.
     check_name = AppPath("{app}.invalid")
 
     nginx_conf = "/etc/nginx/nginx.conf"
     default_site_link = "/etc/nginx/sites-enabled/default"
-    # Included outside the http block.
+    # Sets worker_shutdown_timeout. nginx includes this folder outside the http block.
     nginx_shutdown_file = "/etc/nginx/modules-enabled/90-session-cluster.conf"
-    # The bucket size for long host names, once for all sites.
+    # Sets server_names_hash_bucket_size for all sites, if a site has a long host name.
     nginx_names_file = "/etc/nginx/conf.d/session-cluster-names.conf"
     # The default servers for unknown host names; * is the port.
     nginx_default_files = "/etc/nginx/conf.d/session-cluster-default-*.conf"

@@ -1,4 +1,4 @@
-"""The server blocks that a load balancer had before a run, so that the run can put them back."""
+"""Recovers a load balancer's previous site files from its facts, so a deploy can roll back."""
 
 from roles.engine.installed_files import checksum
 from roles.engine.templates import render
@@ -8,14 +8,16 @@ from roles.lb.includes import matches
 from roles.lb.paths import nginx_default_file
 from roles.lb.settings import LbSettings
 
-# `nginx -T` doesn't show how many line breaks end its last file.
+# `nginx -T` doesn't show how many line breaks end its last file. So each count below this limit is
+# tried until the checksum matches.
 MOST_LINE_BREAKS = 10
 
 
 def previous_site(settings: LbSettings, facts: LbFacts) -> dict[str, str | None]:
-    """Return each file's text by its path, or None if it didn't exist; nothing if one is unknown.
+    """Return the previous text of each site file by path; None for a file that didn't exist.
 
-    The operator's blocks and the kit's come back together, because each relies on the other.
+    The result is empty if a text can't be recovered. The operator's server blocks and the kit's
+    server block depend on each other, so they must be restored together.
     """
     paths, texts = settings.paths, facts.nginx_files
     own = _with_checksum(texts.get(paths.own_site_link, ""), facts.own_site_sum)

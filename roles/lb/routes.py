@@ -1,4 +1,7 @@
-"""Decides which cookies lead to which slot, for nginx and for the hold service."""
+"""Builds the patterns that map a Cookie header to a slot (a JVM instance of an app server).
+
+nginx uses these routes, and so does the hold service, which delays requests during a restart.
+"""
 
 import re
 from base64 import b64encode
@@ -8,7 +11,7 @@ from roles.agent.hold.routes import BY_ADDRESS, IN_REDIS, Route
 from roles.lb.backends import Backend
 from roles.lb.cookies import COOKIE_START, ENCODED_UUID, PLAIN_UUID, SessionCookies
 
-# The value of Tomcat's session cookie: its own ID, a dot, and a slot's ID.
+# The value of Tomcat's session cookie: a random ID, a dot, and a slot's ID.
 TOMCAT_VALUE = r"[0-9A-Za-z]{16,}\.[0-9a-f]{8,10}(;|$)"
 
 
@@ -18,19 +21,22 @@ def routes_to_slots(
     cookies: SessionCookies,
     affinity_cookie: str,
 ) -> Iterator[Route]:
-    """Yield the routes for cookies that lead to a certain slot. The first match counts.
+    """Yield the routes for cookies that lead to a specific slot. The first match wins.
 
-    Tomcat appends the slot's ID to the session's. With other web servers, the affinity cookie has
-    it. A session that is from Redis names no slot, so the first character of its ID decides.
+    Tomcat appends the slot's ID to the session ID. With other web servers, nginx's affinity cookie
+    contains the slot's ID. A session that has moved from Redis into memory is routed by the first
+    character of its ID, which is looked up in the slots' `prefixes`.
     """
     affinity = f"{COOKIE_START}{affinity_cookie}="
     yield from _routes_by_slot_id(in_memory, r"\.")
     if owners := [slot for slot in in_memory if slot.prefixes]:
-        # In a later swap to `clustered`, the IDs of sessions in Redis match the prefixes too.
+        # If the site changes back to `clustered`, the IDs of sessions in Redis match the prefixes
+        # too. So the routes to slots that use Redis must come first.
         for slot in in_redis:
             if slot.families:
                 yield Route(slot.id, rf"\.{_id_in_families(slot)}")
-            # If the slot has prefixes, some of its former visitors may be in memory by now.
+            # If the slot has prefixes, sessions that it served may have moved into memory, so its
+            # affinity cookie doesn't imply a session in Redis.
             if slot.state == "active" and not slot.prefixes:
                 yield Route(IN_REDIS, f"{affinity}{slot.id}(;|$)")
         yield from _routes_by_prefix(owners + [s for s in in_redis if s.prefixes], cookies)
@@ -38,7 +44,7 @@ def routes_to_slots(
 
 
 def _routes_by_slot_id(slots: Sequence[Backend], before_id: str) -> Iterator[Route]:
-    """A slot that has taken sessions over also gets the IDs of their families."""
+    """Yield routes for each slot's ID, then for the slots whose sessions it has taken over."""
     for slot in slots:
         yield Route(slot.id, f"{before_id}{slot.id}(;|$)")
     for slot in slots:
@@ -51,7 +57,10 @@ def _id_in_families(slot: Backend) -> str:
 
 
 def _routes_by_prefix(slots: Sequence[Backend], cookies: SessionCookies) -> Iterator[Route]:
-    """Spring Session's cookie comes first, as it does in the library (OldCookies.java)."""
+    """Yield the routes that select a slot by the first character of the session ID.
+
+    Spring Session's cookie takes precedence over Tomcat's cookie, as in the kit's OldCookies.java.
+    """
     named = f"{COOKIE_START}{re.escape(cookies.in_redis)}="
     for slot in slots:
         plain = f"(?=[{slot.prefixes}]){PLAIN_UUID}"
@@ -65,13 +74,14 @@ def _routes_by_prefix(slots: Sequence[Backend], cookies: SessionCookies) -> Iter
 
 def _encoded_uuid(prefixes: str) -> str:
     """Return a pattern for the UUIDs in base64 that begin with one of these characters."""
-    # The first two characters in base64 also depend on whether a digit or a letter follows.
+    # The second Base64 character also depends on whether the UUID's second character is a digit or
+    # a letter.
     starts = (b64encode(f"{first}{second}".encode())[:2] for first in prefixes for second in "0a")
     return f"(?={b'|'.join(starts).decode()}){ENCODED_UUID}"
 
 
 def routes_to_redis(cookies: SessionCookies) -> list[Route]:
-    # The session of a slot that is gone may have moved into Redis, and keeps its old cookie.
+    # A session that has moved into Redis keeps its Tomcat cookie, with the ID of a stopped slot.
     moved = f"={TOMCAT_VALUE}"
     return [Route(IN_REDIS, pattern) for pattern in (*cookies.redis_patterns, moved)]
 

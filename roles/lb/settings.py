@@ -16,7 +16,6 @@ from roles.virtual_ip.settings import VirtualIpSettings
 
 StickyBy = Literal["address", "cookie"]
 Scheme = Literal["http", "https"]
-# The ports of URLs without one.
 DEFAULT_PORTS: dict[Scheme, int] = {"http": 80, "https": 443}
 
 
@@ -30,7 +29,7 @@ AssetPath = Annotated[
     StringConstraints(pattern=r"^/(([A-Za-z0-9._~-]|[^\x00-\x9f\s])+/)+$"),
     BeforeValidator(_decoded),
 ]
-# nginx refuses the same location twice.
+# Duplicates are removed, because nginx rejects a duplicate location.
 AssetPaths = Annotated[list[AssetPath], AfterValidator(lambda paths: list(dict.fromkeys(paths)))]
 Endpoint = Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9-]+(/[A-Za-z0-9-]+)*$")]
 HostPath = Annotated[
@@ -52,7 +51,7 @@ class LbSettings(CertificateSettings, VirtualIpSettings):
     )
     http_port: Port = setting(example=8000)
     https_port: Port = setting(example=8443)
-    # Two years; browsers' preload lists require at least one.
+    # The maximum is two years. Browsers' preload lists require at least one year.
     hsts_seconds: Annotated[int, duration_in("s", "0s", "730d")] = setting(example="365d")
     trusted_proxies: list[Network] = setting(example=["203.0.113.0/24"])
     proxy_protocol: bool = setting(example=True)
@@ -83,7 +82,7 @@ class LbSettings(CertificateSettings, VirtualIpSettings):
         return read_own_site(self.nginx_site, self.app_name) if self.nginx_site else None
 
     def public_path(self, path: str) -> str:
-        """Return where visitors request a path of the app."""
+        """Return the public path for a path of the app; nginx_site may make the two differ."""
         return (self.own_site and visitors_path(self.own_site, path)) or path
 
     @property

@@ -1,4 +1,4 @@
-"""The app's nginx site, its error pages, and the default server for unknown host names."""
+"""Renders the app's nginx site, its error pages, and the default server for unknown hosts."""
 
 import re
 from collections.abc import Collection, Mapping, Sequence
@@ -22,8 +22,8 @@ from roles.site import FORM_ALLOWANCE_MB, HEADER_BUFFER_KB, HEADER_BUFFERS
 # The Retry-After header of error pages.
 RETRY_AFTER_SECONDS = 60
 ERROR_PAGES = (413, 429, 502, 503)
-# How long nginx's old workers may finish open requests, as a multiple of drain_timeout. Requests to
-# a server that is being drained end earlier; others may be long uploads to other servers.
+# How long nginx's old workers get to finish open requests, as a multiple of drain_timeout. Requests
+# to a draining server end sooner, but the workers may also carry long uploads to other servers.
 OLD_WORKERS_DRAINS = 10
 # How long a WebSocket may be idle.
 STREAM_SECONDS = 3600
@@ -66,7 +66,7 @@ def render_default(settings: LbSettings, nginx: HostNginx, port: int) -> str:
 
 
 def error_page(status: int, own: Mapping[PageStatus, str]) -> str:
-    """Return the page for a status: the operator's if `own` has its path, else the kit's."""
+    """Return the operator's page for a status if `own` has a path for it, else the default page."""
     page = own.get(cast(PageStatus, str(status)))
     if not page:
         return (TEMPLATES / f"nginx/html/{status}.html").read_text(encoding="utf-8")
@@ -80,11 +80,12 @@ def error_page(status: int, own: Mapping[PageStatus, str]) -> str:
 
 @dataclass(frozen=True)
 class SiteState:
-    """The state that a site is rendered for.
+    """The inputs of the site's templates that don't come straight from the settings.
 
-    `actuators` are Actuator's paths, which visitors can't access. The checksums are those of the
-    certificate and the session ticket key, so that new content in the same file changes the site.
-    `static` names the folder of static files that visitors get.
+    `actuators` are Actuator's paths, which nginx blocks. The checksums of the certificate and the
+    TLS ticket key are written into the site's file, so that a new certificate or key causes a
+    reload. `holds_long` lets requests wait longer for a restart, during a breaking database
+    migration. `static` is the version of static_folder to serve.
     """
 
     maintenance: bool
@@ -98,14 +99,14 @@ class SiteState:
 def render_site(
     settings: LbSettings, peers: Sequence[Member], nginx: HostNginx, state: SiteState
 ) -> str:
-    """Return the nginx site of a load balancer; `peers` are the others."""
+    """Return the nginx site of a load balancer; `peers` are the other load balancers."""
     return render("nginx/sites-available/site.conf.j2", **_values(settings, peers, nginx, state))
 
 
 def render_own_site(
     settings: LbSettings, peers: Sequence[Member], nginx: HostNginx, state: SiteState
 ) -> Completed | None:
-    """Return the operator's server blocks, as a load balancer gets them; None if there are none."""
+    """Return the operator's nginx_site with the kit's additions; None if nginx_site isn't set."""
     own = _own_site(settings, nginx)
     return complete(own, settings, _values(settings, peers, nginx, state)) if own else None
 
@@ -115,19 +116,19 @@ def _own_site(settings: LbSettings, nginx: HostNginx) -> OwnSite | None:
 
 
 def _inner_values(own: OwnSite) -> dict[str, object]:
-    """Return what the kit's block needs to let through all that the operator's blocks accept."""
+    """Return template variables that make the kit's block accept all that nginx_site passes on."""
     count, size_kb = own.header_buffers
     return {
         "resets": resets(own),
         "streams_bodies": any(streams_bodies(each.location) for each in own.passes),
-        # The kit adds a few headers.
+        # Leave room for the headers that the kit adds.
         "header_buffers": max(HEADER_BUFFERS, count + 1),
         "header_buffer_kb": max(HEADER_BUFFER_KB, size_kb + 1),
     }
 
 
 def _asked(settings: LbSettings) -> dict[str, str]:
-    """Return the variables by which the kit's server block knows what a visitor has asked for."""
+    """Return the nginx variables that hold the original request's peer, scheme, host and port."""
     variable = f"${variable_name(settings)}"
     if settings.nginx_site:
         return {name: f"$http_sessioncluster{name}" for name in ("peer", "scheme", "host")}
@@ -192,9 +193,9 @@ def _host_pattern(names: Collection[str]) -> str:
 def _spellings(actuators: Collection[str], public: Collection[str]) -> str:
     """Return a regular expression for Actuator's paths and everything below them.
 
-    It covers all spellings that the app server accepts, such as double slashes and path parameters,
-    but not paths that only begin in the same way, such as /actuators. The `public` endpoints are
-    left out, in their plain spelling only.
+    It matches all spellings that the app server accepts, such as double slashes and path
+    parameters, but not longer names such as /actuators. A `public` endpoint is exempt only if the
+    request spells its path exactly.
     """
     parameters = "(;[^/]*)?"
     slash = f"{parameters}(/{parameters})+"

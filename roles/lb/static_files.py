@@ -1,4 +1,4 @@
-"""The folder of static files that belongs to a release, in versions on the load balancers."""
+"""Uploads a release's static files (`static_folder`) to the load balancers, in versions."""
 
 import os
 import tarfile
@@ -26,7 +26,7 @@ VERSION_LENGTH = 12
 
 @dataclass(frozen=True)
 class StaticFolder:
-    """A folder on this machine, the names of its files, and a checksum of all."""
+    """A local folder and the names of its files; `version` is a checksum of names and contents."""
 
     path: Path
     names: tuple[str, ...]
@@ -35,7 +35,7 @@ class StaticFolder:
 
 @cache
 def read_static_folder(folder: str) -> StaticFolder:
-    """Read the folder once per run; raises RefusedError."""
+    """List and checksum the folder's files; raises RefusedError if it is empty or unreadable."""
     path, version = Path(folder), sha256()
     try:
         names = tuple(sorted(_names(path)))
@@ -64,7 +64,7 @@ def _names(folder: Path, prefix: str = "") -> Iterator[str]:
 
 
 def pack(folder: StaticFolder, file: Path) -> None:
-    """Write the archive that the agent's step `static` unpacks."""
+    """Write the archive that roles/agent/steps/static.py unpacks on the load balancer."""
     own = b"".join(os.fsencode(name) + b"\0" for name in folder.names)
     with tarfile.open(file, "w:gz", compresslevel=1, dereference=True) as archive:
         for name in folder.names:
@@ -75,10 +75,11 @@ def pack(folder: StaticFolder, file: Path) -> None:
 
 
 def bridge_between(served: str, version: str) -> str:
-    """Return the name of the version that has the served files, and also a new version's assets.
+    """Return the name of the bridge: a version with the served files plus the new assets.
 
-    Load balancers don't reload at the same moment, so a new page may ask one that hasn't switched.
-    All of them serve this version first.
+    Load balancers don't reload at the same moment, so a new page could request its assets from a
+    load balancer that still serves the old version. To avoid that 404, all load balancers serve the
+    bridge first.
     """
     return f"{served}+{version}"
 
@@ -92,9 +93,9 @@ def install(
     folder: StaticFolder | None,
     kept: Collection[str],
 ) -> Commands:
-    """Prepare a version next to the one that nginx serves, and remove those that aren't `kept`.
+    """Install `version` next to the version that nginx serves, and remove versions not `kept`.
 
-    Without a `folder`, as in a rollback, a load balancer that lacks it gets it from another one.
+    Without a `folder`, as in a rollback, a missing version is copied from another load balancer.
     """
     facts = run.facts(member)
     if version in ("", facts.static) and version in ("", *facts.static_versions):
@@ -112,7 +113,7 @@ def install(
     )
     yield from _send(run, member, lbs, folder, versions)
     if needs_bridge:
-        # The rollout uses only a bridge that the facts show.
+        # Refresh the facts, because the rollout uses the bridge only if the facts list it.
         yield FunctionCommand(_read_facts_again, (run, member), {})
 
 

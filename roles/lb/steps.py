@@ -1,4 +1,4 @@
-"""Renders nginx's files for each stage of a run, and loads them."""
+"""Renders nginx's files for each stage of a deploy, and tests or loads them on a load balancer."""
 
 from base64 import b64encode
 from collections.abc import Mapping, Sequence
@@ -31,19 +31,20 @@ from roles.lb.upstream import ProxiedApp, render_upstream
 
 # How long nginx may take to replace its workers, in seconds.
 RELOAD_TIMEOUT = 20
-# For writing, checking, loading and restoring files, in addition to the drain, in seconds.
+# The timeout for writing, testing, loading and restoring files, in seconds, excluding the drain.
 LOAD_TIMEOUT = 60
 LbRun = RoleRun[LbSettings, LbFacts]
 
 
 @dataclass(frozen=True)
 class Routing:
-    """The backends that the load balancers `lbs` should have.
+    """The backends that the load balancers `lbs` should have, and the options for that reload.
 
-    With `drains`, a reload waits until open requests have ended. `is_final` means that all servers
-    have their desired revision. With `holds_long`, requests wait for several starts in a row.
-    `static` is the version of static_folder to serve; "" keeps the current one.
-    `restored` has earlier texts of files, which replace those that the settings give.
+    With `drains`, the reload waits until open requests have finished. `is_final` means that all
+    servers run the desired release and settings. With `holds_long`, nginx delays requests long
+    enough for several JVM starts in a row. `static` is the version of static_folder to serve; ""
+    keeps the current version. `restored` maps paths to previous texts, which are installed instead
+    of the rendered texts.
     """
 
     lbs: Sequence[Member]
@@ -57,13 +58,16 @@ class Routing:
 
 
 def _in_maintenance(run: LbRun, routing: Routing) -> bool:
-    """Maintenance starts before the restarts, and ends after them."""
+    """Return whether to serve the maintenance page.
+
+    Maintenance is switched on at once, but switched off only after the servers have restarted.
+    """
     found = any(run.facts(member).maintenance for member in routing.lbs)
     return run.settings.maintenance or (found and not routing.is_final)
 
 
 def lb_secrets(run: LbRun, lbs: Sequence[Member]) -> dict[str, bytes]:
-    """Return the secret files that the deploy manages, by path; b"" if one must not exist."""
+    """Return the content of each secret file to write, by path; b"" means to remove the file."""
     files = {
         run.settings.paths.certificate_file: _certificate(run),
         CertificatePaths.ticket_key: new_ticket_key(run, lbs),
@@ -72,7 +76,7 @@ def lb_secrets(run: LbRun, lbs: Sequence[Member]) -> dict[str, bytes]:
 
 
 def certificate_sum(run: LbRun, member: Member) -> str:
-    """Return a checksum of the certificate; "" if the host gets it by itself."""
+    """Return the checksum of the operator's certificate; "" for a self-signed or ACME one."""
     settings = run.settings
     if settings.has_certificate_on_hosts:
         return run.facts(member).certificate_sum or ""
@@ -117,7 +121,7 @@ def _texts(run: LbRun, member: Member, routing: Routing) -> dict[str, str | None
 
 
 def installed_files(run: LbRun, member: Member, routing: Routing) -> list[InstalledFile]:
-    """Return a load balancer's files for a routing, except its worker limits."""
+    """Return a load balancer's files for a routing, without the worker limits in nginx.conf."""
     texts = _texts(run, member, routing)
     own = run.settings.paths.own_site_file
     return [
@@ -139,14 +143,14 @@ def fingerprint(run: LbRun, member: Member, routing: Routing) -> str:
 
 
 def loaded_fingerprint(facts: LbFacts) -> str | None:
-    """Return the checksum of the files that nginx serves with; None if that is uncertain."""
+    """Return the checksum of the files that nginx has loaded; None if that is uncertain."""
     running = facts.nginx_active and facts.site_enabled and not facts.lacks_hold
     is_known = running and not shows_another(facts) and facts.lb_installed == facts.lb_loaded
     return facts.lb_loaded if is_known else None
 
 
 def _file_line(mode: str, path: str, content: bytes) -> str:
-    """Return a line for lb.sh: a file's mode, path and content, which is empty to remove it."""
+    """Return a line for lb.sh with a file's mode, path and content. No content removes the file."""
     return f"{mode} {path} {b64encode(content).decode()}\n"
 
 
@@ -165,7 +169,7 @@ def _file_lines(run: LbRun, member: Member, routing: Routing) -> list[str]:
 
 
 def _old_site(run: LbRun, member: Member) -> dict[str, str]:
-    """Return the script variables with which an adoption takes the old site out of nginx."""
+    """Return the script variables for disabling a hand-made site that the kit is taking over."""
     settings, facts = run.settings, run.facts(member)
     rewritten = rewritten_files(settings, facts).items()
     return {
@@ -205,7 +209,10 @@ def try_files(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
 
 
 def announce(run: LbRun, member: Member, routing: Routing | None) -> ScriptResult:
-    """Let a load balancer find sessions by a routing before it loads it; None withdraws that."""
+    """Send a load balancer the next routing ahead of its reload; None withdraws the routing.
+
+    The host can then route sessions that were created through a load balancer that reloaded sooner.
+    """
     upstream = render_upstream(run.settings, routing.backends, routing.app) if routing else ""
     timeout = BUSY_TIMEOUT + LOAD_TIMEOUT
     return change(run, run.host(member), "announce_routing", {"upstream": upstream}, timeout)
@@ -223,6 +230,6 @@ def load(run: LbRun, member: Member, routing: Routing) -> ScriptResult:
         "reload_timeout": str(RELOAD_TIMEOUT),
         "drain_timeout": str(drain_timeout),
     }
-    # It may wait for a step of its own app, and for one of another app.
+    # The script may wait for two locks: this app's lock, and the nginx lock that all apps share.
     timeout = 2 * BUSY_TIMEOUT + LOAD_TIMEOUT + drain_timeout
     return _located(run, member, routing, change(run, run.host(member), "lb", variables, timeout))

@@ -1,11 +1,11 @@
-"""Reads nginx's configuration as a tree of directives, with their places in the text."""
+"""Parses nginx's configuration into a tree of directives, with their offsets in the text."""
 
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import cached_property
 
-# Blanks, comments, quoted texts, punctuation, words.
+# Matches one token: whitespace, a comment, a quoted string, punctuation or a word.
 TOKEN = re.compile(
     r"""\s+|#[^\n]*|"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|([{};])|((?:\$\{[^}]*\}|\\.|[^\s{};])+)""",
     re.DOTALL,
@@ -18,11 +18,13 @@ UNITS = {"ms": 0, "s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 604_800, "": 1}
 
 @dataclass(eq=False)
 class Directive:
-    """A directive from `start` to `end` in the text. A block's content begins at `inside`.
+    """A directive or block, from offset `start` to `end` in the file's text, `source`.
 
-    The whole file is a block without words. A block that is never closed has no `end`.
-    `source` is that text. includes.py adds the directives of other files, which name their `file`,
-    and the `include` that has brought them.
+    A block's content begins at offset `inside`. If a block is never closed, `end` is 0. The whole
+    file is represented as a block without `words`.
+
+    For a directive that includes.py has added from another file, `file` is that file's path, and
+    `include` is the directive that included the file.
     """
 
     words: list[str]
@@ -53,19 +55,23 @@ class Directive:
 
     @cached_property
     def _places(self) -> dict[str, list[int]]:
-        """Each of a thousand locations asks its server block for several names."""
+        """The indexes of the children, by name.
+
+        Without this cache, each of possibly a thousand locations would scan its server block
+        repeatedly.
+        """
         places: dict[str, list[int]] = {}
         for place, child in enumerate(self.children):
             places.setdefault(child.name, []).append(place)
         return places
 
     def named(self, *names: str) -> list["Directive"]:
-        """Return those of a block's own directives that have one of the names."""
+        """Return the block's direct children that have one of the names."""
         places = sorted(place for name in names for place in self._places.get(name, ()))
         return [self.children[place] for place in places]
 
     def below(self, *names: str) -> Iterator["Directive"]:
-        """Do the same at any depth, in the order of the text."""
+        """Yield the directives at any depth that have one of the names, in the file's order."""
         waiting = self.children[::-1]
         while waiting:
             child = waiting.pop()
@@ -84,7 +90,7 @@ class Directive:
         return next((each for each in self.outward() if each.name == name), None)
 
     def inherited(self, *names: str) -> list["Directive"]:
-        """Return the directives that apply in a block: those of the nearest block that has any."""
+        """Return the directives with these names from the innermost block that sets any of them."""
         return next(filter(None, (each.named(*names) for each in self.outward())), [])
 
 
@@ -131,6 +137,6 @@ def seconds_in(time: str) -> int:
 
 
 def kilobytes_in(size: str) -> int:
-    """Return a size such as 128k in kilobytes, rounded up; 0 if it is none."""
+    """Return a size such as 128k in kilobytes, rounded up; 0 if the size is invalid."""
     found = re.fullmatch(r"(\d{1,9})([km]?)", size.lower())
     return -(-int(found[1]) * SIZES[found[2]] // 1024) if found else 0

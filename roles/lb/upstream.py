@@ -1,4 +1,4 @@
-"""nginx's upstreams: the app servers and the balancing method."""
+"""Renders nginx's upstream file, which routes requests to the app's slots (JVM instances)."""
 
 import re
 from collections.abc import Collection, Sequence
@@ -15,7 +15,8 @@ from roles.lb.inherited import map_sizes
 from roles.lb.routes import route_by_address, routes_to_redis, routes_to_slots
 from roles.lb.settings import LbSettings
 
-# These templates form one file, so that nginx and the hold service never read half a change.
+# These templates form one file, so that nginx and the hold service (which delays requests during a
+# restart) never read a partly updated configuration.
 TEMPLATES = (
     "nginx/conf.d/upstream/header.conf.j2",
     "nginx/conf.d/upstream.conf.j2",
@@ -25,9 +26,9 @@ TEMPLATES = (
 )
 # The suffix of upstreams without keepalive connections.
 ONCE = "-once"
-# With nginx_site, the upstream that leads to the kit's server block.
+# The suffix of the upstream from the operator's server blocks (nginx_site) to the kit's block.
 INNER = "-inner"
-# The suffix of its twin with keepalive connections.
+# Appended to INNER for the variant of that upstream with keepalive connections.
 KEPT = "-kept"
 
 
@@ -35,14 +36,14 @@ KEPT = "-kept"
 class ProxiedApp:
     """What nginx must know about the app behind it."""
 
-    # Its context path, without the last slash.
+    # The app's context path, without a trailing slash.
     path: str = ""
     cookies: CookieNames = field(default_factory=CookieNames)
-    # After a swap, visitors may have the cookies of both profiles.
+    # Whether the session profile has changed, so that visitors may have both profiles' cookies.
     has_swapped: bool = False
     # Actuator's paths, which visitors must not reach.
     actuators: Collection[str] = ()
-    # The app's properties give the session cookie a Max-Age.
+    # Whether the app's properties give the session cookie a Max-Age.
     has_lasting_cookie: bool = False
 
 
@@ -68,7 +69,7 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     adopted = [each for each in backends if each.state == ADOPTED]
     with_assets = [e for e in backends if e.state not in ("out", "removed") and not e.held_by]
     cookies = SessionCookies(backends, app.cookies, settings.session_cookie)
-    # If all are held, new visitors wait too.
+    # Prefer a server in rotation. If there is none, new visitors wait for a restarting server.
     first = min(servers, key=lambda each: (not each.in_rotation, not each.held_by))
     in_memory = [each for each in backends if each.profile.pins_visitors and each.state != STANDBY]
     in_redis = [each for each in backends if each.profile.in_redis and each.state != "out"]
@@ -82,7 +83,8 @@ def render_upstream(settings: LbSettings, backends: Sequence[Backend], app: Prox
     render_part = partial(
         render,
         app_name=settings.app_name,
-        # In nginx_site, the app's name must not lead past the kit's server block.
+        # With nginx_site, no upstream has the app's plain name. Otherwise a `proxy_pass` that the
+        # kit hasn't rewritten would bypass the kit's server block.
         pool=f"{settings.app_name}-servers" if settings.nginx_site else settings.app_name,
         variable=variable_name(settings),
         v=f"${variable_name(settings)}",

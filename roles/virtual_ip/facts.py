@@ -22,11 +22,14 @@ def _virtual_address(value: str) -> VirtualAddress:
 
 @dataclass(frozen=True)
 class FoundKeepalived:
-    """keepalived on a host: `runs` means now and after a reboot.
+    """The state of keepalived on a host.
 
-    `conf` and `files` are checksums of its main file and of the files for the app's address. If the
-    main file isn't the kit's, `conf` is "joined" if it includes the kit's files, else "others".
-    `answers` is the hardware address of another host that has the virtual address.
+    `runs` means that the service is active and enabled, with no unconfirmed change. `files` are the
+    checksums of the files for the app's address. `answers` is the MAC address of another host that
+    has the virtual address.
+
+    `conf` is the checksum of keepalived.conf if the kit wrote that file. Otherwise `conf` is
+    "joined" if the file includes the kit's files, and "others" if it doesn't.
     """
 
     runs: bool = flag("keepalived", "runs")
@@ -38,6 +41,6 @@ class FoundKeepalived:
 
 @dataclass(frozen=True)
 class VirtualIpFacts(SystemFacts):
-    """A host's keepalived."""
+    """A host's system facts, plus the state of keepalived."""
 
     keepalived: FoundKeepalived = part(FoundKeepalived)

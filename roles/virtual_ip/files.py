@@ -1,4 +1,4 @@
-"""keepalived's files on a load balancer."""
+"""Renders keepalived's files for a load balancer."""
 
 from collections.abc import Sequence
 from ipaddress import ip_address
@@ -8,14 +8,15 @@ from roles.engine.templates import TEMPLATES, render
 from roles.virtual_ip.paths import VirtualIpPaths, keepalived_file
 from roles.virtual_ip.plan import Links, router_id
 
-# The first load balancer of the inventory gets the address if it can.
+# The VRRP priority of the inventory's first load balancer. Each further host gets one less.
 FIRST_PRIORITY = 200
 
 
 def keepalived_files(
     address: str, lbs: Sequence[Member], lb: Member, links: Links
 ) -> dict[str, str]:
-    # Without peers, keepalived would use multicast, which reaches other routers on the network.
+    # A single load balancer gets the loopback address as its peer. Without peers, keepalived would
+    # use multicast, which reaches other routers on the network.
     loopback = "127.0.0.1" if ip_address(address).version == 4 else "::1"
     peers = [other.address for other in lbs if other != lb]
     return {

@@ -1,7 +1,7 @@
-"""Moves the virtual address without breaking connections.
+"""Moves the virtual address to another load balancer without breaking connections.
 
-The new holder passes packets of connections that it doesn't know to the old one, which keeps the
-address, without announcing it, until these connections have ended.
+The new holder of the address forwards packets of unknown connections to the old holder. The old
+holder keeps the address, without announcing it, until these connections have closed.
 """
 
 from collections.abc import Sequence
@@ -13,14 +13,17 @@ from roles.engine.steps.changes import command, required
 from roles.virtual_ip.plan import has_virtual_ip
 from roles.virtual_ip.steps import VirtualIpRun
 
-# For the steps before and after the drain.
+# How much longer than drain_timeout packets are forwarded, to cover the steps around the drain.
 SPARE_SECONDS = 60
 # A keepalived that has only just started needs a few seconds to take the address.
 TAKEOVER_SECONDS = 15
 
 
 def move_address(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> None:
-    """Stop a load balancer's keepalived, so that it has no visitors; raises RefusedError."""
+    """Stop a load balancer's keepalived, and drain its connections to the virtual address.
+
+    Raises RefusedError if no other load balancer takes over the address.
+    """
     settings, facts = run.settings, run.facts(member)
     if not has_virtual_ip(facts, settings.virtual_ip):
         command(run, member, "systemctl stop keepalived")

@@ -10,9 +10,10 @@ class VirtualIpPaths(EnginePaths):
     keepalived_folder = "/etc/keepalived/session-cluster"
     # keepalived's health check of nginx.
     keepalived_check = "/etc/keepalived/session-cluster/nginx-answers"
-    # Closes the connections to an address that has moved to another host.
+    # The script that closes the connections to an address that has moved to another host.
     keepalived_let_go = "/etc/keepalived/session-cluster/let-go"
     keepalived_unit_options = "/etc/systemd/system/keepalived.service.d/session-cluster.conf"
+    # Exists while a change is unconfirmed, and holds the files with which the host would revert it.
     virtual_ip_trial = "/run/session-cluster/virtual-ip"
 
 

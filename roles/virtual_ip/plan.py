@@ -1,4 +1,4 @@
-"""Finds the load balancer that has the virtual address, and checks which ones can have it."""
+"""Finds the load balancer that has the virtual address, and validates the address for each host."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -14,7 +14,7 @@ ROUTERS = 255
 
 @dataclass(frozen=True)
 class Links:
-    """The interface for VRRP between the load balancers, and the one that gets the address."""
+    """Two network interfaces: `own` carries VRRP, and `to_visitors` gets the virtual address."""
 
     own: str
     to_visitors: str
@@ -26,7 +26,7 @@ def router_id(address: str) -> int:
 
 
 def find_links(virtual_ip: str, member: Member, facts: VirtualIpFacts) -> Links | str:
-    """Return both interfaces, or report which one is missing and what to do."""
+    """Return the interfaces for VRRP and for the virtual address, or an error message."""
     own = [each.interface for each in facts.addresses if str(each.network.ip) == member.address]
     if not own:
         return (
@@ -53,7 +53,7 @@ def has_virtual_ip(facts: VirtualIpFacts, virtual_ip: str) -> bool:
 
 
 def holders(address: str, all_facts: Mapping[str, VirtualIpFacts]) -> list[str]:
-    """Return the names of the load balancers that have the virtual address; it should be one."""
+    """Return the names of the load balancers that have the virtual address; normally just one."""
     return [name for name, facts in all_facts.items() if has_virtual_ip(facts, address)]
 
 

@@ -1,4 +1,4 @@
-"""The virtual address, and its check against the inventory."""
+"""The setting `virtual_ip`, and its validation against the inventory."""
 
 from collections.abc import Collection, Mapping
 from ipaddress import ip_address
@@ -31,8 +31,8 @@ def virtual_ip_error(
 ) -> str | None:
     """Report why these hosts can't use `virtual_ip`, and what to do; None if they can.
 
-    `addresses` are those of all hosts, by name. A single load balancer can have a virtual address
-    too, so that others can be added and removed later.
+    `addresses` maps every host's name to its address. A single load balancer may have a virtual
+    address too, so that load balancers can be added and removed later.
     """
     if not virtual_ip:
         return None

@@ -1,4 +1,4 @@
-"""The virtual address: one load balancer has it, and another one takes over if that one fails.
+"""Configures the virtual address, which keepalived fails over between the load balancers.
 
 A wrong address could lock out visitors or the operator. So each host reverts the change unless a
 new SSH connection and a request to the address succeed.
@@ -20,12 +20,12 @@ from roles.virtual_ip.plan import find_links
 from roles.virtual_ip.settings import VirtualIpSettings
 
 VirtualIpRun = RoleRun[VirtualIpSettings, VirtualIpFacts]
-# Requests the site at the address, and returns the error.
+# A function that requests the site at the virtual address, and returns an error message or None.
 Visit = Callable[[], str | None]
 
 
 def desired_files(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> dict[str, str]:
-    """Return keepalived's files for a load balancer; raises RefusedError without its facts."""
+    """Return keepalived's files by path; raises RefusedError if the host's facts are missing."""
     address, facts = run.settings.virtual_ip, run.facts(member)
     links = find_links(address, member, facts) if address else ""
     if isinstance(links, str):
@@ -37,7 +37,7 @@ def desired_files(run: VirtualIpRun, member: Member, lbs: Sequence[Member]) -> d
 
 
 def _unused_addresses(run: VirtualIpRun, member: Member) -> list[str]:
-    """Return the host's virtual addresses that no site uses after this run."""
+    """Return the host's virtual addresses that no site will use after this deploy."""
     settings = run.settings
     return [
         found.address
@@ -63,10 +63,11 @@ def _is_current(found: FoundKeepalived, texts: Mapping[str, str]) -> bool:
 def hold(
     run: VirtualIpRun, member: Member, lbs: Sequence[Member], visit: Visit, newcomers: bool
 ) -> Commands:
-    """Configure the virtual address on a load balancer.
+    """Configure the virtual address on a load balancer, in one of two passes.
 
-    Those that have it configured are updated before `newcomers`: a new one that gets no messages
-    from its peers would take the address.
+    The first pass updates the hosts on which the address is already configured. The second pass,
+    with `newcomers`, sets up the new hosts. In the opposite order, a new host would get no VRRP
+    advertisements from its peers, and would take the address.
     """
     found = run.facts(member).keepalived
     known = run.settings.virtual_ip in {each.address for each in found.addresses}
@@ -80,7 +81,7 @@ def hold(
 
 
 def apply(run: VirtualIpRun, member: Member, lbs: Sequence[Member], visit: Visit) -> None:
-    """Configure the virtual address on a load balancer, and keep it if the site answers there."""
+    """Configure the virtual address; the host reverts unless the site responds at that address."""
     name = "Configure the virtual address, and keep it if the site answers there"
     for newcomers in host.loop((False, True)):
         which = " (new load balancers)" if newcomers else ""

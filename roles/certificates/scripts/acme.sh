@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# Requests a load balancer's certificate from a CA, and enables certbot's timer for its renewal; a
-# hook makes nginx load each new one. If that fails, nginx keeps its current certificate. All names are
-# checked first, because CAs refuse requests for hours after too many failed ones.
+# Requests a load balancer's certificate from a CA, and enables certbot's renewal timer. A hook makes nginx load
+# each new certificate. After a failure, nginx keeps its current certificate. The script first checks that all host
+# names reach this host, because CAs refuse requests for hours after too many failed validations.
 . engine/scripts/parts/common.sh
 interval=1
 
@@ -38,7 +38,7 @@ python3 "$work/leads_here.py" "$acme_challenges" $names >"$work/said" 2>&1 ||
 set -- --non-interactive --agree-tos --server "$directory" --cert-name "$lineage" \
     --webroot --webroot-path "$acme_challenges" --key-type ecdsa --renew-with-new-domains
 for name in $names; do set -- "$@" --domain "$name"; done
-# Otherwise certbot keeps a valid certificate from another CA.
+# If the CA has changed, force a renewal. Otherwise certbot would keep the previous CA's valid certificate.
 [ -z "$moves" ] || set -- "$@" --force-renewal
 if [ -n "$email" ]; then
     set -- "$@" --email "$email"

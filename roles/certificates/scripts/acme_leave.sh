@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Stops renewing the app's certificate. nginx keeps it until it gets another one.
+# Stops renewing the app's certificate. nginx serves that certificate until it is replaced.
 . engine/scripts/parts/common.sh
 . certificates/scripts/parts/acme_leave.sh
 

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Creates a self-signed certificate, whose key never leaves this host. Both are in one file, so that nginx
-# never combines an old certificate with a new key.
+# Creates a self-signed certificate, whose key never leaves this host. The key and the certificate share one file,
+# so that nginx never combines an old certificate with a new key.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

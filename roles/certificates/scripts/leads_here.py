@@ -1,7 +1,7 @@
-"""Checks whether names lead to this load balancer, by requesting a file that only this host has.
+"""Checks that host names reach this load balancer, by requesting a file that only this host has.
 
-A CA sends its challenge in the same way. The script runs on the host with the
-standard library only: leads_here.py FOLDER NAME... It prints an error for each name that fails.
+A CA validates an HTTP challenge in the same way. The script runs on the host with the standard
+library only, and prints an error for each name that fails. Usage: leads_here.py FOLDER NAME...
 """
 
 import errno
@@ -20,7 +20,8 @@ CHALLENGES = ".well-known/acme-challenge"
 PORT = 80
 SECONDS = 5
 REDIRECTS = (301, 302, 303, 307, 308)
-# This host has no route to the address (such as IPv6), but a CA may have one.
+# These errors mean that this host has no route to an address, for example without IPv6. Such an
+# address is skipped, because the CA may still reach it.
 NO_ROUTE = (errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
 FIX_DNS = "point its DNS record to the load balancers only, or remove the name"
 FIX_ACCESS = (
@@ -31,7 +32,7 @@ FIX_ACCESS = (
 
 @contextmanager
 def challenge(folder: Path) -> Iterator[tuple[str, bytes]]:
-    """Create a file like the answer to a challenge; yield its URL path and its content."""
+    """Create a temporary file in the ACME challenge folder; yield its URL path and its content."""
     name, content = f"session-cluster-{secrets.token_hex(8)}", secrets.token_hex(16)
     file = folder / CHALLENGES / name
     file.parent.mkdir(parents=True, exist_ok=True)
@@ -43,7 +44,7 @@ def challenge(folder: Path) -> Iterator[tuple[str, bytes]]:
 
 
 def find_error(name: str, path: str, content: bytes, port: int = PORT) -> str | None:
-    """Report why a name does not lead here; None if all its reachable addresses do."""
+    """Return an error unless every routable address of a host name serves the test file."""
     try:
         found = socket.getaddrinfo(name, port, type=socket.SOCK_STREAM)
     except OSError as error:
@@ -80,7 +81,7 @@ def _ask(address: str, name: str, path: str, port: int) -> tuple[int, bytes]:
 
 
 def _follow(location: str) -> tuple[int, bytes]:
-    # CAs accept any certificate here, because the valid one is yet to be issued.
+    # Like a CA, accept any certificate after a redirect: a valid certificate may not exist yet.
     context = ssl.create_default_context()
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     # Ignore this host's proxy settings: a proxy would send the request from elsewhere.

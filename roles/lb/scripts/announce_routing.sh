@@ -1,6 +1,8 @@
 # shellcheck shell=sh
-# Gives the hold service the next upstream file, so that this load balancer finds the sessions that begin
-# through one that reloads sooner. New visitors go where they did. An empty `upstream` withdraws the file.
+# Gives the next upstream file to the hold service, which routes requests when nginx's routes are outdated. Load
+# balancers don't reload at the same moment, so this host must be able to route sessions that were created through a
+# load balancer that has already reloaded. The balancing of new visitors doesn't change. If `upstream` is empty, the
+# script removes the announced file instead.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . lb/scripts/parts/routings.sh

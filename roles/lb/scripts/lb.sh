@@ -1,19 +1,19 @@
 # shellcheck shell=sh
-# Installs nginx's files, sets its worker limits and loads both. If anything fails, all files are restored,
-# because the next boot would load them.
-# With a drain_timeout, it waits until the old workers have ended: until then they may still send requests to
-# a server that has just been marked down.
+# Installs nginx's files, sets the worker limits and reloads nginx. If anything fails, the previous files are
+# restored, because nginx would otherwise load the faulty files at the next boot. With a drain_timeout, the script
+# waits until the old workers have exited, because they may still send requests to a server that has just been
+# marked down.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . lb/scripts/parts/nginx.sh
 . lb/scripts/parts/routings.sh
 interval=0.05
-# The time of nginx's reload or restart.
+# The time at which this script reloaded or restarted nginx; empty until then.
 told=
 # Set once systemd has read the new unit options.
 units_read=
 
-# Only this nginx's workers: the host may run another nginx too.
+# Lists only the children of the service's master process, because the host may run a second nginx.
 workers() { pgrep -P "$master" -f 'nginx: worker process$' | sort; }
 
 leaving_workers() { pgrep -P "$master" -f 'nginx: worker process is shutting down' >/dev/null; }
@@ -36,7 +36,8 @@ give_up() { # give_up ERROR DETAILS
     exit 1
 }
 
-# The old site's files give way in the same reload. The copies are for the way back.
+# In an adoption (the takeover of a hand-made site), one reload disables the old site and enables the new site. This
+# function backs up a file of the old site, so that the adoption can be undone.
 set_aside() { # set_aside PATH
     keep "$1"
     mkdir -p "$adopted/nginx${1%/*}"
@@ -52,7 +53,8 @@ disable_old_site() {
     done
     while read -r path text; do
         ! grep -qF "$rewritten_mark" "$path" || continue
-        # A link in sites-enabled stays a link, so that edits of the other sites in its target still apply.
+        # Edit a link's target instead of replacing the link in sites-enabled. Otherwise the operator's later edits
+        # of other sites in the target would have no effect.
         target=$(readlink -f "$path")
         case "$target" in "${nginx_conf%/*}"/*) path=$target ;; esac
         set_aside "$path"
@@ -60,7 +62,8 @@ disable_old_site() {
     done <"$work/rewritten_lines"
 }
 
-# The host brings it back by itself if a run is silent for too long.
+# Fails if the old site is enabled. The host restores the old site by itself if the adopting command has been
+# unresponsive for too long.
 refuse_next_to_old_site() {
     in_use=$(while read -r path _; do grep -LF "$rewritten_mark" "$path" || true; done <"$work/rewritten_lines")
     for path in $removed_files $in_use; do
@@ -83,8 +86,9 @@ reload_nginx() {
     done
 }
 
-# The way back to the old site leaves the kit's server block in nginx, with its last routing. During a reload,
-# old and new workers share that block's socket, so the old routing would get some of the visitors.
+# Undoing an adoption leaves the kit's server block in nginx, with outdated routes. Before a new adoption, this
+# function unloads that block. Otherwise old and new workers would share the block's socket during the reload, and
+# some requests would follow the outdated routes.
 unload_earlier_adoption() {
     [ ! -e "$own_site_link" ] || return 0
     grep -qsF "listen unix:$inner_socket" "$site_link" || return 0
@@ -149,10 +153,10 @@ if [ "$(systemctl show -p NeedDaemonReload --value nginx)" = yes ]; then
 fi
 hold_unit=${hold_unit_file##*/}
 if [ "$hold_before" != "$(cat "$hold_unit_file" "$hold_script")" ] || ! systemctl is-active --quiet "$hold_unit"; then
-    # This reads the units too.
+    # `systemctl enable` also reloads the unit files.
     units_read=yes
     systemctl enable --quiet "$hold_unit"
-    # A restart would drop the requests that it holds.
+    # Prefer a reload: a restart would drop the requests that the hold service is delaying.
     systemctl reload-or-restart "$hold_unit"
 fi
 replace_routing "$routing_before" "$(routing_id "$upstream_file")"

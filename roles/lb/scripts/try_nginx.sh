@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Has nginx test new files in a copy of its configuration, and prints its error. Changes nothing.
+# Runs `nginx -t` on a copy of the configuration with the new files, and prints any error. Changes nothing.
 . engine/scripts/parts/common.sh
 . lb/scripts/parts/nginx.sh
 
@@ -7,7 +7,7 @@ real=${nginx_conf%/*}
 copy=$work/nginx
 to_copy() { printf '%s\n' "$1" | sed "s|$real/|$copy/|"; }
 
-# Links become files, so that nothing leads back to the real ones. A link without a target is left out.
+# Dereference links, so that writing to the copy can't change the real files. Dangling links are skipped.
 cp -rL "$real" "$copy" 2>/dev/null || true
 ! drops_debians_site || rm "$(to_copy "$default_site_link")"
 for path in $removed_files; do rm -f "$(to_copy "$path")"; done

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Lets another load balancer take the virtual address, and finishes the open connections (moving.py).
+# Lets another load balancer take the virtual address, and drains this host's open connections (see moving.py).
 . engine/scripts/parts/common.sh
 
 connections() {
@@ -7,7 +7,8 @@ connections() {
 }
 is_idle() { [ "$(connections)" = 0 ]; }
 
-# keepalived announces the address to the network between its first two advertisements.
+# Tests for two VRRP advertisements from the new holder. keepalived announces the address to the network between its
+# first two advertisements.
 is_taken_over() { nft list table inet session_cluster_adverts | grep -qE 'packets ([2-9]|[0-9]{2})'; }
 
 clean_up() {
@@ -19,7 +20,8 @@ clean_up() {
 
 wait_for_other_runs "$state" "$busy_timeout"
 trap clean_up EXIT
-# With IPv4, Linux would also announce an address of its loopback interface.
+# The address moves to the loopback interface below. With IPv4, Linux would still announce the address through ARP
+# and so draw traffic away from the new holder. These rules prevent that.
 [ "$family" = ip6 ] || nft -f - <<END
 table arp session_cluster_move {
     chain output {
@@ -29,7 +31,8 @@ table arp session_cluster_move {
     }
 }
 END
-# Counts the VRRP advertisements for this address, which only its holder sends. The address follows 8 bytes of header.
+# Counts the VRRP advertisements for the address, which only the current holder sends. In an advertisement, the
+# address follows an 8-byte header.
 nft -f - <<END
 table inet session_cluster_adverts
 delete table inet session_cluster_adverts
@@ -44,7 +47,7 @@ ip address replace "$virtual_ip" dev lo
 systemctl stop keepalived
 # New connections arrive here until the other load balancer has announced the address.
 await "$takeover_seconds" is_taken_over || say "no load balancer has announced the address within $takeover_seconds s"
-# The old workers close idle connections.
+# A reload makes nginx close its idle keepalive connections.
 systemctl reload nginx
 await "$drain_timeout" is_idle || say "cut $(connections) connections that were open after $drain_timeout s (drain_timeout)"
 say "has given up the virtual address"

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
-# For some seconds, passes packets for the virtual address to its old holder if they belong to no connection of
-# this host: the only socket that they match is the listening one.
+# For a limited time (`seconds`), forwards packets of existing connections to the load balancer that had the virtual
+# address before. The rule recognizes such a packet because it has no SYN flag and matches only a listening socket
+# on this host.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Installs keepalived's files (`file_lines`) and removes the addresses in `left`. The host reverts that unless it
-# is confirmed within trial_seconds.
+# Installs keepalived's files (`file_lines`) and removes the addresses in `left`. The host reverts the change unless
+# the deploy confirms it within trial_seconds.
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . virtual_ip/scripts/parts/keepalived.sh
@@ -23,7 +23,8 @@ for address in $left; do rm -f "$keepalived_folder/$address.conf"; done
 install -d -m 0755 "$keepalived_folder"
 printf '%s' "$file_lines" >"$work/file_lines"
 while read -r mode path text; do place_decoded "$path" "$mode" "$text"; done <"$work/file_lines"
-# Debian 12's keepalived terminates itself when it tests a script of another user (keepalived#2587).
+# Ignore SIGTERM: Debian 12's keepalived terminates itself when it tests a configuration with a script that runs as
+# another user (keepalived#2587).
 if [ -n "$file_lines" ] && ! report=$(trap '' TERM && keepalived --config-test 2>&1); then
     say "keepalived rejects its configuration, which the host will revert: $report"
     exit 1

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Deletes the CA's certificate from certbot, which ends its renewal. The account stays, because other
+# Deletes the app's certificate from certbot, which ends its renewal. The ACME account is kept, because other
 # certificates may use it.
 
 leave_acme() {

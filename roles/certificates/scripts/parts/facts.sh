@@ -1,9 +1,10 @@
 # shellcheck shell=sh disable=SC2154
-# The certificate that nginx serves and the one that it should serve. Private keys are never printed.
+# Prints the facts about the certificate on disk and the certificate that nginx serves, but never a private key.
 
-# The certificate that visitors get: an older one if nginx could not load the new one.
+# Prints the certificate that visitors get, which is outdated if nginx could not load the new file.
 print_shown() {
-    # The query opens a socket itself, so the control machine can't answer it for a host without Python.
+    # Without Python on the host, queries normally run on the control machine. This query is skipped instead,
+    # because it must open a socket on the host.
     if [ -n "$shown_at" ] && has_python; then call_agent queries.shown_certificate; fi
 }
 
@@ -12,7 +13,8 @@ print_certificate() {
         pem='/^-----BEGIN CERT/,/^-----END CERT/p'
         echo "certificate $(sed -n "$pem" "$certificate" | base64 -w 0)"
     fi
-    # Separate files are the operator's: their checksum, and the public key to compare with the certificate.
+    # Only the operator's certificates have a separate key file. Print the checksum of both files, and the public
+    # key, so that the kit can check that the key matches the certificate.
     if [ "$certificate" != "$certificate_key" ] && [ -r "$certificate" ]; then
         print_sum certificate_sum "$certificate" "$certificate_key"
         echo "certificate_key $(openssl pkey -in "$certificate_key" -pubout 2>/dev/null | base64 -w 0)"

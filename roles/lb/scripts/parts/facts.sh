@@ -1,7 +1,8 @@
 # shellcheck shell=sh disable=SC2154
-# nginx's configuration on a load balancer, and its balancing.
+# Prints the facts about a load balancer's nginx, which roles/lb/facts.py parses.
 
-# An adopted site is back. The kit's files are still there, but no visitor reaches their backends.
+# Tests whether the takeover of a hand-made site was undone. The kit's files then still exist, but no visitor
+# reaches the backends that they list.
 has_gone_back() {
     [ -e "$adopted" ] && [ ! -e "$adopted/state" ] && [ -e "$own_site_file" ] && [ ! -e "$own_site_link" ]
 }
@@ -31,7 +32,7 @@ print_nginx() {
         echo "lb_installed ${loaded%% *}"
         sed -n 's/^# Backend: .* adopted .*/has_adopted_backends yes/p; s/^# Backend: /backend /p' "$upstream_file"
         [ ! -e "$hold_unit_file" ] || systemctl is-active --quiet "${hold_unit_file##*/}" || echo "lacks_hold yes"
-        # The files of earlier kits don't name the balancing.
+        # If a previous kit version wrote no "Balancing" line, infer the method from the directives.
         awk 'sub(/^# Balancing: /, "") { named = $0 }
             /^map [$]cookie_/ { by_cookie = 1 }
             $1 == "upstream" { blocks++ }
@@ -43,9 +44,9 @@ print_nginx() {
             "$upstream_file"
         ! grep -q '^# Maintenance: on' "$site_file" 2>/dev/null || echo "maintenance yes"
         ! grep -qs 'return 308 https://' "$site_file" || echo "redirects_to_tls yes"
-        # Up to version 0.4.0, the site had these buffers only if it buffered responses.
+        # Up to kit version 0.4.0, the site had these buffers only if it buffered responses.
         ! grep -qs 'proxy_buffers 16 ' "$site_file" || echo "buffers_responses yes"
-        # The sites of the kit's first version.
+        # The kit's first version set no connection limits, and trusted every X-Forwarded-For header.
         grep -qs limit_conn "$site_file" || echo "lacks_limits yes"
         ! grep -qs proxy_add_x_forwarded_for "$site_file" || echo "trusts_any_proxy yes"
         echo "nginx $(systemctl is-active nginx)"

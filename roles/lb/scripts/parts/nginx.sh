@@ -1,8 +1,8 @@
 # shellcheck shell=sh disable=SC2154
-# nginx's files that all apps on a host share.
+# Functions that install the app's site and maintain the nginx files that all apps on a host share.
 
-# One nginx serves all apps on a host, and tests and loads all their files together. So only one run at a time
-# may change them: otherwise one app's mistake would make another app's deploy fail.
+# One nginx serves all apps on a host, and tests and loads all their files together. So only one deploy at a time
+# may change the files. Otherwise one app's mistake would make another app's deploy fail.
 
 lock_nginx() { # lock_nginx SECONDS
     mkdir -p "$nginx_state"
@@ -15,7 +15,8 @@ lock_nginx() { # lock_nginx SECONDS
 
 is_site_enabled() { [ -e "$site_link" ] && { [ -e "$own_site_link" ] || [ ! -e "$own_site_file" ]; }; }
 
-# A run records what nginx has loaded after it has written the files.
+# Prints the site's files that are newer than the stored checksum. A deploy writes that checksum last, so a newer
+# file was changed by someone else.
 edited_by_hand() {
     find "$site_file" "$own_site_file" "$upstream_file" -newer "$state/lb" 2>/dev/null || true
 }
@@ -31,10 +32,11 @@ is_debians_site() { # is_debians_site LINK
     [ -z "$(find "$folder" -mindepth 1 ! -name index.nginx-debian.html -print -quit 2>/dev/null)" ]
 }
 
-# A modified default site stays.
+# Tests whether to disable Debian's default site. A default site that was modified is never disabled.
 drops_debians_site() { [ -z "$keeps_debians_site" ] && is_debians_site "$default_site_link"; }
 
-# A cutover changes few files, and writing each of the others to disk again would delay it.
+# Tests whether a file is already up to date. Switching to a new release changes few files, and rewriting the
+# unchanged files would delay the switch.
 is_installed() { # is_installed PATH MODE BASE64_TEXT
     [ -f "$1" ] && [ "$(stat -c '0%a %u:%g' "$1")" = "$2 0:0" ] && [ "$(base64 -w 0 "$1")" = "$3" ]
 }
@@ -56,14 +58,14 @@ install_site() {
 
 # Worker limits, which can only be set in nginx's main file.
 
-# A directive may follow anything on its line but a comment.
+# Matches what may precede a directive on its line: anything but the start of a comment.
 before_directive='([^#]*[[:space:];{}])?'
 
 number_of() { # number_of DIRECTIVE FILE: prints its value, or nothing if it is not set
     sed -E -n "s/^$before_directive$1[[:space:]]+([0-9]+)[[:space:]]*;.*/\2/p; T; q" "$2"
 }
 
-set_number() { # set_number DIRECTIVE NUMBER FILE ADDITION: a sed command that adds a missing directive
+set_number() { # set_number DIRECTIVE NUMBER FILE ADDITION: ADDITION is a sed command that adds the directive
     if [ -n "$(number_of "$1" "$3")" ]; then
         sed -E -i "s/^($before_directive$1[[:space:]]+)[0-9]+/\1$2/" "$3"
     else
@@ -87,8 +89,9 @@ size_workers() { # size_workers FILE CONNECTIONS OPEN_FILES: everything else in 
     mv "$sized.new" "$sized"
 }
 
-# The bucket size for long host names. By default nginx has 64 bytes for a name, 18 of them for its own data,
-# and fails to load longer ones. The setting applies to all sites; an existing one elsewhere stays.
+# Raises the hash bucket size if a site has a long host name. nginx's default is 64 bytes, of which 18 are overhead,
+# so a name of more than 46 characters would fail to load. The directive applies to all sites, and is not written if
+# another file already sets it.
 
 fit_names() { # fit_names FILE NGINX_CONF SITES
     longest=$(cat "$3"/* 2>/dev/null | sed -n 's/^[[:space:]]*server_name[[:space:]]\([^;]*\).*/\1/p' | tr -s ' \t' '\n' |
@@ -104,9 +107,9 @@ server_names_hash_bucket_size 512;
     fi
 }
 
-# How long old workers may keep their connections after a reload: without a limit, they would stay as long as
-# any WebSocket is open. The setting applies to all sites, so it is the longest time that one of them needs.
-# An existing setting elsewhere stays.
+# Limits how long old workers may keep their connections after a reload. Without a limit, they would run as long as
+# any WebSocket is open. The directive applies to all sites, so it gets the longest time that any site needs. It is
+# not written if another file already sets it.
 
 limit_shutdown() { # limit_shutdown FILE NGINX_CONF SITES
     longest=$(cat "$3"/* 2>/dev/null | sed -n 's/^# Old workers: \([0-9]*\) s$/\1/p' | sort -n | tail -n 1)

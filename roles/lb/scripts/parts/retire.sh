@@ -6,7 +6,7 @@ has_lb() {
         [ -e "$certificate_file" ] || [ -e "$renewal_file" ]
 }
 
-# Prints the kit's default servers of ports without any other site.
+# Prints the files of the kit's default servers for the ports on which no other site listens.
 unused_defaults() {
     for file in $nginx_default_files; do
         [ -e "$file" ] || continue
@@ -34,7 +34,7 @@ print_lb() {
         say "serves nginx's site $app_name: it has answered requests within the last minute"
     fi
     say "delete nginx's site $app_name"
-    # `nginx -T` prints nothing if the configuration is broken, so the app's file follows in any case.
+    # `nginx -T` prints nothing if the configuration is broken, so always append the app's nginx_site file.
     [ ! -e "$own_site_link" ] || say "nginx_files $({
         nginx -T 2>/dev/null || true
         echo "# configuration file $own_site_link:"

@@ -1,7 +1,8 @@
 # shellcheck shell=sh disable=SC2154
-# Tells nginx's workers that their routing is outdated, without a reload. They check for its file in each request.
+# Marks a routing (the cookie routes of an upstream file) as outdated, without a reload. The mark is a file named by
+# the routing's ID, and nginx's workers check for that file on each request.
 
-routing_id() { # routing_id UPSTREAM_FILE: prints nothing for the file of an earlier kit
+routing_id() { # routing_id UPSTREAM_FILE: prints nothing if a previous kit version wrote the file without an ID
     sed -n 's/^# Routing: //p' "$1" 2>/dev/null || true
 }
 
@@ -12,7 +13,7 @@ replace_routing() { # replace_routing OLD_ID NEW_ID: put_back undoes it
         keep "$outdated_routings/$1"
         touch "$outdated_routings/$1"
     fi
-    # A rollback can bring an earlier routing back.
+    # A rollback can make an outdated routing current again, so remove any mark of the new routing.
     if [ -f "$outdated_routings/$2" ]; then
         keep "$outdated_routings/$2"
         rm "$outdated_routings/$2"

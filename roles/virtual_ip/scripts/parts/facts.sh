@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# keepalived's virtual addresses, and another host that has the configured one.
+# Prints the facts about keepalived and its virtual addresses, which roles/virtual_ip/facts.py parses.
 
 apps_with() { # apps_with ADDRESS
     grep -lF "# Virtual address: $1 at " "${site_link%/*}"/* 2>/dev/null | while read -r other; do
@@ -7,8 +7,8 @@ apps_with() { # apps_with ADDRESS
     done
 }
 
-# Finds another host that has the virtual address. The host only knows neighbours that it has contacted, so
-# it sends a packet first.
+# Prints the MAC address of another host that has the virtual address. The neighbour table lists only hosts that
+# were contacted, so the function sends a packet first.
 print_who_answers() {
     [ -z "$(ip -o address show to "$virtual_ip")" ] || return 0
     ip neighbour flush to "$virtual_ip"
@@ -45,7 +45,8 @@ print_keepalived() {
         number=$(sed -n 's/^ *virtual_router_id //p' "$file")
         echo "virtual_address $address $number$(apps_with "$address")"
     done
-    # A trial may still be reverted.
+    # Don't report keepalived as running while a change is unconfirmed, because the host may still revert the
+    # change.
     if [ ! -e "$virtual_ip_trial" ] && systemctl is-enabled --quiet keepalived 2>/dev/null &&
         systemctl is-active --quiet keepalived; then
         echo "keepalived runs"

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# keepalived, which all apps on a host share: an address stays as long as a site uses it.
+# Functions for keepalived, which all apps on a host share. An address stays configured while any site uses it.
 
-# Waits for other apps' steps and trials, and keeps further ones out.
+# Takes the lock for changing keepalived, and waits until any earlier change is confirmed or reverted.
 lock_keepalived() {
     mkdir -p "$(dirname "$virtual_ip_trial")"
     exec 7>"$virtual_ip_trial.step"
@@ -9,7 +9,7 @@ lock_keepalived() {
         say "another app's run is still changing keepalived on this host after $busy_timeout s"
         exit 1
     }
-    # A timer on the host ends the trial.
+    # This loop needs no timeout, because a timer on the host reverts an unconfirmed change.
     while [ -e "$virtual_ip_trial" ]; do sleep 0.2; done
 }
 
