@@ -1,4 +1,4 @@
-"""The hardening files of sshd and the kernel."""
+"""Renders and parses the baseline: the configuration files that harden sshd and the kernel."""
 
 from roles.baseline.paths import BaselinePaths
 from roles.engine.templates import render

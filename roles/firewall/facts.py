@@ -10,14 +10,17 @@ from roles.system.containers import published_ports
 
 @dataclass(frozen=True)
 class FoundFirewall:
-    """The firewall of a host.
+    """The current state of a host's firewall.
 
-    `rules` are the app's own; `files` is the checksum of the files that all apps share, None
-    without the kit's firewall. `is_loaded` tells whether the kernel has them, now and after a
-    reboot. `another` is a command that shows a firewall that isn't the kit's. `sockets` and
-    `tunnels`, by their protocol, are read only before the host has the kit's firewall. `other_apps`
-    tells for each other app whether it uses the firewall ("asks"), has rules only ("allows") or
-    neither ("unknown"). `published` are the ports of containers, which bypass the firewall.
+    `rules` are the lines of this app's rules file. `files` is the checksum of the files that all
+    apps share, or None if the kit's firewall isn't installed. `is_loaded` is true if the kernel's
+    table is unchanged since it was loaded, and will be loaded again at boot. If the host has a
+    firewall that the kit doesn't manage, `another` is the command that lists its rules.
+
+    `sockets` and `tunnels` (keyed by IP protocol) are gathered only while the kit's firewall isn't
+    installed. `published` are the ports that containers publish, which bypass the firewall.
+    `other_apps` tells for each other app on the host whether it enables the firewall ("asks"), only
+    has a rules file ("allows"), or has no rules file ("unknown").
     """
 
     rules: tuple[str, ...] = all_of("firewall_rule")
@@ -29,7 +32,8 @@ class FoundFirewall:
     published: tuple[str, ...] = facts(published_ports)
     other_apps: Mapping[str, str] = by_name("other_app")
     ssh_ports: tuple[int, ...] = all_of("ssh_port", int)
-    # The port of the app's active slot, which an earlier setting may have chosen.
+    # The port of the app's active JVM, which differs from the configured ports if the settings have
+    # changed since that JVM was deployed.
     app_port: int | None = number(name="port")
     ssh_from: str | None = text()
 

@@ -1,4 +1,4 @@
-"""The nftables rules of a host."""
+"""Renders an app's nftables rules, and the firewall files that all apps on a host share."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from ipaddress import IPv4Network, IPv6Network, collapse_addresses, ip_network
@@ -8,15 +8,15 @@ from roles.firewall.paths import FirewallPaths
 from roles.firewall.plan import Service
 from roles.firewall.settings import FirewallSettings
 
-# The first line of the rules of an app that enables the firewall; scripts look for it. The rules of
-# other apps on the host apply too.
+# An app's rules file starts with this text if the app enables the firewall. The shell scripts
+# search for it. Once one app has enabled the firewall, the rules files of all apps are loaded.
 ASKS = "# Asked for by "
-# With a firewall, the kernel can track at least this many connections, which take up to 80 MB.
+# The firewall's loader raises nf_conntrack_max to at least this value (up to 80 MB of memory).
 CONNECTIONS = 262_144
 
 
 def _sources(networks: Iterable[str]) -> Iterator[str]:
-    """Yield the source matches of a rule, one per IP version; "" (any source) without networks."""
+    """Yield one source address match per IP version, or "" (any source) if `networks` is empty."""
     parsed = [ip_network(network) for network in networks]
     if not parsed:
         yield ""
@@ -36,7 +36,7 @@ def _protocol_match(port: str) -> str:
 def render_rules(
     settings: FirewallSettings, services: Sequence[Service], ssh_ports: Sequence[int], asks: bool
 ) -> list[str]:
-    """Return the app's rules for a host; the first line tells whether it enables the firewall."""
+    """Return the lines of the app's rules file; `asks` is whether the app enables the firewall."""
     allowed = [
         *((s.name, _protocol_match(s.port), s.sources) for s in services if s.sources is not None),
         *(("ssh_allow", f"tcp dport {port}", settings.ssh_allow) for port in ssh_ports),

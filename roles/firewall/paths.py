@@ -12,7 +12,7 @@ class FirewallPaths(EnginePaths):
     firewall_loader = "/etc/session-cluster/firewall.sh"
     firewall_unit = "session-cluster-firewall.service"
     firewall_unit_file = "/etc/systemd/system/session-cluster-firewall.service"
-    # Loads the table again after Debian's own unit has started.
+    # A drop-in that loads the kit's table again after nftables.service has flushed all tables.
     firewall_hook_file = "/etc/systemd/system/nftables.service.d/session-cluster.conf"
     # The checksum of the table in the kernel right after it was loaded.
     firewall_note = "/run/session-cluster/firewall.loaded"

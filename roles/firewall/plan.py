@@ -11,9 +11,10 @@ from roles.firewall.sockets import app_of, is_service
 
 @dataclass(frozen=True)
 class Service:
-    """A port of the cluster on a host, such as 80/tcp, or a protocol, such as ip/112.
+    """A port (80/tcp) or IP protocol (ip/112) on which a host accepts the cluster's traffic.
 
-    Without `sources`, anyone may connect; with None, only the host itself.
+    `sources` are the addresses that may connect. An empty collection allows everyone, and None
+    allows only the host itself.
     """
 
     name: str
@@ -25,9 +26,10 @@ class Service:
 def asks_for_firewall(
     settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
 ) -> bool:
-    """Return whether the app enables the firewall on a host; "auto" keeps an existing one.
+    """Return whether this app enables the firewall on a host.
 
-    Services that are added to the host later must be allowed in `firewall_open`.
+    With firewall="auto", the kit's firewall remains enabled once it is installed. So a service that
+    is added to the host later is blocked until `firewall_open` allows it.
     """
     mode = settings.firewall
     return mode == "on" or (
@@ -38,7 +40,7 @@ def asks_for_firewall(
 def has_firewall(
     settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
 ) -> bool:
-    """Return whether a host has a firewall after the run: one app that enables it is enough."""
+    """Return whether a host will have the kit's firewall, enabled by this app or another one."""
     return facts.firewall.is_used_by_others or asks_for_firewall(settings, services, facts)
 
 
@@ -68,7 +70,7 @@ def bypassing_ports(settings: FirewallSettings, facts: FirewallFacts) -> list[st
 def no_firewall_reason(
     settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
 ) -> str | None:
-    """Report why "auto" enables no firewall on a host, and what to do; None if it does."""
+    """Return why firewall="auto" leaves a host without a firewall, with advice; otherwise None."""
     found = facts.firewall
     if found.files is not None:
         return None
@@ -79,7 +81,8 @@ def no_firewall_reason(
     if blocked := blocked_services(settings, services, facts):
         return f"it would block {' and '.join(blocked)}: add what is needed to firewall_open"
     if ports := bypassing_ports(settings, facts):
-        # It would still cut those connections that go through docker-proxy, such as over IPv6.
+        # Published ports bypass the firewall, except for connections through docker-proxy, such as
+        # those over IPv6. The firewall would break these connections without closing the port.
         return (
             f"it can't close the ports that containers publish ({', '.join(ports)}): publish them "
             "on 127.0.0.1 only, or open them to everyone in firewall_open"
@@ -96,7 +99,7 @@ def no_firewall_reason(
 def lockout_error(
     settings: FirewallSettings, services: Sequence[Service], facts: FirewallFacts
 ) -> str | None:
-    """Report that the firewall would block SSH from this machine; None if not, or if unknown."""
+    """Return an error if `ssh_allow` excludes this machine; None if not, or if that is unknown."""
     allowed, origin = settings.ssh_allow, facts.firewall.ssh_from
     if not (allowed and origin and asks_for_firewall(settings, services, facts)):
         return None

@@ -10,7 +10,8 @@ from roles.firewall.paths import FirewallPaths
 
 FirewallMode = Literal["auto", "on", "off"]
 PORT = re.compile(r"([1-9][0-9]{0,4})(?:/(tcp|udp))?")
-# Protocols without ports, with their IANA numbers; "ip/112" is accepted too.
+# IP protocols that `firewall_open` accepts by name, with their IANA numbers. Any protocol can also
+# be given by number, as in "ip/112".
 PROTOCOLS = {
     "ah": 51,
     "esp": 50,

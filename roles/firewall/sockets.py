@@ -1,12 +1,12 @@
-"""Tells services that other hosts connect to from the sockets that every host has."""
+"""Parses a host's listening sockets, and decides which of them would need a firewall rule."""
 
 from collections.abc import Collection
 from dataclasses import dataclass
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
-# Names of processes as the kernel keeps them: 15 characters at most.
+# The kernel truncates process names to 15 characters.
 RESOLVERS = ("systemd-resolve", "avahi-daemon")
-# They keep a random UDP port for the responses to their own requests.
+# Processes that keep a random UDP port open only to receive responses to their own requests.
 CLIENTS = (*RESOLVERS, "systemd-timesyn", "chronyd", "dhclient")
 DHCP_PORTS = ("68/udp", "546/udp")
 # Multicast DNS and LLMNR.
@@ -18,10 +18,11 @@ KERNEL = "the kernel"
 
 @dataclass(frozen=True)
 class Socket:
-    """A socket without a peer, at a port such as 53/udp, or for a protocol such as ip/112.
+    """A listening socket. `port` is a port such as 53/udp, or an IP protocol such as ip/112.
 
-    `address` is None for all addresses. `is_random` tells that the kernel may have chosen the port,
-    and `is_new` that it wasn't open a moment earlier.
+    `address` is None if ss shows the wildcard *. `is_random` is true if the port is in the kernel's
+    ephemeral range. For UDP, `is_new` is true if the socket was opened while the kit was gathering
+    the host's facts.
     """
 
     port: str
@@ -33,11 +34,12 @@ class Socket:
 
 
 def read_socket(line: str) -> Socket:
-    """Read `PROTOCOL STATE ADDRESS:PORT RANGE AGE UNIT [PROCESS]`; the first three are from ss."""
+    """Parse a line `PROTOCOL STATE ADDRESS:PORT RANGE AGE UNIT [PROCESS]` from parts/facts.sh."""
     protocol, state, place, port_range, age, unit, *name = line.split()
     host, _, number = place.rpartition(":")
-    # A raw socket has its protocol's number in place of the port. ss calls it "raw" only on kernels
-    # without raw_diag, and otherwise "icmp6", "???", or even "tcp" and "udp".
+    # For a raw socket, ss prints the IP protocol's number in place of the port. The first column
+    # doesn't identify raw sockets: it is "raw" only on kernels without raw_diag, and otherwise
+    # "icmp6", "???", or even "tcp" or "udp".
     has_port = number != "17" if protocol == "udp" else (protocol, state) == ("tcp", "LISTEN")
     lowest, highest = map(int, port_range.split("-"))
     return Socket(
@@ -57,17 +59,20 @@ def _address(host: str) -> IPv4Address | IPv6Address | None:
     if text == "*":
         return None
     address = ip_address(text.strip("[]"))
-    # A JVM listens at IPv4 addresses with IPv6 sockets.
+    # A JVM uses IPv6 sockets even for IPv4 addresses, which then appear as ::ffff:a.b.c.d.
     return getattr(address, "ipv4_mapped", None) or address
 
 
 def app_of(socket: Socket) -> str:
-    """Return the unit's name without its slot; before format 3, an app's unit had none."""
+    """Return the app name in the socket's systemd unit: "shop" for shop@blue.service.
+
+    Before version 3 of the hosts' state format, that unit was named shop.service.
+    """
     return socket.unit.removesuffix(".service").partition("@")[0]
 
 
 def is_service(socket: Socket, apps: Collection[str]) -> bool:
-    """Return whether a socket needs a firewall rule; `apps` are the site's apps on the host."""
+    """Return whether a socket needs a firewall rule; `apps` names the apps known to the kit."""
     return not (
         (socket.address is not None and socket.address.is_loopback)
         or socket.port in (*DHCP_PORTS, *PLAIN_PROTOCOLS)
@@ -77,7 +82,10 @@ def is_service(socket: Socket, apps: Collection[str]) -> bool:
 
 
 def _is_udp_client(socket: Socket, apps: Collection[str]) -> bool:
-    """Return whether a socket only waits for responses. A VPN at a random port looks the same."""
+    """Return whether a socket seems to belong to a UDP client, which only receives responses.
+
+    An ephemeral port alone isn't enough evidence, because a VPN may listen on such a port too.
+    """
     if not (socket.port.endswith("/udp") and socket.is_random) or socket.process == KERNEL:
         return False
     if socket.address is not None and socket.address.is_multicast:

@@ -1,4 +1,8 @@
-"""The firewall: new hosts are allowed before the rollout, removed ones blocked after it."""
+"""The deploy steps that update the firewall.
+
+Hosts that join the cluster are allowed before the rollout. Hosts that have left it are blocked only
+after the rollout.
+"""
 
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
@@ -35,7 +39,7 @@ FirewallRun = RoleRun[FirewallSettings, FirewallFacts]
 
 
 def announced_firewall(run: FirewallRun, hosts: Mapping[Member, Sequence[Service]]) -> list[str]:
-    """Report the hosts that get a firewall, what it blocks there, and why others get none."""
+    """Return messages about new firewalls, the services they block, and hosts that get none."""
     settings, new, blocked = run.settings, list[str](), list[str]()
     if settings.firewall == "off":
         return []
@@ -71,17 +75,21 @@ def announced_firewall(run: FirewallRun, hosts: Mapping[Member, Sequence[Service
 
 
 class FirewallAction(StrEnum):
-    """The actions of firewall.sh: install an app's rules for good, or on trial."""
+    """The actions of firewall.sh, which installs an app's rules.
+
+    OPEN needs no confirmation. After TRY, the host reverts the change unless the kit confirms it
+    through a new SSH connection.
+    """
 
     OPEN = "open"
     TRY = "try"
 
 
 def _rules(run: FirewallRun, member: Member, services: Sequence[Service]) -> list[str]:
-    """Return the app's rules for a host; none if they aren't needed.
+    """Return the app's rules for a host, or an empty list if the host needs none.
 
-    They are needed without a firewall too if there are other apps on the host: these enable theirs
-    only once they know the connections of all apps.
+    A host that is shared with other apps needs the rules even if it has no firewall. With
+    firewall="auto", an app enables the firewall only once every other app has a rules file.
     """
     facts = run.facts(member)
     others_need_them = run.settings.firewall != "off" and facts.firewall.other_apps
@@ -92,9 +100,9 @@ def _rules(run: FirewallRun, member: Member, services: Sequence[Service]) -> lis
 
 
 def rules_during(found: FoundFirewall, wanted: Sequence[str]) -> list[str]:
-    """Return the rules during the restarts: the old ones, plus those for new hosts.
+    """Return the rules that apply during the rollout: the installed rules plus the wanted ones.
 
-    Without a firewall they stay as they are, because every connection is allowed.
+    A host without a firewall keeps its rules file unchanged, because it allows every connection.
     """
     if found.files is None or set(wanted) <= set(found.rules):
         return list(found.rules)
@@ -122,9 +130,9 @@ def _open(run: FirewallRun, rules: Sequence[str]) -> PyinfraCommand:
 
 @step("Open the firewall to new hosts")
 def let_in(run: FirewallRun, member: Member, services: Sequence[Service]) -> Commands:
-    """Allow new hosts; removed ones are blocked later.
+    """Add the new rules before the rollout; `shut_out` removes the obsolete rules after it.
 
-    A firewall that no app uses any more is removed here.
+    This step also removes a firewall that no app enables any more.
     """
     facts = run.facts(member)
     found, wanted = facts.firewall, _rules(run, member, services)
@@ -138,7 +146,7 @@ def let_in(run: FirewallRun, member: Member, services: Sequence[Service]) -> Com
 def shut_out(
     run: FirewallRun, member: Member, services: Sequence[Service], is_postponed: Callable[[], bool]
 ) -> Commands:
-    """Block all other connections; the host reverts that if the kit can't connect any more."""
+    """Install the final rules. The host reverts them if the kit can no longer connect by SSH."""
     if is_postponed():
         return
     facts = run.facts(member)

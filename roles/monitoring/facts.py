@@ -7,6 +7,6 @@ from roles.engine.facts import text
 
 @dataclass(frozen=True)
 class MonitoringFacts:
-    """The checksum of its files, or "stopped"."""
+    """`metrics` is the checksum of the script and its units, or "stopped" for a stopped timer."""
 
     metrics: str | None = text()

@@ -4,7 +4,7 @@ from roles.engine.paths import AppPath, EnginePaths
 
 
 class MonitoringPaths(EnginePaths):
-    """The script, its service and its timer."""
+    """The script that writes the metrics, and the systemd service and timer that run it."""
 
     metrics_unit = AppPath("session-cluster-{app}-metrics")
     metrics_script = AppPath("/var/lib/session-cluster/{app}/metrics.sh")

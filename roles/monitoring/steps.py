@@ -11,7 +11,7 @@ from roles.monitoring.settings import MonitoringSettings
 
 
 def metrics_files(settings: MonitoringSettings, script: str) -> dict[str, str]:
-    """Return a host's files by path; none if there are no metrics."""
+    """Return the metrics script and its units by path; nothing if `metrics_folder` is empty."""
     paths = MonitoringPaths(settings.app_name)
     if not settings.metrics_folder:
         return {}
@@ -26,9 +26,9 @@ def metrics_files(settings: MonitoringSettings, script: str) -> dict[str, str]:
 def apply(
     run: RoleRun[MonitoringSettings, MonitoringFacts], member: Member, script: str
 ) -> Commands:
-    """Install a timer that runs `script`, or remove it."""
+    """Install a timer that runs `script`, or remove the timer if `metrics_folder` is empty."""
     texts = metrics_files(run.settings, script)
-    # As hosts compute it (parts/metrics.sh).
+    # Must match how scripts/parts/metrics.sh computes the checksum on the host.
     wanted = checksum(*texts.values()) if texts else None
     if run.facts(member).metrics != wanted:
         yield script_step(run, "metrics_timer", {"texts": encoded(texts)})

@@ -1,4 +1,7 @@
-"""Client logins for a cluster's Redis: on its own host, or on an app server if external."""
+"""Builds the redis-cli commands with which the kit logs in to a site's Redis.
+
+The commands run on a Redis host, or on an app server if Redis is external (`redis_address`).
+"""
 
 import shlex
 from dataclasses import dataclass
@@ -8,16 +11,17 @@ from roles.engine.member import Member, url_address
 from roles.redis.group import RedisGroup
 from roles.redis.paths import RedisPaths
 
-# Debian's Java trusts the same ones.
+# The system's CA certificates. Debian's Java trusts the same CAs, so redis-cli and the app agree.
 SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt"
 
 
 @dataclass(frozen=True)
 class RedisAccess:
-    """The host, the client with its options, and a shell command that prints the password there.
+    """How to log in to Redis with redis-cli from the host `member`.
 
-    `leading` is a command that prints the primary's address, with the password in REDISCLI_AUTH;
-    "" if the options already name the host.
+    `client` is redis-cli with its options. `password` is a shell command that prints the password.
+    `leading` is a shell command that prints the primary's address, and needs the password in
+    REDISCLI_AUTH. `leading` is "" if `client` already connects to the right host.
     """
 
     member: Member
@@ -26,7 +30,7 @@ class RedisAccess:
     leading: str = ""
 
     def command(self, *arguments: str) -> str:
-        """Return a command for root on that host; process lists don't show the password."""
+        """Return a shell command to run as root, which keeps the password out of process lists."""
         client, call = shlex.join(self.client), shlex.join(arguments)
         if not self.leading:
             return f'REDISCLI_AUTH="$({self.password})" {client} {call}'
@@ -34,7 +38,10 @@ class RedisAccess:
 
 
 def redis_access(group: RedisGroup) -> RedisAccess:
-    """Return the app's login for the primary Redis; an external one's is in its environment."""
+    """Return access to the Redis primary as the app's user.
+
+    The password of an external Redis is read from the app's environment file.
+    """
     if not group.members:
         return _external_access(group)
     settings, paths, member = group.settings, group.settings.paths, group.members[0]
@@ -49,9 +56,10 @@ def redis_access(group: RedisGroup) -> RedisAccess:
 
 
 def redis_listing(group: RedisGroup) -> RedisAccess:
-    """Return a login that may list keys: for the kit's own Redis, the administrator's.
+    """Return access to Redis for listing keys; in the kit's own Redis, as the administrator.
 
-    With several Redis hosts it is the first host's, which has the same keys as the primary.
+    With several Redis hosts, the client connects to the first host. That host may be a replica,
+    which has the same keys as the primary.
     """
     if not group.members:
         return _external_access(group)
@@ -64,8 +72,9 @@ def tls_options(group: RedisGroup) -> tuple[str, ...]:
     """Return the client's TLS options for the kit's own Redis and Sentinels, on a Redis host."""
     if not group.settings.own_redis_tls:
         return ()
-    # A single Redis is only called from its own host, so its certificate needs no check (see
-    # redis_cli.sh). With several, the file also contains their common CA.
+    # With a single Redis host, the connection never leaves the host, so the certificate isn't
+    # verified (see redis_cli.sh). With several hosts, it is verified against their shared CA, which
+    # the certificate file also contains.
     insecure = () if group.replicates else ("--insecure",)
     return ("--tls", *insecure, "--cacert", group.settings.paths.redis_certificate)
 
@@ -75,7 +84,7 @@ def _port(group: RedisGroup) -> tuple[str, ...]:
 
 
 def redis_places(group: RedisGroup) -> tuple[str, ...]:
-    """Return the Redis addresses for the app in Spring's notation; several are Sentinels."""
+    """Return the host:port addresses for the app: of the single Redis, or of all Sentinels."""
     settings = group.settings
     if settings.redis_address:
         return (f"{url_address(settings.redis_address)}:{settings.redis_port}",)
@@ -98,7 +107,7 @@ def _external_tls(host: str) -> tuple[str, ...]:
 
 
 def external_login(store: SessionStore, environment_file: str) -> dict[str, str]:
-    """Return the variables of external_login.sh, for the external Redis of a slot."""
+    """Return the variables with which external_login.sh logs in to a JVM's external Redis."""
     address, _, port = store.addresses[0].rpartition(":")
     host = address.strip("[]")
     tls = _external_tls(host) if store.uses_tls else ()

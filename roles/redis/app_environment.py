@@ -1,4 +1,4 @@
-"""What the app must know about Redis: address, login and time-outs."""
+"""Computes the Redis settings for the app's environment: address, credentials and timeouts."""
 
 from roles.agent.slots.environment import CONFIGURE_ACTIONS
 from roles.redis.access import redis_places
@@ -6,16 +6,19 @@ from roles.redis.group import RedisGroup
 from roles.redis.sentinel_files import failover_timeout_ms
 from roles.site import RedisConnection
 
-# In milliseconds: for a response, for a connection to a single Redis host, and to one of several;
-# group_data/app.py explains them.
+# Default timeouts in milliseconds: for a response, for connecting to a single Redis host, and for
+# connecting to one of several Redis hosts. group_data/app.py explains the values.
 TIMEOUT = 2500
 CONNECT_TIMEOUT, CONNECT_TIMEOUT_OF_SEVERAL = 1300, 600
-# For its first connection, a JVM that has just started loads everything that TLS needs.
+# A JVM's first TLS connection is slow, because the JVM must first load everything that TLS needs.
 CONNECT_TIMEOUT_OF_TLS = 2500
 
 
 def redis_connection(group: RedisGroup, password: str, ca: str = "") -> RedisConnection:
-    """`ca` is the CA of the kit's own Redis if that uses TLS; "" if it has none yet."""
+    """Return the address, credentials and TLS settings with which the app connects to Redis.
+
+    `ca` is the CA certificate of the kit's own Redis; "" without TLS, or if no CA exists yet.
+    """
     settings = group.settings
     is_external = bool(settings.redis_address)
     return RedisConnection(
@@ -31,7 +34,7 @@ def redis_connection(group: RedisGroup, password: str, ca: str = "") -> RedisCon
 
 
 def redis_defaults(group: RedisGroup) -> dict[str, str]:
-    """Return the app's time-outs for Redis, and keep it from configuring the kit's Redis."""
+    """Return the app's default variables for Redis timeouts and for `configure-action`."""
     settings = group.settings
     response, connection = TIMEOUT, CONNECT_TIMEOUT
     if group.replicates:
@@ -39,9 +42,10 @@ def redis_defaults(group: RedisGroup) -> dict[str, str]:
     if settings.redis_tls:
         connection = CONNECT_TIMEOUT_OF_TLS
     return {
-        # The app may have to configure an external Redis.
+        # The kit enables keyspace notifications in its own Redis. In an external Redis, Spring
+        # Session may have to enable them.
         **({} if settings.redis_address else dict.fromkeys(CONFIGURE_ACTIONS, "none")),
-        # Lettuce would wait for a minute.
+        # With Lettuce's default timeout, a request would wait a minute for an unresponsive Redis.
         "SPRING_DATA_REDIS_TIMEOUT": f"{settings.redis_timeout_ms or response}ms",
         "SPRING_DATA_REDIS_CONNECTTIMEOUT": (
             f"{settings.redis_connect_timeout_ms or connection}ms"

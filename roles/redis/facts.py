@@ -19,30 +19,33 @@ class RedisUser:
 
 @dataclass(frozen=True)
 class FoundRedis:
-    """A Redis that the kit has not set up; `closed` if it requires a password."""
+    """A Redis that the kit has not set up. `state` is "closed" if the kit can't log in to it."""
 
     state: Literal["runs", "closed", "stopped"]
     keys: int
     clients: tuple[str, ...]
-    # Since its start. Its keys may have expired, and its clients may connect only briefly.
+    # Whether any key was read or has expired since Redis started. This reveals a Redis that is in
+    # use, but has no keys and no connected clients at the moment.
     has_traffic: bool = False
-    # The host runs a JVM that isn't the kit's. Spring connects only for its first session.
+    # Whether the host runs a JVM that the kit didn't start. That JVM may need Redis without being
+    # connected yet, because Spring connects only when it handles its first session.
     has_jvm: bool = False
 
     @property
     def is_unused(self) -> bool:
-        """Return whether nothing suggests that it is needed, as after its installation."""
+        """Return whether this Redis runs but shows no sign of use, like a freshly installed one."""
         signs = (self.keys, self.clients, self.has_traffic, self.has_jvm)
         return self.state == "runs" and not any(signs)
 
 
 @dataclass(frozen=True)
 class FoundRedisTls:
-    """TLS on a Redis host: the checksum of its files, and what the app needs.
+    """The current TLS configuration of a Redis host.
 
-    `protocols` is "tls", or "both" during a rollout; "" if the app uses no TLS, and anything else
-    after an interrupted change. `chain` is the certificate, followed by the CA's.
-    `renews` is whether the host creates and renews it.
+    `files` is the checksum of the TLS settings and the renewal files. `protocols` is what this app
+    needs: "tls", "both" (TLS and plain TCP, during a rollout) or "" (no TLS). Any other value means
+    that a change was interrupted. `renews` is whether the host creates and renews the certificate
+    itself. `chain` is Redis's certificate, followed by the CA certificate.
     """
 
     files: str
@@ -54,7 +57,7 @@ class FoundRedisTls:
 
 @dataclass(frozen=True)
 class FoundReplication:
-    """The replication of a Redis. Only a replica has a primary's address, and a link to it."""
+    """The replication state of a Redis. `primary_address` and `link_is_up` apply to replicas."""
 
     is_primary: bool
     primary_address: str | None
@@ -106,35 +109,38 @@ def _first(found: Found, name: str) -> str:
 
 @dataclass(frozen=True)
 class RedisFacts(SystemFacts):
-    """The Redis of a host; None if there is none yet."""
+    """Facts about a host's Redis and Sentinel. Most fields are None until Redis is set up."""
 
     # The kernel's vm.overcommit_memory, if the kit has set it.
     overcommits: int | None = number()
     redis_version: str | None = text()
-    # The checksum of the files that Redis last loaded, and of those that are there now.
+    # Checksums of the kit's Redis settings and ACL file: `redis` as Redis last loaded the files,
+    # and `redis_files` as they are on disk now.
     redis: str | None = text()
     redis_files: str | None = text()
     redis_answers: bool = flag()
     redis_listens: int | None = number()
     redis_memory_mb: int | None = number()
     redis_users: tuple[RedisUser, ...] = all_of("redis_user", _user)
-    # The checksum of the service that deletes cache entries, or "stopped".
+    # The checksum of the files of the service that deletes cache entries, or "stopped".
     redis_room: str | None = text()
-    # The checksum of what several Redis hosts share.
+    # The checksum of the app's and Sentinel's passwords, which must be equal on all Redis hosts.
     redis_secrets: str | None = text()
-    # A change of the passwords has started and not finished.
+    # Whether a password rotation has started and not finished.
     rotates_passwords: bool = flag()
     redis_replication: FoundReplication | None = facts(_replication)
     redis_tls: FoundRedisTls | None = facts(_tls)
     found_redis: FoundRedis | None = facts(_found_redis)
-    # The configuration files of Redis and Sentinel that are neither the kit's nor the package's.
+    # The data directory of a Redis that the kit has not set up.
     found_folder: str | None = text()
+    # Configuration files of Redis and Sentinel that come from neither the kit nor the package.
     found_settings: tuple[str, ...] = all_of()
     sessions_in_redis: int | None = number()
-    # What it can still take before it is full.
+    # The memory that is left until Redis reaches maxmemory.
     redis_room_kb: int | None = number()
     # The primary's address according to the host's Sentinel; "-" if it names none.
     sentinel_primary: str | None = text()
     sentinel_listens: int | None = number()
-    # On an app server, the checksum of the service that follows a failover.
+    # On an app server, the checksum of the files of the service that closes the app's connections
+    # to the former primary after a failover.
     follower: str | None = text()

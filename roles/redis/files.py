@@ -1,4 +1,4 @@
-"""Redis's configuration files and services, and the rights of an app's Redis user."""
+"""Renders Redis's configuration files and systemd units, and the ACL rules of an app's user."""
 
 from math import ceil
 
@@ -9,27 +9,28 @@ from roles.redis.paths import RedisPaths
 from roles.redis.primary import PRIORITY
 from roles.redis.settings import SEPARATOR, RedisSettings
 
-# Commands that read and write keys; key patterns restrict them to the app's own. Commands that list
-# keys are excluded: they show the IDs of other apps' sessions, with which these could be hijacked.
+# Commands that read and write keys. The ACL's key patterns restrict them to the app's keys.
+# Commands that list keys are excluded, because they would reveal other apps' session IDs, which are
+# enough to hijack those sessions.
 DATA_COMMANDS = (
     *("nocommands", "+@read", "+@write", "+@connection", "+@pubsub", "+@transaction"),
     *("-@dangerous", "-@scripting", "-scan", "-randomkey"),
     # For Actuator's health check.
     "+info",
 )
-# Caches and locks also need these: RedisCacheManager finds the entries to clear with KEYS, or with
-# SCAN if the app configures it; locks and rate limits use scripts.
+# Additional commands for caches and locks. RedisCacheManager finds the entries to clear with KEYS,
+# or with SCAN if the app is configured for that. Locks and rate limits use Lua scripts.
 CACHE_COMMANDS = ("+keys", "+scan", "+eval", "+evalsha", "+script|load", "+script|exists")
-# With this, an app that configures Redis itself checks whether Redis reports expired sessions. It
-# also shows the password that several Redis hosts share.
+# An app that configures Redis itself uses CONFIG GET to check that keyspace notifications are on.
+# Other apps don't get this command, because it also reveals the replication password.
 CONFIGURING_COMMAND = "+config|get"
 
 
 def redis_rights(settings: RedisSettings, sets_up: bool = False) -> str:
-    """Return the rights of the app's Redis user, for both of Spring Session's repositories.
+    """Return the ACL rules of the app's Redis user, for both of Spring Session's repositories.
 
-    They include what caches and locks need if the app has more keys than its sessions, and what an
-    app needs that configures Redis itself (`sets_up`).
+    The rules also allow the commands for caches and locks if `redis_key_prefixes` is set, and
+    CONFIG GET if the app configures Redis itself at startup (`sets_up`).
     """
     sessions, prefixes = settings.session_keys, settings.redis_key_prefixes
     # The indexed repository listens for deleted and expired keys of database 0.
@@ -81,9 +82,10 @@ def render_redis_seed() -> str:
 
 
 def render_redis_unit_options(group: RedisGroup) -> str:
-    """Render the systemd drop-in for Redis: restarts on a late network, and the kit's settings.
+    """Render the systemd drop-in that starts Redis with the kit's settings.
 
-    With several hosts, it also makes another one the primary before Redis stops.
+    The drop-in retries the start if the network comes up late. With several Redis hosts, it also
+    fails over to a replica before the primary stops.
     """
     return render(
         "redis/systemd/system/server.service.d/session-cluster.conf.j2",
@@ -101,7 +103,7 @@ def render_redis_tls(group: RedisGroup) -> str:
 def render_renewal(group: RedisGroup, member: Member) -> dict[str, str]:
     """Return the files that create and renew Redis's certificate, by path.
 
-    The operator's own certificate has none: the operator renews it.
+    The result is empty without TLS, or if the operator supplies the certificate.
     """
     if not group.settings.renews_redis_tls:
         return {}

@@ -8,7 +8,11 @@ from roles.redis.settings import RedisSettings
 
 @dataclass(frozen=True)
 class RedisGroup:
-    """Redis's settings, hosts and clients. A run doesn't touch the hosts in `without`."""
+    """A site's Redis settings, Redis hosts (`every`) and app servers (`every_client`).
+
+    `without` names the hosts that the current command skips. `members` and `clients` are the
+    remaining Redis hosts and app servers.
+    """
 
     settings: RedisSettings
     every: tuple[Member, ...]

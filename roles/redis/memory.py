@@ -1,12 +1,14 @@
-"""Redis's memory limit, and whether a host has enough memory for its roles."""
+"""Computes Redis's memory limit, and checks that a host has enough memory for Redis and the app."""
 
 from roles.engine.member import Member
 from roles.redis.facts import RedisFacts
 from roles.redis.group import RedisGroup
 
-# In percent: Redis's default; next to an app, what stays free, and what Redis gets at least.
+# Percentages of the host's memory. DEFAULT_PERCENT is Redis's default limit. On a host that also
+# runs the app, the limit shrinks to leave SPARE_PERCENT free, but not below LEAST_PERCENT.
 DEFAULT_PERCENT, SPARE_PERCENT, LEAST_PERCENT = 60, 10, 10
-# With less, Redis isn't useful; 0 would mean no limit.
+# The minimum memory of a Redis host. With less, Redis isn't useful, and a limit that is rounded
+# down to 0 would mean no limit at all.
 REDIS_MEMORY_MB = 100
 
 
@@ -15,10 +17,11 @@ def _share_mb(memory_mb: int, percent: int) -> int:
 
 
 def redis_memory_mb(memory_mb: int, percent: int, found_mb: int | None) -> int:
-    """Return Redis's memory limit; `found_mb` is the current one.
+    """Return `percent` of the host's memory as Redis's limit; `found_mb` is the current limit.
 
-    A host's memory differs by a few megabytes from kernel to kernel. So the current limit stays if
-    it is less than 1 % off and closer to `percent` than to the next whole percentage.
+    The reported memory differs by a few megabytes between kernel versions, which shouldn't change
+    the configuration. So the current limit is kept if it is within 1 % of the computed limit, and
+    closer to `percent` than to the next whole percentage.
     """
     wanted = _share_mb(memory_mb, percent)
     if found_mb is not None and abs(found_mb - wanted) < min(wanted / 100, memory_mb / 200):
@@ -29,9 +32,10 @@ def redis_memory_mb(memory_mb: int, percent: int, found_mb: int | None) -> int:
 def redis_share_mb(
     group: RedisGroup, member: Member, memory_mb: int, found_mb: int | None = None
 ) -> int:
-    """Return Redis's memory limit, as configured or as it fits next to an app.
+    """Return Redis's memory limit: the configured share, or a default that leaves the app room.
 
-    By default, a higher current limit stays: lowering it would delete sessions at once.
+    If no share is configured, a higher current limit (`found_mb`) is kept, up to DEFAULT_PERCENT.
+    Lowering the limit could make Redis evict sessions at once.
     """
     configured = group.settings.redis_memory_percent
     if configured is not None:
@@ -46,7 +50,7 @@ def redis_share_mb(
 
 
 def planned_room_kb(group: RedisGroup, member: Member, facts: RedisFacts) -> int | None:
-    """Return how much Redis can take once a deploy has set its memory limit; None if unknown."""
+    """Return Redis's free memory under the limit that the deploy will set; None if unknown."""
     if facts.redis_room_kb is None or facts.redis_memory_mb is None:
         return facts.redis_room_kb
     limit_mb = redis_share_mb(group, member, facts.memory_mb, facts.redis_memory_mb)
@@ -54,7 +58,7 @@ def planned_room_kb(group: RedisGroup, member: Member, facts: RedisFacts) -> int
 
 
 def memory_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
-    """Report too little memory for Redis, or for Redis and the app; None if there is enough."""
+    """Return an error if a host has too little memory for Redis, or for Redis and the app."""
     if not group.deploys(member):
         return None
     if facts.memory_mb < REDIS_MEMORY_MB:

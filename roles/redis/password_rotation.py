@@ -1,7 +1,8 @@
 """Changes the passwords of Redis and Sentinel without an interruption.
 
-All hosts accept the new passwords before any client uses them, and refuse the old ones once no
-client uses them. The hosts store the progress: the next run, even a deploy, continues from there.
+All hosts accept the new passwords before any client uses them, and reject the old passwords once no
+client uses them. The progress is stored on the hosts, so the next rotation or deploy completes a
+rotation that was interrupted.
 """
 
 from collections.abc import Iterable
@@ -16,7 +17,7 @@ from roles.engine.steps.changes import Commands, refuse, run_step, step
 from roles.redis.run import RedisRun
 from roles.redis.sentinel_steps import shared_secrets
 
-# In seconds, in addition to the wait for other runs.
+# The timeout of rotate_passwords.sh in seconds, excluding its wait for other commands of the kit.
 STEP_TIMEOUT = 60
 
 
@@ -29,7 +30,7 @@ class RenewalStep(StrEnum):
 
 
 def _is_under_way(redis: RedisRun) -> bool:
-    """Return whether a password change has started, in this run or an interrupted one."""
+    """Return whether this command rotates the passwords, or an earlier rotation is unfinished."""
     hosts = filter(redis.group.deploys, redis.group.members)
     return redis.run.command.renews_passwords or any(
         redis.facts(each).rotates_passwords for each in hosts
@@ -37,7 +38,7 @@ def _is_under_way(redis: RedisRun) -> bool:
 
 
 def announced_renewal(redis: RedisRun) -> list[str]:
-    """Return what a run will do with Redis's passwords; nothing if it keeps them."""
+    """Return the messages that announce a password rotation; nothing if there is no rotation."""
     if redis.run.command.goes_back or not _is_under_way(redis):
         return []
     if redis.run.command.renews_passwords:
@@ -70,7 +71,8 @@ def _on_each_host(redis: RedisRun, step: RenewalStep, members: Iterable[Member])
 
 
 def _renew(state: State, host: Host, redis: RedisRun) -> bool:
-    # The primary creates the passwords. New hosts get them when they are configured.
+    # The primary goes first, because it generates the shared passwords. New hosts are skipped: they
+    # receive the passwords later, when their Redis is configured.
     primary = redis.primary()
     found = [each for each in redis.group.members if redis.facts(each).redis_secrets]
     members = sorted(found, key=lambda member: member != primary)
@@ -86,7 +88,7 @@ def _forget(state: State, host: Host, redis: RedisRun) -> bool:
 
 @step("Add new Redis passwords")
 def renew_passwords(redis: RedisRun, member: Member) -> Commands:
-    """Add new passwords on every Redis host, then use them."""
+    """Make every Redis host accept new passwords, then make them the current passwords."""
     if redis.run.command.renews_passwords and not redis.facts(member).redis_secrets:
         raise RefusedError(f"{member.name} has no Redis passwords yet: deploy first.")
     if member == redis.group.members[0] and _is_under_way(redis):
@@ -95,6 +97,6 @@ def renew_passwords(redis: RedisRun, member: Member) -> Commands:
 
 @step("Disable the old Redis passwords")
 def forget_passwords(redis: RedisRun, member: Member) -> Commands:
-    """Disable the old passwords on every Redis host, if all hosts have the new ones."""
+    """Disable the old passwords on every Redis host, unless skipped hosts may still need them."""
     if member == redis.group.members[0] and _is_under_way(redis) and not redis.group.without:
         yield FunctionCommand(_forget, (redis,), {})

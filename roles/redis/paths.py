@@ -7,17 +7,18 @@ from roles.site import SitePaths
 class RedisPaths(SitePaths):
     """The files of Redis and Sentinel, which all apps share, and the app's password."""
 
-    # Debian's names: the package and the service, the programs and the user.
+    # Debian's names for Redis's packages, service, programs and system user.
     redis_server = "redis-server"
     redis_cli = "redis-cli"
-    # The package of the client alone.
+    # The package that provides redis-cli without the server.
     redis_tools = "redis-tools"
     redis_check = "redis-check-rdb"
     redis_account = "redis"
 
     redis_password_file = AppPath("/etc/redis/{app}.password")
 
-    # Redis and Sentinel rewrite redis.conf; the kit's settings are in the second file.
+    # Redis rewrites redis.conf, for example in a failover, so the kit keeps its settings in a
+    # separate file.
     redis_conf = "/etc/redis/redis.conf"
     redis_settings = "/etc/redis/session-cluster.conf"
     redis_users = "/etc/redis/users.acl"
@@ -30,14 +31,15 @@ class RedisPaths(SitePaths):
     redis_state = "/var/lib/session-cluster/redis"
     # The checksum of the files that Redis last loaded.
     redis_loaded = "/var/lib/session-cluster/redis/loaded"
-    # Cuts a damaged end off the append-only file, and keeps a copy of the last one. Not in
-    # /etc/redis, where Redis could change it.
+    # The script that truncates a corrupt append-only file, and its backup of the last such file.
+    # The script isn't in /etc/redis, because the Redis process could modify it there.
     redis_repair_script = "/var/lib/session-cluster/redis/repair.sh"
     redis_damaged_file = "/var/lib/redis/damaged.aof"
-    # What the last health check has read about evictions. /run works with a full disk too.
+    # The eviction count at the last health check. /run is writable even if the disk is full.
     redis_evictions_file = "/run/session-cluster-redis-evictions"
 
-    # The service that deletes the copies of a rehearsal that was interrupted.
+    # The service that deletes leftover session copies after an interrupted rehearsal (the test of a
+    # release on copies of live sessions).
     rehearsal_unit = AppPath("session-cluster-{app}-rehearsal")
 
     # The service that deletes cache entries before Redis runs out of memory.
@@ -47,37 +49,37 @@ class RedisPaths(SitePaths):
     redis_room_unit_file = "/etc/systemd/system/session-cluster-redis-room.service"
     redis_room_files = f"{redis_room_script} {redis_room_command} {redis_room_unit_file}"
 
-    # Debian's name of its package and service.
+    # Debian's name for Sentinel's package and service.
     sentinel_service = "redis-sentinel"
     # The Redis user with which the Redis hosts and Sentinels log in to each other.
     sentinel_user = "redis-sentinel"
-    # Sentinel's name for the Redis hosts of a cluster.
+    # The master name under which Sentinel monitors the Redis hosts.
     redis_group = "sessions"
     sentinel_log = "/var/log/redis/redis-sentinel.log"
     sentinel_conf = "/etc/redis/sentinel.conf"
     sentinel_users_file = "/etc/redis/sentinel.acl"
     sentinel_password_file = "/etc/redis/sentinel.password"
     sentinel_unit_options_file = "/etc/systemd/system/redis-sentinel.service.d/session-cluster.conf"
-    # Sentinel runs the first after a failover, and the second when it loses or regains a host.
-    # Redis's unit runs the third before Redis stops.
+    # Sentinel runs demoted.sh after a failover, and alone.sh when a host becomes unreachable or
+    # reachable again. Redis's systemd unit runs hand-over.sh before Redis stops.
     sentinel_script_file = "/etc/redis/demoted.sh"
     alone_script_file = "/etc/redis/alone.sh"
     handover_script_file = "/etc/redis/hand-over.sh"
 
-    # TLS, in a folder of root's.
+    # The folder of the TLS settings and certificates, owned by root.
     redis_tls = "/var/lib/session-cluster/redis/tls"
-    # Read after all other settings, so it overrides them.
+    # Redis reads this file after its other configuration files, so the TLS settings override them.
     redis_tls_settings = "/var/lib/session-cluster/redis/tls/redis.conf"
     # Exists if Redis accepts only TLS.
     redis_only_tls = "/var/lib/session-cluster/redis/tls/only-tls.conf"
-    # Each file also contains its key.
+    # Each of the two certificate files also contains the certificate's private key.
     redis_certificate = "/var/lib/session-cluster/redis/tls/redis.pem"
     redis_ca = "/var/lib/session-cluster/redis/tls/authority.pem"
     redis_renewal = "session-cluster-redis-certificate"
     redis_renewal_script = "/var/lib/session-cluster/redis/tls/renew-certificate.sh"
     redis_renewal_service = "/etc/systemd/system/session-cluster-redis-certificate.service"
     redis_renewal_timer = "/etc/systemd/system/session-cluster-redis-certificate.timer"
-    # In the order of their checksum.
+    # The order must match the order in which tls_steps.py computes the checksum of these files.
     redis_tls_files = " ".join(
         (redis_tls_settings, redis_renewal_script, redis_renewal_service, redis_renewal_timer)
     )

@@ -10,14 +10,14 @@ from roles.redis.primary import RETIRE
 from roles.redis.settings import overlap
 from roles.redis.tls_plan import redis_tls_error
 
-# How many clients of an existing Redis a message names.
+# The maximum number of client addresses in an error message about an existing Redis.
 NAMED = 5
 ADMINISTRATOR = "default"
 AS_EXTERNAL = "keep its sessions: leave the group redis empty, and set redis_address to use it"
 
 
 def redis_errors(group: RedisGroup, member: Member, facts: RedisFacts) -> list[str]:
-    """Return the reasons why a host can't have this Redis, each with what to do."""
+    """Return the errors that prevent deploying Redis to a host, each with advice."""
     checks = (existing_redis_error, redis_tls_error, shared_redis_error, moved_ports, memory_error)
     return [error for check in checks if (error := check(group, member, facts))]
 
@@ -29,7 +29,7 @@ def foreign_settings(group: RedisGroup, facts: RedisFacts) -> list[str]:
 
 
 def existing_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
-    """Report that the host has someone else's Redis; None if it may be taken over."""
+    """Return an error if the host has a Redis that the kit didn't set up and may not take over."""
     if not group.deploys(member):
         return None
     found, files = facts.found_redis, foreign_settings(group, facts)
@@ -85,7 +85,7 @@ def _use(found: FoundRedis) -> str:
 
 
 def renewal_error(group: RedisGroup) -> str | None:
-    """Report why Redis's passwords can't be renewed, and what to do; None if they can be."""
+    """Return why Redis's passwords can't be rotated, with advice; None if they can be."""
     settings = group.settings
     if not settings.uses_redis:
         return (
@@ -111,7 +111,7 @@ def renewal_error(group: RedisGroup) -> str | None:
 
 
 def shared_redis_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
-    """Report a change that would affect the Redis of other apps, or shared keys; None if none."""
+    """Return an error if this app's settings conflict with other apps that use the same Redis."""
     if not group.deploys(member):
         return None
     own = (ADMINISTRATOR, group.settings.app_name, group.settings.paths.sentinel_user)
@@ -167,9 +167,10 @@ def _shared_keys(group: RedisGroup, others: Sequence[RedisUser]) -> str | None:
 
 
 def moved_ports(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
-    """Report a port that would change while Redis hosts replicate; None if none does.
+    """Return an error if the port of Redis or Sentinel would change on replicating hosts.
 
-    They would change one by one, and hosts with the new port could not vote with the others.
+    The hosts are reconfigured one at a time, so hosts with the new port could not form a quorum
+    with hosts that still have the old port.
     """
     if not group.replicates or not group.deploys(member) or not facts.sentinel_listens:
         return None
@@ -191,7 +192,7 @@ def moved_ports(group: RedisGroup, member: Member, facts: RedisFacts) -> str | N
 
 
 def _shared_sentinel(group: RedisGroup, facts: RedisFacts, names: str) -> str | None:
-    """Report that other apps, given by name, use several Redis hosts, and this one only one."""
+    """Return an error if this app has one Redis host, which the apps `names` use with Sentinel."""
     if group.replicates or facts.sentinel_primary is None:
         return None
     return (

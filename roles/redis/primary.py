@@ -1,7 +1,7 @@
 """Finds the primary Redis, and the order in which the Redis hosts are changed.
 
-An older Redis can't replicate from a newer one, and deletes its data before it notices. So a host
-with the oldest version is the primary.
+A replica can't load data from a newer Redis version, and deletes its own data before it detects the
+problem. So the primary must be a host with the oldest version.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -13,13 +13,14 @@ from roles.redis.facts import RedisFacts
 from roles.redis.paths import RedisPaths
 
 Version = tuple[int, ...]
-# The package's version, for hosts without Redis; other systems report it once Redis is installed.
+# The Redis version that each distribution ships, assumed for hosts that have no Redis yet. On other
+# distributions, the version is unknown until Redis is installed.
 DEFAULT_REDIS: Mapping[tuple[str, str], Version] = {
     ("debian", "12"): (7, 0),
     ("debian", "13"): (8, 0),
     ("ubuntu", "24.04"): (7, 0),
 }
-# Sentinel promotes the replica with the lowest number; 0 would mean never.
+# Values of replica-priority. Sentinel promotes the replica with the lowest value, except for 0.
 PRIORITY, PRIORITY_OF_NEWER = 100, 110
 RETIRE = "`session-cluster retire HOST --data app_name=NAME`"
 
@@ -36,7 +37,10 @@ def _text(version: Version) -> str:
 
 
 def replication_error(facts: RedisFacts, primary: str, primaries: RedisFacts) -> str | None:
-    """Report that a host's Redis is older than the primary's; None if it can replicate from it."""
+    """Return an error if a host's Redis is too old to replicate from the primary.
+
+    `primary` is the name of the primary, and `primaries` are its facts.
+    """
     own, its = redis_version(facts), redis_version(primaries)
     if own is None or its is None or own >= its:
         return None
@@ -49,7 +53,7 @@ def replication_error(facts: RedisFacts, primary: str, primaries: RedisFacts) ->
 
 
 def departed_primary(all_facts: Collection[RedisFacts], addresses: Collection[str]) -> str | None:
-    """Report that new hosts would join a cluster whose primary has left the inventory."""
+    """Return an error if new hosts would join a cluster whose primary has left the inventory."""
     replicas = filter(None, (facts.redis_replication for facts in all_facts))
     gone = {
         each.primary_address for each in replicas if each.link_is_up and each.primary_address
@@ -65,14 +69,14 @@ def departed_primary(all_facts: Collection[RedisFacts], addresses: Collection[st
 
 
 def failover_priority(facts: RedisFacts, others: Mapping[str, RedisFacts]) -> int:
-    """Return Sentinel's priority: hosts from which all others can replicate come first."""
+    """Return a host's replica-priority, which makes Sentinel prefer the oldest Redis version."""
     own = redis_version(facts)
     versions = [version for other in others.values() if (version := redis_version(other))]
     return PRIORITY_OF_NEWER if own and versions and own > min(versions) else PRIORITY
 
 
 def announced_mixture(all_facts: Mapping[str, RedisFacts]) -> list[str]:
-    """Report different versions on the Redis hosts, and which host to replace last."""
+    """Return a message if the hosts' Redis versions differ, naming the hosts to replace last."""
     found = {name: version for name, each in all_facts.items() if (version := redis_version(each))}
     old = [name for name, version in found.items() if version == min(found.values())]
     if len(old) == len(found):
@@ -85,12 +89,12 @@ def announced_mixture(all_facts: Mapping[str, RedisFacts]) -> list[str]:
 
 @dataclass(frozen=True)
 class RedisState:
-    """A Redis host as its facts show it.
+    """The facts about a Redis host that determine the primary and the order of changes.
 
-    `is_primary` is None if the kit's Redis does not respond there;
-    `sentinel_primary` is the primary's address according to the host's Sentinel; `keys` is the
-    number of sessions; `has_password` is whether it has the app's password, which replicas get from
-    the primary.
+    `is_primary` is None if the kit hasn't set up Redis on the host, or if Redis doesn't respond.
+    `sentinel_primary` is the primary's address according to the host's Sentinel. `keys` is the
+    number of sessions. `has_password` is whether the host has the app's password, which the kit
+    copies from the primary to the replicas.
     """
 
     name: str
@@ -116,11 +120,11 @@ def redis_state(member: Member, facts: RedisFacts) -> RedisState:
 
 
 def find_primary(states: Sequence[RedisState], apps_at: Collection[str], majority: int) -> str:
-    """Return the name of the primary, or of the host that should become it.
+    """Return the name of the primary, or of the host that should become the primary.
 
-    `apps_at` are the Redis addresses of the running app servers that use a single Redis, without
-    Sentinels. `majority` is how many Sentinels have to agree. Raises RefusedError if the hosts
-    don't form one cluster.
+    `apps_at` are the Redis addresses to which running app servers connect directly, without
+    Sentinel. `majority` is how many Sentinels have to agree. Raises RefusedError if the hosts don't
+    form one cluster.
     """
     names = {state.address: state.name for state in states}
     votes = [state.sentinel_primary for state in states if state.sentinel_primary in names]
@@ -166,9 +170,10 @@ def _refuse_other_sessions(primaries: Sequence[RedisState], primary: str) -> Non
 def redis_order(states: Sequence[RedisState], primary: str) -> list[str]:
     """Return the names of the Redis hosts in the order in which they are configured.
 
-    The primary comes after its replicas and before new hosts, which need it. Once these replicate,
-    it comes again, so that its writes require a majority. If it lacks the app's password, it
-    comes first and creates a new one for all.
+    Existing replicas come first, then the primary, then new hosts, which need a configured primary.
+    After new hosts, the primary is configured a second time, because it can raise
+    min-replicas-to-write only once it has enough replicas. A primary that lacks the app's password
+    comes before all other hosts, because it generates that password for them.
     """
     replicas = [
         state.name for state in states if state.is_primary is False and state.name != primary

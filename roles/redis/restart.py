@@ -6,14 +6,14 @@ from math import ceil
 
 from roles.engine.facts import lines_after
 
-# The words that redis.sh prints before a reason for the restart, before the number of keys that
-# Redis then loads, and before their size in bytes.
+# Prefixes of the lines that redis.sh prints: a reason for the restart, the number of keys that
+# Redis must load after the restart, and the size of that data in bytes.
 RESTART, HOLDS, OCCUPIES = "restart ", "holds ", "occupies "
-# The location of Redis's data: after a change of these, Redis starts empty.
+# The directives that locate Redis's data files. If one of them changes, Redis starts empty.
 FOLDERS = {"dir", "appenddirname", "appendfilename"}
 MEGABYTE = 2**20
-# How long a start takes without loading, and how many keys, or megabytes of large ones, Redis loads
-# per second at least; docs/benchmarks.md has the measurement.
+# Values for estimating the downtime: the startup time of an empty Redis, and the lowest loading
+# rates for small keys and for large values. docs/benchmarks.md has the measurement.
 START_SECONDS = 1
 KEYS_A_SECOND = 60_000
 MEGABYTES_A_SECOND = 130
@@ -21,7 +21,7 @@ MEGABYTES_A_SECOND = 130
 
 @dataclass(frozen=True)
 class RedisRestart:
-    """Why Redis must restart, and how many keys and bytes it then loads; None if unknown."""
+    """Why Redis must restart, and how many keys and bytes it must load (each None if unknown)."""
 
     reasons: tuple[str, ...]
     keys: int | None
@@ -47,7 +47,7 @@ class RedisRestart:
 
 
 def read_restart(lines: Sequence[str]) -> RedisRestart | None:
-    """Read the output of redis.sh's check; None if Redis needs no restart."""
+    """Parse the output of redis.sh with action=check; None if Redis needs no restart."""
     reasons = lines_after(RESTART, lines)
     if not reasons:
         return None
@@ -71,7 +71,7 @@ def restart_sentences(host: str, restart: RedisRestart) -> list[str]:
 
 
 def several_restart(restarts: Mapping[str, RedisRestart]) -> str:
-    """Announce the restart of several Redis hosts, one of which is always the primary."""
+    """Return the message that announces a rolling restart of several Redis hosts."""
     reasons = dict.fromkeys(reason for each in restarts.values() for reason in each.reasons)
     return (
         f"Redis on {', '.join(restarts)} restarts ({', '.join(reasons)}), one host after the other."

@@ -1,4 +1,7 @@
-"""The Redis hosts during a run: their primary, their order and the app's password."""
+"""Provides what the Redis steps share during a run (one execution of a command).
+
+That is the primary, the order in which the Redis hosts are configured, and the app's password.
+"""
 
 from collections.abc import Callable, Collection
 
@@ -28,10 +31,11 @@ def primary_of(
 
 
 class RedisRun:
-    """A run for the Redis role, which has two questions about the app servers.
+    """The Redis role's view of a run. Two callbacks provide information about the app servers.
 
-    `used_addresses` returns where those without Sentinel keep their sessions. `is_set_up_by_app`
-    tells whether one may configure Redis when it starts; its argument is true after the rollout.
+    `used_addresses` returns the Redis addresses to which app servers connect without Sentinel.
+    `is_set_up_by_app` returns whether any app server may try to configure Redis at startup. Its
+    argument selects the state before (False) or after (True) the rollout.
     """
 
     def __init__(
@@ -49,8 +53,9 @@ class RedisRun:
     def primary(self) -> Member:
         """Return the Redis primary, or the host that should become it if there is none yet.
 
-        It was the primary when this stage began, so a step that depends on it checks again on the
-        host. Raises RefusedError if the hosts contradict each other.
+        The result is based on facts from the start of the current pyinfra stage. A failover may
+        have happened since, so a step that depends on the primary checks again on the host. Raises
+        RefusedError if the hosts contradict each other.
         """
         return primary_of(self.group, self.facts, self.used_addresses())
 
@@ -60,7 +65,7 @@ class RedisRun:
         return redis_order(states, self.primary().name)
 
     def replication_error(self, member: Member) -> str | None:
-        """Report why a host can't replicate from the primary; None if it can, or needn't."""
+        """Return why a host can't replicate from the primary; None if it can, or needn't."""
         if not self.group.replicates or not self.group.deploys(member):
             return None
         primary, addresses = self.primary(), [each.address for each in self.group.every]
@@ -68,15 +73,15 @@ class RedisRun:
         return departed or replication_error(self.facts(member), primary.name, self.facts(primary))
 
     def forget_password(self) -> None:
-        """Discard the password, because it has changed."""
+        """Discard the cached password, so that it is read again after a rotation."""
         self._passwords.pop(self.run.stage, None)
 
     def password(self, to_come: bool = False) -> str | None:
-        """Return the app's Redis password, read from the Redis host; None if there is none yet.
+        """Return the app's Redis password, read from the primary; None if there is none yet.
 
-        `to_come` returns the new one during a password rotation. The password of an external Redis
-        comes from this machine's environment, "" if it needs none; raises RefusedError if the
-        variable is missing.
+        With `to_come`, return the next password if a rotation is in progress. The password of an
+        external Redis comes from an environment variable on this machine, and is "" if no variable
+        is configured. Raises RefusedError if the configured variable is missing.
         """
         settings = self.run.settings
         if settings.redis_address:
@@ -86,7 +91,7 @@ class RedisRun:
         stage = self.run.stage
         if self._is_unread(stage):
             primary = self.primary()
-            # All hosts call this at the same time: another one may have begun to read meanwhile.
+            # Check again: another host's greenlet may have started the read during primary().
             if self._is_unread(stage):
                 self._passwords[stage] = spawn(self._read_redis_passwords, primary)
         found = self._passwords[stage].get()

@@ -1,4 +1,7 @@
-"""Files of Sentinel, and of the service on the app servers that follows the primary."""
+"""Renders the files of Sentinel and of the follower.
+
+The follower is a service on each app server that closes the app's connections to a former primary.
+"""
 
 from roles.engine.installed_files import checksum
 from roles.engine.member import Member
@@ -6,20 +9,22 @@ from roles.engine.templates import render
 from roles.redis.group import RedisGroup
 from roles.redis.paths import RedisPaths
 
-# Commands that replicas send to the primary and Sentinel to both, from Redis's documentation, and
-# those that pause clients, so that a replica can take over without losing writes.
+# The ACL rules in Redis for the user that replicas and Sentinels log in as. They allow the commands
+# that Redis's documentation lists for replicas and Sentinels, and the commands with which
+# hand-over.sh pauses clients so that a failover loses no writes.
 REDIS_RIGHTS = (
     "resetkeys resetchannels &__sentinel__:hello nocommands +psync +replconf +ping +info +role "
     "+multi +exec +slaveof +config|rewrite +client|setname +client|kill +client|pause "
     "+client|unpause +config|get +config|set +script|kill +publish +subscribe"
 )
-# Commands that Sentinels send each other, and scripts to the local one. An app only looks up the
-# primary.
+# The ACL rules in Sentinel for the same user. They allow the commands that Sentinels send to each
+# other, and that the failover scripts send to Sentinel.
 SENTINEL_RIGHTS = (
     "resetkeys resetchannels nocommands +auth +hello +ping +client|setname "
     "+sentinel|is-master-down-by-addr +sentinel|get-master-addr-by-name +sentinel|master "
     "+sentinel|replicas +sentinel|failover +sentinel|ckquorum +acl|users +acl|setuser +client|kill"
 )
+# The ACL rules in Sentinel for an app's user, which only needs to look up the primary.
 APP_RIGHTS = (
     "resetkeys allchannels nocommands +@connection -@dangerous +role +info +subscribe +psubscribe "
     "+unsubscribe +punsubscribe +sentinel|get-master-addr-by-name +sentinel|master "
@@ -51,7 +56,10 @@ def render_sentinel(group: RedisGroup, member: Member, primary: str) -> str:
 
 
 def sentinel_texts(paths: RedisPaths) -> dict[str, str]:
-    """Return Sentinel's scripts and its systemd drop-in; `<name>_file` is the path of each."""
+    """Return the texts of the failover scripts and of Sentinel's drop-in, by variable name.
+
+    RedisPaths has the path of each text as `<name>_file`.
+    """
     templates = {
         "sentinel_script": "redis/demoted.sh",
         "alone_script": "redis/alone.sh",
@@ -87,5 +95,5 @@ def render_follower(group: RedisGroup) -> tuple[str, str]:
 
 
 def follower_sum(group: RedisGroup) -> str | None:
-    """Return the checksum of the follower's files, as hosts compute it; None without replicas."""
+    """Return the expected checksum of the follower's files; None if there are no replicas."""
     return checksum(*render_follower(group)) if group.replicates else None

@@ -1,4 +1,8 @@
-"""Steps for several Redis hosts: their secrets, the follower on app servers, and Sentinel's end."""
+"""Deploy steps for a site with several Redis hosts.
+
+They read the primary's secrets for the replicas, install the service that makes the app follow a
+failover, and remove Sentinel when only one Redis host is left.
+"""
 
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
@@ -30,9 +34,10 @@ def leave_sentinel(redis: RedisRun, member: Member) -> Commands:
 
 
 def shared_secrets(redis: RedisRun, member: Member) -> dict[str, str]:
-    """Return the secrets that a replica gets from the primary, which keeps or creates its own.
+    """Read the passwords and ACL users that a replica needs from the primary.
 
-    Raises RefusedError if they can't be read.
+    For the primary itself the values are empty, so that it keeps or generates its passwords. Raises
+    RefusedError if the secrets can't be read.
     """
     primary = redis.primary()
     if member == primary or not redis.group.replicates:

@@ -28,7 +28,7 @@ ACCEPTED_ADDRESS = (
 
 
 def overlap(these: Iterable[str], those: Iterable[str]) -> tuple[str, str] | None:
-    """Return a prefix from each side that the same key could have; None if there are none."""
+    """Return two prefixes, one from each list, that can match the same key; otherwise None."""
     for this, other in product(these, those):
         if this.startswith(other) or other.startswith(this):
             return this, other
@@ -72,7 +72,7 @@ Milliseconds = Annotated[int, duration_in("ms", "100ms", "60s")]
 
 
 class RedisSettings(SiteSettings):
-    """Redis and the app's keys."""
+    """The settings of Redis and Sentinel, and the prefixes of the app's keys."""
 
     redis_key_prefixes: list[KeyPrefix] = setting(
         example=["products::"],
@@ -103,7 +103,7 @@ class RedisSettings(SiteSettings):
 
     @property
     def local_secrets(self) -> Mapping[str, str]:
-        """The variables among which redis_password_from is looked up."""
+        """The environment that contains the variable named by `redis_password_from`."""
         return os.environ
 
     @property
@@ -113,7 +113,10 @@ class RedisSettings(SiteSettings):
 
     @property
     def options_without_redis(self) -> str:
-        """The options with which a deploy needs no Redis; key prefixes need it in every profile."""
+        """The command-line options for a deploy without Redis, as advice in error messages.
+
+        They also clear `redis_key_prefixes`, which requires Redis even with sticky sessions.
+        """
         options = ["--data session_profile=sticky"] if self.session_profile.in_redis else []
         if self.redis_key_prefixes:
             options.append("--data 'redis_key_prefixes=[]'")
@@ -121,13 +124,19 @@ class RedisSettings(SiteSettings):
 
     @property
     def options_without_tls(self) -> str:
-        """The options that turn TLS off; a certificate without TLS would be refused."""
+        """The command-line options that turn TLS off, as advice in error messages.
+
+        They also clear the certificate settings, which the kit rejects without TLS.
+        """
         files = ("redis_tls_certificate=", "redis_tls_key=") if self.redis_tls_certificate else ()
         return " ".join(f"--data {each}" for each in ("redis_tls=false", *files))
 
     @property
     def cache_prefixes(self) -> list[str]:
-        """The prefixes that keep-room.sh takes for caches, except those like "cache-locks:"."""
+        """The entries of `redis_key_prefixes` that belong to caches.
+
+        keep-room.sh uses the same rule, but doesn't exclude lock prefixes such as "cache-locks:".
+        """
         return [
             prefix
             for prefix in self.redis_key_prefixes
@@ -136,7 +145,7 @@ class RedisSettings(SiteSettings):
 
     @property
     def own_redis_tls(self) -> bool:
-        """Return whether the kit's own Redis uses TLS; an external one has its own certificate."""
+        """Return whether Redis is managed by the kit (not external) and uses TLS."""
         return self.redis_tls and not self.redis_address
 
     @property
@@ -154,7 +163,7 @@ class RedisSettings(SiteSettings):
 
 
 def redis_hosts_error(settings: RedisSettings, hosts: Sequence[str]) -> str | None:
-    """Report a wrong number of Redis hosts, given by name, and what to do; None if it is right."""
+    """Return an error if the number of Redis hosts doesn't fit the settings; otherwise None."""
     if not settings.uses_redis:
         return None
     if settings.redis_address:
@@ -182,7 +191,7 @@ def redis_hosts_error(settings: RedisSettings, hosts: Sequence[str]) -> str | No
 
 
 def external_redis_error(settings: RedisSettings) -> str | None:
-    """Report an invalid login setting of an external Redis; None if all are valid."""
+    """Return an error if the login settings for an external Redis are inconsistent, or None."""
     user, variable = settings.redis_user, settings.redis_password_from
     for key, value in {"redis_user": user, "redis_password_from": variable}.items():
         if value and not settings.redis_address:

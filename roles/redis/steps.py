@@ -24,16 +24,20 @@ from roles.redis.run import RedisRun
 from roles.redis.sentinel_steps import leave_sentinel, shared_secrets
 from roles.redis.variables import RedisAction, redis_variables
 
-# Redis forks to rewrite its file; without this, the fork fails if half the memory is in use.
+# The value of vm.overcommit_memory. Redis forks to rewrite its append-only file, and without
+# overcommit the fork can fail once half of the memory is in use.
 OVERCOMMITS = 1
-# In seconds, in addition to the wait for other runs: for a full copy of the primary and a failover.
+# The timeout of redis.sh in seconds, excluding its wait for other commands of the kit. It allows
+# for a full resync from the primary and a failover.
 HOST_TIMEOUT = 300
 
 
 def _check(redis: RedisRun, member: Member, earlier_visits: int = 0) -> ScriptResult:
-    """Check what a host's Redis needs, once per stage and visit.
+    """Return the result of redis.sh's check, which fails if the host's Redis needs a change.
 
-    The first call checks all hosts at the same time.
+    The result is cached per pyinfra stage and per `earlier_visits`, which counts the host's earlier
+    positions in the configuration order (the primary can appear twice). The first call starts the
+    checks of all hosts in parallel.
     """
     _start_checks(redis)
     result: ScriptResult = _start_check(redis, member, redis.run.stage, earlier_visits).get()
@@ -63,14 +67,17 @@ def _is_due(redis: RedisRun, member: Member, earlier_visits: int) -> bool:
 
 
 def planned_changes(redis: RedisRun) -> list[RedisRestart | None]:
-    """Return an entry for each Redis that the run's first plan changes: its restart, or None."""
+    """Return an entry for each Redis host that needed a change in pyinfra's planning stage.
+
+    The entry describes the restart, or is None if the change needs no restart.
+    """
     members = filter(redis.group.deploys, redis.group.members)
     checks = (_start_check(redis, each, StateStage.Prepare, 0).get() for each in members)
     return [read_restart(check.lines) for check in checks if not check.succeeded]
 
 
 def announced_restart(redis: RedisRun) -> list[str]:
-    """Return sentences about the restarts of Redis in this run; nothing if there are none."""
+    """Return the messages that announce restarts of Redis; nothing if no Redis restarts."""
     restarts = {
         member.name: restart
         for member in redis.group.members
@@ -107,7 +114,7 @@ def _configure(state: State, host: Host, redis: RedisRun, member: Member) -> boo
 
 @operation()
 def configure(redis: RedisRun, member: Member, position: int) -> Commands:
-    """Configure the Redis host at this position of the order, and wait until it responds."""
+    """If `member` is at `position` in the order, configure its Redis and wait for a response."""
     order = redis.order()
     if position >= len(order) or order[position] != member.name:
         return
@@ -118,14 +125,14 @@ def configure(redis: RedisRun, member: Member, position: int) -> Commands:
 @step("Install the service that evicts cache entries from Redis")
 def keep_room(redis: RedisRun, member: Member) -> Commands:
     texts = eviction_files(redis.paths)
-    # As hosts compute it (redis/scripts/parts/facts.sh).
+    # Must match how redis/scripts/parts/facts.sh computes the checksum on the host.
     if redis.facts(member).redis_room != checksum(*texts.values()):
         yield script_step(redis.run, "redis_room", {"texts": encoded(texts)})
 
 
 def apply(redis: RedisRun, member: Member) -> None:
     """Set up Redis on the hosts of the group redis, one after the other."""
-    # The hosts answer while this machine makes the plan.
+    # Start the checks early, so that they run on the hosts while this machine builds the plan.
     _start_checks(redis)
     renew_passwords(redis, member)
     under_lock(
@@ -137,7 +144,8 @@ def apply(redis: RedisRun, member: Member) -> None:
         dest=redis.paths.sysctl_of_redis,
         mode="644",
     )
-    # A new replica needs TLS to reach the primary; a single Redis is switched while it runs.
+    # With several hosts, TLS is set up first, because a new replica needs it to reach the primary.
+    # A single Redis is configured first, and then switched to TLS at runtime.
     if redis.group.replicates:
         redis_tls.apply(redis, member)
     hosts = len(redis.group.members)

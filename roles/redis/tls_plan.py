@@ -1,4 +1,4 @@
-"""TLS between the app and its Redis: which protocols a host supports, and which it should."""
+"""Decides whether Redis must accept TLS, plain TCP or both, and validates its certificate."""
 
 from collections.abc import Iterator
 from datetime import UTC, datetime
@@ -27,7 +27,7 @@ ALL, BOTH = "tls", "both"
 
 
 def supplied_redis_certificate(settings: RedisSettings) -> tuple[bytes, bytes]:
-    """Read the certificate with its chain, and its key; both are empty if Redis creates its own.
+    """Read the operator's certificate chain and key for Redis; both are empty if none is used.
 
     Raises RefusedError if a file can't be read.
     """
@@ -70,7 +70,7 @@ def _errors(group: RedisGroup, pem: bytes, key: bytes) -> Iterator[str]:
 
 
 def redis_tls_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
-    """Report why a host's Redis can't switch to the TLS settings; None if it can."""
+    """Return why a host's Redis can't switch to the configured TLS settings; None if it can."""
     found, settings = facts.redis_tls, group.settings
     if not group.deploys(member):
         return None
@@ -101,7 +101,7 @@ def redis_tls_error(group: RedisGroup, member: Member, facts: RedisFacts) -> str
 
 
 def tls_mismatch(group: RedisGroup, member: Member, facts: RedisFacts) -> str | None:
-    """Report that Redis lacks the protocol that the app would use after a rollback; None if not."""
+    """Return an error if Redis doesn't accept the protocol that the app uses after a rollback."""
     if not group.deploys(member):
         return None
     protocols = facts.redis_tls.protocols if facts.redis_tls else ""
@@ -134,7 +134,7 @@ def _changes_ca(group: RedisGroup, found: FoundRedisTls) -> bool:
 
 
 def trusted_ca(found: FoundRedisTls | None) -> str:
-    """Return the CA of a host's Redis, as the app gets it; "" if there is none yet."""
+    """Return the CA certificate that the app must trust, on one line; "" if there is none yet."""
     return ca_of(found.chain) if found else ""
 
 
@@ -157,9 +157,11 @@ def protocols_during_rollout(wants_tls: bool, found: FoundRedisTls | None) -> st
 def is_tls_current(
     found: FoundRedisTls | None, protocols: str, files: str, supplied: bytes, now: datetime
 ) -> bool:
-    """Return whether a Redis has these protocols and files, and a certificate that still lasts.
+    """Return whether Redis has the wanted `protocols`, checksum of `files`, and certificate.
 
-    The host's timer renews it long before a deploy has to; `supplied` is the operator's own.
+    If the operator has `supplied` a certificate, the host must have exactly that certificate. A
+    generated certificate must not be close to expiry. The host's timer normally renews it long
+    before a deploy has to.
     """
     certificate = found_redis_certificate(found)
     if found is None or certificate is None:
@@ -172,7 +174,7 @@ def is_tls_current(
 
 
 def redis_certificate_warnings(found: FoundRedisTls | None, now: datetime) -> list[str]:
-    """Report that a Redis's certificate expires soon, which its timer should prevent."""
+    """Return a warning if Redis's certificate has expired or expires soon."""
     certificate = found_redis_certificate(found)
     if certificate is None or certificate.ends - now >= ENDS_SOON:
         return []

@@ -20,14 +20,15 @@ from roles.redis.tls_plan import (
     trusted_ca,
 )
 
-# In seconds, in addition to the wait for other runs.
+# The timeout of redis_tls.sh in seconds, excluding its wait for other commands of the kit.
 TIMEOUT = 60
 
 
 def _shared_ca(redis: RedisRun, member: Member) -> str:
-    """Return the CA with which the Redis hosts verify each other, for a replica.
+    """Read the primary's CA for a replica, so that the Redis hosts can verify each other.
 
-    The primary keeps or creates it. Raises RefusedError if it can't be read.
+    Returns "" for the primary, which keeps or creates the CA, and if the hosts don't generate their
+    certificates. Raises RefusedError if the CA can't be read.
     """
     primary = redis.primary()
     if member == primary or not redis.group.settings.renews_redis_tls:
@@ -52,14 +53,15 @@ def _set_protocols(
         "port": str(settings.redis_port),
         "replicates": "yes" if redis.group.replicates else "",
         "ca": ca,
-        # In one file, so that Redis never reads an old key with a new certificate.
+        # Key and certificate share a file, so Redis never reads an old key with a new certificate.
         "supplied_certificate": (key + b"\n" + certificate).decode() if certificate else "",
-        # If empty, TLS stays as it is for the app servers that still use it.
+        # An empty value keeps the installed TLS settings, for app servers that still use TLS.
         "settings": render_redis_tls(redis.group) if settings.own_redis_tls else "",
         "renewal_texts": encoded(render_renewal(redis.group, member)),
     }
     succeeded = run_step(state, host, redis.run, "redis_tls", variables, BUSY_TIMEOUT + TIMEOUT)
-    # The app servers get its CA next.
+    # Discard the host's cached facts, so that the app servers get the CA that may just have been
+    # created.
     redis.run.forget(member)
     return succeeded
 
@@ -68,9 +70,10 @@ def _set_protocols(
 def set_protocols(
     redis: RedisRun, member: Member, is_last: bool = False, on_primary: bool | None = None
 ) -> Commands:
-    """Enable the protocols that the app servers need, before or after the rollout.
+    """Enable the protocols (TLS, plain TCP) that the app servers need.
 
-    `on_primary` restricts this to the primary or to the replicas.
+    `is_last` is true after the rollout. `on_primary` restricts the step to the primary (True) or to
+    the replicas (False).
     """
     group, found = redis.group, redis.facts(member).redis_tls
     primary = redis.primary()
@@ -79,12 +82,12 @@ def set_protocols(
         return
     wants_tls = group.settings.own_redis_tls
     protocols = protocols_during_rollout(wants_tls, found)
-    # App servers that were left out of this run still need the old protocol.
+    # App servers that this deploy skips still need the old protocol.
     if is_last and group.clients == group.every_client:
         protocols = ALL if wants_tls else ""
     if wants_tls:
         supplied, _ = supplied_redis_certificate(group.settings)
-        # As hosts compute it (parts/redis_tls.sh).
+        # Must match how scripts/parts/redis_tls.sh computes the checksum on the host.
         files = checksum(render_redis_tls(group), *render_renewal(group, member).values())
         ca = trusted_ca(redis.facts(primary).redis_tls)
         done = is_tls_current(found, protocols, files, supplied, datetime.now(UTC))
@@ -96,9 +99,9 @@ def set_protocols(
 
 
 def apply(redis: RedisRun, member: Member) -> None:
-    """Enable both protocols while the app servers switch from one to the other.
+    """Before the rollout, enable both TLS and plain TCP if the app servers switch between them.
 
-    The primary comes first, because it has the CA of all hosts.
+    The primary comes first, because the replicas get their CA from it.
     """
     name = "Enable the Redis protocols that the app servers need"
     if not redis.group.replicates:

@@ -47,7 +47,8 @@ def redis_variables(
 ) -> dict[str, str]:
     """Return the variables of redis.sh, without the secrets that several hosts share.
 
-    After the rollout (`is_last`), the app's user loses rights that only old servers need.
+    After the rollout (`is_last`), the app's Redis user loses the permissions that only the replaced
+    JVMs needed.
     """
     group, primary = redis.group, redis.primary().address
     return {
@@ -71,7 +72,10 @@ def redis_variables(
 
 
 def installed_files(redis: RedisRun, member: Member) -> list[InstalledFile]:
-    """Return a Redis host's files; raises RefusedError if the primary's users can't be read."""
+    """Return the files that a deploy would install on a Redis host, for `--diff`.
+
+    Raises RefusedError if the host's Redis users can't be read.
+    """
     variables = redis_variables(redis, member, RedisAction.USERS)
     result = redis.run.ask(member, "redis", variables, timeout=30)
     if not result.succeeded:

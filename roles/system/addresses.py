@@ -3,12 +3,16 @@
 from roles.engine.member import Member
 from roles.system.facts import HostAddress, SystemFacts
 
-# Bridges to a host's own containers and VMs.
+# Name prefixes of bridge interfaces, which lead only to the host's own containers and VMs.
 LOCAL_INTERFACES = ("docker", "br-", "virbr", "lxdbr", "lxcbr", "cni", "podman")
 
 
 def candidates(facts: SystemFacts) -> list[str]:
-    """Return a host's addresses, the best first: a private one, and the one that SSH uses."""
+    """Return the addresses at which other hosts may reach a host, the best first.
+
+    The ranking prefers the IP version of the SSH connection, then private addresses, then the
+    address at which SSH arrives.
+    """
     ssh = next((each for each in facts.addresses if str(each.network.ip) == facts.ssh_to), None)
 
     def rank(each: HostAddress) -> tuple[bool, ...]:
@@ -16,7 +20,8 @@ def candidates(facts: SystemFacts) -> list[str]:
             each.network.version != (ssh.network.version if ssh else 4),
             not each.network.ip.is_private,
             each != ssh,
-            # Next to a public address, a private one often leads only to the provider's gateway.
+            # A private address on the same interface as the public address often reaches only the
+            # provider's gateway, so prefer other interfaces.
             ssh is not None and each.interface == ssh.interface,
         )
 
@@ -28,7 +33,7 @@ def candidates(facts: SystemFacts) -> list[str]:
 
 
 def address_error(member: Member, facts: SystemFacts) -> str | None:
-    """Report that a host lacks its configured address; None if it has it, or that is unknown."""
+    """Return an error if no interface has the host's configured address; None if unknown or OK."""
     found = candidates(facts)
     if not found or any(str(each.network.ip) == member.address for each in facts.addresses):
         return None

@@ -1,4 +1,4 @@
-"""Recognizes the ports that a host's containers have."""
+"""Detects the ports of a host that are occupied by containers."""
 
 import re
 from ipaddress import ip_interface
@@ -21,7 +21,7 @@ def is_container(unit: str, command: str) -> bool:
 def published_ports(found: Found) -> tuple[str, ...]:
     """Return the ports, such as 80/tcp, that NAT rules forward from other machines to containers.
 
-    Their packets reach neither a process on the host, nor its firewall's rules for input.
+    Packets to these ports bypass both the host's listening sockets and the firewall's input chain.
     """
     rules = filter(None, map(PUBLISHED.search, found.get("container_rule", ())))
     ports = (

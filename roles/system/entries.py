@@ -1,7 +1,8 @@
-"""Reads the files and folders that are named after the app, and tells whether the kit made them.
+"""Tells whether the kit made the files and folders on a host that are named after the app.
 
-Each text file of the kit says "Made by the deploy", in all released versions. The mark is written
-with the file, so there is no list that an interrupted run could leave behind or outdated.
+All released kit versions mark these text files with the words "Made by the deploy". The mark is
+written together with the file, so an interrupted deploy can't leave it outdated, as it could a
+separate list of files.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -13,19 +14,19 @@ from roles.engine.paths import EnginePaths
 
 @dataclass(frozen=True)
 class Entry:
-    """A file, folder or link. `kind` is find's letter for it, and `target` where a link points."""
+    """A file, folder or link. `kind` is the letter of `find -type`; `target` is a link's target."""
 
     kind: str
     owner: str
     mode: str
     target: str = ""
     is_marked: bool = False
-    # A file without text, as a power cut can leave it, or a folder without content.
+    # Whether this is an empty folder, or a file without text, which a power cut can leave behind.
     is_empty: bool = False
 
     @property
     def is_replaceable(self) -> bool:
-        """Return whether the kit may put one of its files in this place."""
+        """Return whether the kit may overwrite this entry with one of its files."""
         return self.is_marked or (self.kind == "f" and self.is_empty)
 
     @property
@@ -57,9 +58,9 @@ def has_run(paths: EnginePaths, entries: Entries) -> bool:
 
 
 def unmarked(entries: Entries, files: Iterable[str], links: Mapping[str, str]) -> Iterator[str]:
-    """Yield the places of the kit's files and links that hold something else.
+    """Yield the paths in `files` and `links` that are occupied by something the kit didn't make.
 
-    `links` has the target of each link.
+    `links` maps the path of each link to its expected target.
     """
     for path in (*files, *links):
         entry = entries.get(path)

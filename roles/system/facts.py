@@ -10,7 +10,7 @@ from roles.system.entries import Entries, read_entries
 
 # How dpkg describes a package that is completely installed.
 INSTALLED = " installed"
-# In place of a command, at a port that a NAT rule forwards.
+# The `command` of a Listener whose port a NAT rule forwards to a container.
 CONTAINER = "a container"
 
 
@@ -42,7 +42,7 @@ class Listener:
 
 @dataclass(frozen=True)
 class Neighbour:
-    """A port of another app that the kit has deployed on this host, and its setting."""
+    """A port of another app that the kit has deployed on this host, and the setting's name."""
 
     app: str
     setting: str
@@ -55,7 +55,7 @@ def _listener(value: str) -> Listener:
 
 
 def _listeners(found: Found) -> tuple[Listener, ...]:
-    """A container may have its port by a NAT rule alone, which no socket shows."""
+    """Return the TCP listeners, including container ports that have a NAT rule but no socket."""
     ports = (each.partition("/") for each in published_ports(found))
     forwarded = (Listener(int(port), "-", CONTAINER) for port, _, kind in ports if kind == "tcp")
     return (*map(_listener, found.get("listener", ())), *forwarded)
@@ -68,7 +68,7 @@ def _neighbour(value: str) -> Neighbour:
 
 @dataclass(frozen=True)
 class SystemFacts:
-    """The system, its resources and its packages."""
+    """A host's operating system, resources, packages and network addresses."""
 
     system: str = text("unknown")
     system_version: str = text("")
@@ -94,14 +94,14 @@ class SystemFacts:
     # What exists at the paths that are named after the app.
     entries: Entries = facts(read_entries)
     addresses: tuple[HostAddress, ...] = all_of("address", _host_address)
-    # The address at which SSH arrives, after any translation.
+    # The host's local address of the kit's SSH connection, after any NAT.
     ssh_to: str | None = text()
     # The deploy lock, and the seconds since its last renewal.
     lock: str | None = text()
     lock_age: int = number(0)
     # The version of the kit that last changed the host, if the audit log has it.
     kit_version: str | None = text()
-    # Stored since format 3.
+    # The format version of the kit's state on the host; 0 before format 3, which began to store it.
     host_format: int = number(0)
-    # The checksum of the exceptions for needrestart.
+    # The checksum of the file that excludes the site's services from needrestart.
     needrestart: str | None = text()

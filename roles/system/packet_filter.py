@@ -16,13 +16,14 @@ def iptables_for(address: str) -> str:
 def opening_command(
     rules: Sequence[str], iptables: str, port: int, source: str | None
 ) -> str | None:
-    """Return the command that opens a port to an address, or to all; None if no rule blocks it."""
+    """Return the command that opens a port to `source` (None: everyone); None if it is open."""
     policy = "DROP" if "-P INPUT DROP" in rules else "ACCEPT"
     if (_verdict(rules, "INPUT", port, source) or policy) not in BLOCKING:
         return None
     if UFW_CHAINS.intersection(rules):
         allowed = f"from {source} to any port {port} proto tcp" if source else f"{port}/tcp"
-        # An earlier rule may deny the port.
+        # ufw applies the first matching rule, so the new rule must precede one that denies the
+        # port.
         is_denied = any(_verdict(rules, chain[3:], port, source) for chain in UFW_CHAINS)
         return f"sudo ufw {'prepend allow' if is_denied else 'allow'} {allowed}"
     origin = f" -s {source}" if source else ""
@@ -30,7 +31,7 @@ def opening_command(
 
 
 def _verdict(rules: Sequence[str], chain: str, port: int, source: str | None) -> str | None:
-    """Return what a chain does with a new connection; None if it leaves that to the caller."""
+    """Return a chain's verdict on a new connection; None if the chain returns without one."""
     for rule in rules:
         words = shlex.split(rule) if rule.startswith(f"-A {chain} ") else []
         if "-j" not in words:
@@ -49,7 +50,7 @@ def _verdict(rules: Sequence[str], chain: str, port: int, source: str | None) ->
 
 
 def _matches(option: str, value: str, port: int, source: str | None) -> bool:
-    """Return whether a condition holds for a new TCP connection; unknown ones don't."""
+    """Return whether a rule's option matches a new TCP connection; False for unknown options."""
     match option:
         case "--dport" | "--dports":
             ranges = (each.split(":") for each in value.split(","))

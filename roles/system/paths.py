@@ -4,6 +4,6 @@ from roles.engine.paths import AppPath, EnginePaths
 
 
 class SystemPaths(EnginePaths):
-    """The app's files for the system's tools."""
+    """The configuration files that the kit installs for system tools, per app."""
 
     needrestart_file = AppPath("/etc/needrestart/conf.d/session-cluster-{app}.conf")

@@ -4,11 +4,12 @@ from roles.system.facts import SystemFacts
 
 SUPPORTED = {"debian": ("12", "13")}
 ACCEPTED_UNTESTED = {"ubuntu": ("22.04", "24.04", "26.04")}
-# Space for the packages of a role, with some reserve.
+# The free disk space needed to install the packages of a role, with some reserve.
 FREE_MB = 300
-# Inodes for their files; a JRE alone has hundreds.
+# The free inodes needed for those packages; a JRE alone has hundreds of files.
 FREE_INODES = 5000
-# On one connection: the process that holds the lock, the upload, and two scripts.
+# The lowest usable MaxSessions of sshd. One SSH connection carries the process that holds the
+# deploy lock, an upload, and two scripts at the same time.
 LEAST_SESSIONS = 4
 
 
@@ -37,7 +38,7 @@ def too_few_sessions(facts: SystemFacts) -> str | None:
 
 
 def not_root(facts: SystemFacts) -> str | None:
-    """Report that commands don't run as root; None if they do."""
+    """Return an error if commands don't run as root on the host; otherwise None."""
     if facts.user == "root":
         return None
     return (
@@ -47,7 +48,7 @@ def not_root(facts: SystemFacts) -> str | None:
 
 
 def disk_error(facts: SystemFacts, lacks_role: bool, release_mb: int) -> str | None:
-    """Report too little space for the packages of a new role, or for a release."""
+    """Return an error if a host lacks the space or inodes for new packages or for the release."""
     needed = {"/etc": 1, "/var": FREE_MB if lacks_role else FREE_MB // 10, "/opt": release_mb}
     for folder, least in needed.items():
         free = facts.free_mb[folder]

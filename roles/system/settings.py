@@ -6,7 +6,7 @@ from roles.system.paths import SystemPaths
 
 
 class SystemSettings(RoleSettings):
-    """The time limit of apt."""
+    """How long a deploy waits for another process to release the locks of apt and dpkg."""
 
     apt_lock_timeout: Seconds = setting(example="10min")
 

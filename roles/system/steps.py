@@ -1,4 +1,4 @@
-"""Steps for every host: its packages, needrestart's exceptions, and the format of its state."""
+"""Steps for every host: install packages, configure needrestart, and store the state's format."""
 
 from collections.abc import Collection, Sequence
 from functools import partial
@@ -22,7 +22,7 @@ from roles.system.facts import SystemFacts
 from roles.system.settings import SystemSettings
 
 HELD = "held "
-# Limit for refreshing the package lists, without the wait for other processes, in seconds.
+# The timeout for refreshing the package lists in seconds, excluding the wait for locks.
 FETCH_TIMEOUT = 600
 SystemRun = RoleRun[SystemSettings, SystemFacts]
 
@@ -45,7 +45,7 @@ def exclude_from_needrestart(run: SystemRun, member: Member, services: Sequence[
 
 
 def _fetch(host: Host, run: SystemRun, lock_timeout: int) -> tuple[ScriptResult, str | None]:
-    """Run package_lists.sh; also return the process whose lock has blocked it, if any."""
+    """Run package_lists.sh; return its result, and the process that holds an apt lock, if any."""
     timeout = BUSY_TIMEOUT + lock_timeout + FETCH_TIMEOUT
     result = change(run, host, "package_lists", {"lock_timeout": str(lock_timeout)}, timeout)
     return result, next(iter(lines_after(HELD, result.lines)), None)
@@ -54,7 +54,7 @@ def _fetch(host: Host, run: SystemRun, lock_timeout: int) -> tuple[ScriptResult,
 def refresh(state: State, host: Host, run: SystemRun) -> bool:
     """Refresh the package lists; wait for other processes that use apt or dpkg.
 
-    A failed download is no failure: the existing lists may have the missing packages.
+    A failed download only causes a warning, because the existing lists may have the packages.
     """
     lock_timeout = run.settings.apt_lock_timeout
     result, holder = _fetch(host, run, 0)
@@ -77,7 +77,7 @@ def refresh(state: State, host: Host, run: SystemRun) -> bool:
 
 
 def without_starting(command: str, units: Sequence[str]) -> str:
-    """Mask units while a command installs their packages; the roles start them later."""
+    """Wrap an installation command so that `units` are masked and can't start while it runs."""
     if not units:
         return command
     masked = f"--runtime --quiet {' '.join(units)}"
@@ -85,7 +85,7 @@ def without_starting(command: str, units: Sequence[str]) -> str:
 
 
 def install(run: SystemRun, packages: list[str], services: Collection[str]) -> Commands:
-    """Install packages in one transaction; `services` would start before they are configured."""
+    """Install packages in one transaction, without starting the still unconfigured `services`."""
     yield FunctionCommand(refresh, (run,), {})
     yield from steps(
         run,
@@ -93,7 +93,7 @@ def install(run: SystemRun, packages: list[str], services: Collection[str]) -> C
             apt.packages,
             packages=packages,
             no_recommends=True,
-            # Another process may have started to use dpkg.
+            # Another process may have locked dpkg since the package lists were refreshed.
             extra_install_args=f"-o DPkg::Lock::Timeout={run.settings.apt_lock_timeout}",
         ),
         around=partial(

@@ -1,9 +1,10 @@
-# Alerts for sites of the session cluster kit. Each `for` is longer than a deploy or a patch disturbs a host.
+# Alerts for sites of the session cluster kit. Each `for` duration is longer than the disruption that a deploy or
+# `session-cluster patch` causes, so that these commands trigger no alerts.
 groups:
 - name: session-cluster
   rules:
     - alert: SessionClusterSiteDown
-      # A host that is switched off has no metrics, but the others still name its role.
+      # A host that is switched off has no metrics, but the other hosts still report its role as needed.
       expr: (max by (job, app, site, role) (session_cluster_role_needed or session_cluster_up)
         unless max by (job, app, site, role) (session_cluster_up) == 1)
         or label_replace(max by (job, app, site) (session_cluster_redis_accepts_writes) == 0, "role", "redis", "", "")

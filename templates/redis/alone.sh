@@ -1,8 +1,10 @@
 #!/bin/sh
-# Made by the deploy. Sentinel runs it with the arguments EVENT DETAILS when it loses or regains a host.
-# A Sentinel without a majority can't know the primary, and would send apps back to a Redis that rejects
-# writes. So it refuses apps until it sees a majority again, and they ask the next Sentinel. If only the other
-# Sentinels are down, it still reaches most Redis hosts, and knows the primary.
+# Made by the deploy. Sentinel runs this script with the arguments EVENT DETAILS when a host becomes unreachable or
+# reachable again.
+# A Sentinel that is cut off from the majority can't know the current primary, and would direct apps to a Redis that
+# rejects writes. So this script disables the apps' users in that Sentinel until the majority is reachable again, which
+# makes the apps query the next Sentinel. If only the other Sentinels are down and most Redis servers are reachable,
+# this Sentinel still knows the primary, and the users remain enabled.
 case $1 in
 +sdown | -sdown) ;;
 *) exit 0 ;;
@@ -15,7 +17,7 @@ port=$(setting monitor | cut -d' ' -f3)
 user=$(setting "auth-user $group")
 REDISCLI_AUTH=$(setting "auth-pass $group")
 export REDISCLI_AUTH
-# With TLS, all ports require it. The certificate's file also contains the authority of all Redis hosts.
+# If TLS is enabled, both Redis and Sentinel require it. The certificate file also contains the hosts' shared CA.
 tls=$(sed -n 's/^tls-cert-file "*\([^"]*\)"*$/--tls --cacert \1/p' "$conf")
 sentinel_port=$(sed -n 's/^\(tls-\)*port \([1-9].*\)/\2/p' "$conf")
 # shellcheck disable=SC2086
@@ -40,8 +42,8 @@ find_state() {
     esac
 }
 
-# If several hosts are lost at once, this script runs for each of them, and the last run to act may have an
-# outdated state. So each run checks again after it has acted.
+# If several hosts fail at once, one instance of this script runs for each of them, and the last instance to act may
+# have read an outdated state. So each instance checks the state again after it has acted.
 done=none
 until state=$(find_state) && [ "$state" = "$done" ]; do
     case $state in

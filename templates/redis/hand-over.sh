@@ -1,15 +1,15 @@
 #!/bin/sh
 # Made by the deploy. Makes another Redis host the primary without losing writes.
 # Usage: hand-over.sh [ADDRESS of the new primary]
-# systemd runs it without an address before it stops Redis; then it does nothing unless this host is the
-# primary. Sentinel's own failover would lose the writes that the old primary accepts until it notices.
+# systemd runs this script without an address before it stops Redis. In that case, the script acts only if this host is
+# the primary. A plain SENTINEL FAILOVER would lose the writes that the old primary accepts until it is demoted.
 set -u
 conf="{{ sentinel_conf }}"
-# Locked during the failover, so that demoted.sh doesn't interfere.
+# The script locks this file during the failover, so that demoted.sh doesn't interfere.
 lock="{{ redis_settings }}"
 redis_cli="{{ redis_cli }}"
 limit=15
-# Longer than a failover takes: a paused write may time out, but none is lost.
+# The pause of writes must outlast the failover. A paused write may time out, but no acknowledged write is lost.
 pause_ms=20000
 chosen=${1:-}
 required=
@@ -19,14 +19,14 @@ setting() { sed -n "s/^sentinel $1 //p" "$conf" | tr -d '"'; }
 group=$(setting monitor | cut -d' ' -f1)
 [ -n "$group" ] || exit 0
 port=$(setting monitor | cut -d' ' -f3)
-# With TLS, all ports require it. The certificate's file also contains the authority of all Redis hosts.
+# If TLS is enabled, both Redis and Sentinel require it. The certificate file also contains the hosts' shared CA.
 tls=$(sed -n 's/^tls-cert-file "*\([^"]*\)"*$/--tls --cacert \1/p' "$conf")
 sentinel_port=$(sed -n 's/^\(tls-\)*port \([1-9].*\)/\2/p' "$conf")
 user=$(setting "auth-user $group")
 REDISCLI_AUTH=$(setting "auth-pass $group")
 export REDISCLI_AUTH
 
-ask() { # ask ADDRESS [COMMAND...]: without a command, sends those from standard input
+ask() { # ask ADDRESS [COMMAND...]: sends COMMAND, or else standard input, to the Redis at ADDRESS
     address=$1
     shift
     # shellcheck disable=SC2086
@@ -42,8 +42,8 @@ is_primary() { ask "$1" role | head -n 1 | grep -qx master; } # is_primary ADDRE
 
 primary_of_sentinel() { ask_sentinel get-master-addr-by-name "$group" | head -n 1; }
 
-# Sets sentinel to this host's Sentinel, or to another one if it is down, and sentinels to all that respond:
-# the app may ask any of them.
+# Sets `sentinels` to all Sentinels that respond, since the app may query any of them. Sets `sentinel` to the first of
+# them, which is the local Sentinel unless that is down, and `primary` to the address that it reports.
 find_sentinels() {
     sentinels=
     for sentinel in 127.0.0.1 $(setting "known-sentinel $group" | cut -d' ' -f1); do
@@ -56,7 +56,7 @@ find_sentinels() {
     [ -n "$primary" ]
 }
 
-await() { # await SECONDS COMMAND...: repeats it until it succeeds
+await() { # await SECONDS COMMAND...: retries COMMAND until it succeeds, for up to SECONDS
     end=$(($(date +%s) + $1))
     shift
     until "$@"; do
@@ -65,16 +65,16 @@ await() { # await SECONDS COMMAND...: repeats it until it succeeds
     done
 }
 
-# If all hosts stop at once, waiting would only prolong the outage.
-fail_if_all_are_down() { # fail_if_all_are_down ADDRESSES: those of the replicas
+# Exits if no replica responds. When all hosts stop at once, waiting for a replica would only prolong the outage.
+fail_if_all_are_down() { # fail_if_all_are_down REPLICA_ADDRESSES
     for each in $1; do
         [ -z "$(ask "$each" role)" ] || return 0
     done
     [ -z "$1" ] || fail "no other Redis is left to take over from $primary"
 }
 
-# Whether Sentinel can promote a replica. For a chosen one, Sentinel must have read its priority 1 already:
-# it promotes the replica with the lowest number.
+# Succeeds if Sentinel knows a replica that it can promote. Sentinel promotes the replica with the lowest
+# replica-priority. So if the caller has chosen a replica, Sentinel must already have seen that replica's priority of 1.
 can_promote() {
     listed=$(ask_sentinel replicas "$group")
     replicas=$(echo "$listed" | sed -n '/^ip$/{ n; p; }')
@@ -94,8 +94,8 @@ can_promote() {
         }'
 }
 
-# A replica that lacks anything needs a full resync. Asks the replicas themselves, because the primary's
-# information about them is up to a second old.
+# Succeeds if all online replicas have caught up. A replica that lags at the failover would need a full resync. The
+# replicas are queried directly, because the offsets that the primary reports for them are up to a second old.
 replicas_have_all_writes() {
     found=$(ask "$primary" info replication)
     taken=$(echo "$found" | sed -n 's/^master_repl_offset://p')
@@ -115,7 +115,7 @@ has_been_promoted() {
     return 1
 }
 
-# Ignores Sentinels that have stopped meanwhile: no app can ask them.
+# Succeeds if all Sentinels report the new primary. Ignores Sentinels that have stopped, since no app can query them.
 sentinels_know_promoted() {
     [ "$(primary_of_sentinel)" = "$promoted" ] || return 1
     for each in $sentinels; do
@@ -149,15 +149,16 @@ await "$limit" can_promote || fail "no replica can take over from $primary"
 if [ "$answers" = 1 ]; then
     ask "$primary" client pause "$pause_ms" write >/dev/null
     await 2 replicas_have_all_writes || fail "the replicas can't keep up with $primary"
-    # Redis rejects a write instead of pausing it if it lacks replicas, or if it is one itself.
+    # The old primary is about to lose its replicas. With min-replicas-to-write above 0, it would then reject writes
+    # instead of pausing them. A replica rejects writes too, so the old primary is demoted last.
     required=$(ask "$primary" config get min-replicas-to-write | sed -n '2 { /^[0-9]/p; }')
     require_replicas 0
 fi
 reply=$(ask_sentinel failover "$group")
 [ "$reply" = OK ] || fail "Sentinel did not start a failover ($reply)"
 await "$limit" has_been_promoted || fail "no replica became the primary within $limit s"
-# Sentinel would do this a second later. A host that has received anything else by then, even a PING, would
-# need a full resync.
+# Point the other replicas at the new primary now. Sentinel would do so a second later, but a replica that has received
+# anything more from the old primary by then, even a PING, would need a full resync.
 others=$(echo "$replicas" | grep -vxF "$promoted")
 for other in $others; do
     ask "$other" slaveof "$promoted" "$port" >/dev/null &
@@ -171,9 +172,9 @@ printf '%s\n' MULTI "SLAVEOF $promoted $port" "CLIENT KILL TYPE normal" "CLIENT 
     "CLIENT UNPAUSE" EXEC | ask "$primary" >/dev/null
 [ "$known" = 0 ] || fail "not all Sentinels knew the primary $promoted within $limit s"
 require_replicas "$required"
-# Sentinel does this too, unless the one on that host is down.
+# Save the new roles in each redis.conf. Sentinel does this too, but not for a host whose own Sentinel is down.
 for other in $others $primary; do
     ask "$other" config rewrite >/dev/null
 done
-# This host's Sentinel may stop next, and the app may still be asking it for the primary.
+# Give the app time to look up the new primary, because this host's Sentinel may be stopped next.
 sleep 1

@@ -1,5 +1,5 @@
 -- Made by the deploy. Deletes cache entries while Redis is nearly full; ARGV has the prefixes of their keys.
--- Returns the maxmemory-policy that Redis needs, or '' if it has that already.
+-- Returns the maxmemory-policy that keep-room.sh must set, or '' if the current policy is right.
 local function told(section, name)
     return redis.call('INFO', section):match('\n' .. name .. ':([^\r\n]*)')
 end
@@ -13,7 +13,8 @@ end
 local most = tonumber(told('memory', 'maxmemory'))
 local function fills(share) return tonumber(told('memory', 'used_memory')) > share * most end
 
--- Redis must not evict sessions while cache entries are left. Without any, it evicts those that expire first.
+-- While cache entries are left to delete, noeviction keeps Redis from evicting sessions. Once none are found,
+-- volatile-ttl lets Redis evict the sessions that expire first.
 local asked = 'volatile-ttl'
 if #ARGV > 0 and most > 0 and told('replication', 'role') == 'master' then
     asked = 'noeviction'

@@ -1,8 +1,8 @@
 #!/bin/sh
 # Made by the deploy. Deletes cache entries before Redis runs out of memory, checking five times a second.
 # Usage: keep-room.sh TLS_FOLDER [end]
-# Most cache entries never expire, so Redis itself could only evict sessions. `end` restores the configured
-# maxmemory-policy.
+# Most cache entries have no TTL, so Redis's volatile-ttl policy would evict sessions and keep the cache. With the
+# argument `end`, the script only restores the configured maxmemory-policy.
 set -u
 redis_cli="{{ redis_cli }}"
 export REDISCLI_AUTH
@@ -18,7 +18,8 @@ way_to_redis() {
     esac
 }
 
-# Spring's cache keys start with the cache's name and two colons. Other prefixes have to contain "cache".
+# Prints the key prefixes in the ACL file that belong to caches: those that end in "::", as Spring's default cache
+# prefixes do, and those that contain "cache".
 cache_prefixes() {
     tr ' ' '\n' <"{{ redis_users }}" | sed -n 's/^~\(.*\)\*$/\1/p' | sort -u | grep -i '::$\|cache'
 }

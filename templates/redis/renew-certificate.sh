@@ -1,8 +1,8 @@
 #!/bin/sh
-# Made by the deploy. Creates Redis's certificate, and renews it before it expires. Deploys and a daily timer
-# run it with the arguments CERTIFICATE AUTHORITY ADDRESS PORT PASSWORD_FILE.
-# App servers trust the authority that signs the certificates, so a new certificate changes nothing for them.
-# Both files contain their private keys, which only Redis hosts have.
+# Made by the deploy. Creates Redis's certificate, and renews it before it expires. Deploys and a daily timer run this
+# script with the arguments CERTIFICATE AUTHORITY ADDRESS PORT PASSWORD_FILE.
+# App servers trust the CA (AUTHORITY) that signs the certificate, so a renewal needs no change on them. The files
+# CERTIFICATE and AUTHORITY also contain the private keys, which are stored only on the Redis hosts.
 set -eu
 certificate=$1 authority=$2 address=$3 port=$4 password_file=$5
 authority_days=7300
@@ -50,7 +50,7 @@ fits() {
 # Prints the fingerprint of the first certificate in standard input.
 fingerprint() { openssl x509 -noout -fingerprint -sha256 2>/dev/null; }
 
-uses_another() { # uses_another PORT: whether a service runs there with another certificate
+uses_another() { # uses_another PORT: succeeds if the service on PORT presents a certificate other than CERTIFICATE
     used=$(openssl s_client -connect "127.0.0.1:$1" </dev/null 2>/dev/null | fingerprint) &&
         [ "$used" != "$(fingerprint <"$certificate")" ]
 }
@@ -70,12 +70,12 @@ if ! fits >/dev/null 2>&1; then
     echo "Redis has a new certificate, valid for $certificate_days days"
 fi
 if uses_another "$port"; then
-    # Keeps existing connections.
+    # CONFIG SET loads the new certificate without closing existing connections.
     REDISCLI_AUTH=$(cat "$password_file") "$redis_cli" --tls --insecure --cacert "$certificate" -p "$port" \
         config set tls-cert-file "$certificate" tls-key-file "$certificate" tls-ca-cert-file "$certificate" |
         grep -x OK
 fi
-# With several Redis hosts, Sentinel uses the certificate too. It reads it only when it starts.
+# With several Redis hosts, Sentinel uses the certificate too, but loads it only at startup.
 sentinel_port=$(sed -n 's/^tls-port //p' "{{ sentinel_conf }}" 2>/dev/null) || true
 if [ -n "$sentinel_port" ] && uses_another "$sentinel_port"; then
     systemctl restart "{{ sentinel_service }}"

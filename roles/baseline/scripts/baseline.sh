@@ -1,6 +1,8 @@
 # shellcheck shell=sh
-# Hardens sshd and the kernel. With action=try, the host reverts that unless it is confirmed within
-# trial_seconds; action=leave is for an app that no longer uses the baseline.
+# Installs or removes the baseline, which hardens sshd and the kernel.
+#   action=try    installs it on trial: the host reverts the change unless the kit confirms it through a new
+#                 SSH connection within trial_seconds
+#   action=leave  removes the baseline, unless another app on the host still uses it
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . baseline/scripts/parts/baseline.sh
@@ -23,15 +25,15 @@ ineffective_options() {
 # Prints configuration files that were changed since sshd last read them. A reload for the baseline would load
 # these untested changes too, and the host could not revert them.
 unloaded_files() {
-    # With socket activation, every connection reads the files.
+    # An sshd that isn't running (socket activation) reads the current files at the next connection anyway.
     systemctl is-active --quiet ssh || return 0
-    # systemd gives whole seconds, a file's time is exact.
+    # systemd truncates this timestamp to whole seconds, while file times are exact. So find adds one second.
     since=$(TZ=UTC systemctl show -p StateChangeTimestamp --value ssh)
     find /etc/ssh/sshd_config /etc/ssh/sshd_config.d -type f ! -path "$sshd_baseline" \
         -newermt "1 second $since" 2>/dev/null || true
 }
 
-give_up() { # give_up REASON: sshd has not loaded the baseline yet
+give_up() { # give_up REASON: deletes the baseline's sshd file before sshd has loaded it, and fails
     rm -f "$sshd_baseline" "$baseline_trial_file"
     say "$1"
     exit 1

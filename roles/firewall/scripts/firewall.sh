@@ -1,12 +1,14 @@
 # shellcheck shell=sh
-# Installs an app's firewall rules. action=open does it for good: for rules that only allow more, or for a
-# host without a firewall. With action=try, the host reverts them unless they are confirmed within
-# trial_seconds.
+# Installs an app's firewall rules.
+#   action=open  installs them without confirmation, for changes that can't lock anyone out: the rules only
+#                allow more than before, or the host will have no firewall
+#   action=try   loads them on trial: the host reverts the change unless the kit confirms it through a new
+#                SSH connection within trial_seconds
 . engine/scripts/parts/common.sh
 . engine/scripts/parts/reverting.sh
 . firewall/scripts/parts/firewall.sh
 
-# Prints what the host will load if the rules are kept: the table, the other apps' rules, and these.
+# Prints the complete new ruleset: the shared table, the other apps' rules, and this app's new rules.
 whole_table() {
     printf '%s' "$table_text" | grep -v '^include '
     find "${firewall_rules%/*}" -name '*.nft' ! -path "$firewall_rules" -exec cat {} + \

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Installs the timer that writes metrics. Each line of `texts` is a path and a base64-encoded text; without any,
-# the timer is removed.
+# Installs the timer that writes metrics. Each line of `texts` has a file's path and its base64-encoded content. If
+# `texts` is empty, the timer is removed.
 . engine/scripts/parts/common.sh
 . monitoring/scripts/parts/metrics.sh
 

@@ -14,5 +14,5 @@ chmod 0755 "$(dirname "$follower_script_file")"
 place "$follower_unit_file" 0644 "$follower_unit_text"
 systemctl daemon-reload
 systemctl enable --quiet "$follower_unit"
-# If the app isn't running yet, the service starts with it.
+# If the app isn't running yet, systemd starts the service later, together with the app.
 ! systemctl is-active --quiet "$unit" || systemctl restart "$follower_unit"

@@ -4,8 +4,8 @@
 #                 (`restart REASON`) and how much Redis has to load again (`holds KEYS`, `occupies BYTES`)
 #   action=apply  applies the configuration, if possible without a restart
 #   action=users  prints the users that Redis would have, with their password hashes
-# Other apps' users don't change. Passwords are generated once, on this host; with several Redis hosts
-# (replicates=yes), the others get them from the primary.
+# Other apps' users don't change. Passwords are generated once, on the host. With several Redis hosts (replicates=yes),
+# the primary generates the shared passwords, and the kit passes them to the replicas.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/sentinel_host.sh
@@ -24,8 +24,8 @@ own_users() {
         echo "user $sentinel_user on $(password_hashes "$sentinel_password_file") $redis_rights"
 }
 
-# Sorted, so that the order doesn't depend on which app was deployed last. A new Redis host gets the other
-# apps' users from the existing hosts.
+# Prints the new ACL file. The lines are sorted, so that the file doesn't depend on which app was deployed last. A
+# replica gets the other apps' users from the primary (others_users).
 users() {
     {
         own_users
@@ -34,8 +34,8 @@ users() {
     } | LC_ALL=C sort
 }
 
-# Uses standard input, which no process list shows. ACL SETUSER keeps existing connections; before
-# Redis 7.4, ACL LOAD would close those of every app.
+# Updates the users in the running Redis. The commands go through standard input, so that process lists don't show the
+# password hashes. ACL LOAD isn't used, because before Redis 7.4 it would close every app's connections.
 set_users() {
     own_users | sed 's/^user \([^ ]*\)/ACL SETUSER \1 reset/' | ask_redis | sort -u | grep -qx OK || {
         report_rejected "the users in $redis_users"
@@ -58,7 +58,8 @@ ready() {
 
 has_unit_options() { printf '%s' "$unit_options" | cmp -s - "$redis_unit_options"; }
 
-# Redis appends its own lines to the seed. The file of a Redis that the kit didn't set up starts differently.
+# Succeeds if the kit has written redis.conf. Only the first two lines (the seed) are compared, because Redis appends
+# its own lines.
 is_seeded() { [ "$(head -n 2 "$redis_conf" 2>/dev/null)" = "$(printf '%s' "$seed")" ]; }
 
 is_current() {
@@ -79,7 +80,8 @@ set_directives() {
     done
 }
 
-# A restart would help, but the plan announced none.
+# Reports a change that the running Redis has rejected. A restart would apply the change, but is left to the operator,
+# because the deploy's plan didn't announce one.
 report_rejected() {
     say "Redis rejected $1. Its files are in place: at a quiet time, run" \
         "systemctl restart $redis_server on this host, then deploy again"
@@ -112,7 +114,7 @@ choose_restart_method
 keep_password "$redis_password_file" "$app_password"
 keep_password "$redis_admin_password_file" ""
 [ -z "$replicates" ] || keep_password "$sentinel_password_file" "$sentinel_password"
-# In a container, /proc/sys belongs to the container's host.
+# In a container, /proc/sys may be read-only, because the kernel settings belong to the container's host.
 [ ! -w /proc/sys/vm/overcommit_memory ] || sysctl -q -p "$sysctl_of_redis"
 place "$redis_settings" 0640 "$configuration"
 place "$redis_users" 0640 "$(users)

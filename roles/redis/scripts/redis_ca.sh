@@ -1,4 +1,4 @@
 # shellcheck shell=sh
-# Prints the CA of this host's Redis with its key, which the other Redis hosts use
-# too. The kit keeps it in memory only and never logs it.
+# Prints the certificate and private key of the CA of this host's Redis, so that the kit can copy them to the other
+# Redis hosts. The kit keeps the output in memory only and never logs it.
 cat "$redis_ca"

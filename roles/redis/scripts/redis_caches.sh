@@ -1,12 +1,13 @@
 # shellcheck shell=sh
-# Deletes the app's cache entries, and prints their number. `caches` and `others` are prefixes of keys.
+# Deletes the app's cache entries, and prints how many it deleted. A key is a cache entry if it starts with a prefix in
+# `caches`, and with no prefix in `others`.
 . engine/scripts/parts/common.sh
 wait_for_other_runs "$redis_state" "$busy_timeout"
 REDISCLI_AUTH=$redis_password
 export REDISCLI_AUTH
 [ -z "$leading" ] || client="$client -h $(sh -c "$leading")"
 
-# In Lua, because keys may be binary. Spring's cache entries are strings.
+# The keys are handled in Lua, because they may be binary. Spring stores cache entries with the Redis type string.
 some='local function has(key, prefixes)
     for prefix in prefixes:gmatch("%S+") do
         if key:sub(1, #prefix) == prefix then return true end

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Deletes test visitors' sessions in an external Redis, with the login of a slot on this app server.
+# Deletes the sessions of the kit's test visitors in an external Redis. Runs on an app server, with the credentials of
+# one of its JVMs.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/external_login.sh
 . redis/scripts/parts/forget.sh

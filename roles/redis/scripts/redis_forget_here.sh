@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2034
-# Deletes test visitors' sessions in this host's Redis, as it is installed. A replica deletes nothing.
+# Deletes the sessions of the kit's test visitors in this host's Redis. Connects with the installed port and TLS
+# configuration, which may differ from the current settings. On a replica, nothing is deleted.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/forget.sh

@@ -1,14 +1,15 @@
 # shellcheck shell=sh
-# Enables or disables TLS in the running Redis, as its apps need it.
-#   protocols=both  TLS and the port without it, while the app servers change one by one
-#   protocols=tls   only TLS, unless another app needs the port without it
-#   protocols=""    no TLS, unless another app needs it
-# If `settings` is empty, existing TLS settings stay for clients that still use them. A Redis host that joins
-# others (replicates=yes) reads these files when it starts, and gets the others' CA.
+# Opens or closes the TLS port and the plain port of the running Redis, according to what its apps need.
+#   protocols=both  both ports, while the app servers switch one by one
+#   protocols=tls   only the TLS port, unless another app needs the plain port
+#   protocols=""    only the plain port, unless another app needs TLS
+# If `settings` is empty, the installed TLS settings are kept for clients that still use them. A new host in a group of
+# Redis hosts (replicates=yes) gets the primary's CA, and its Redis reads the TLS files when it starts.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/redis_cli.sh
 . redis/scripts/parts/redis_tls.sh
-# Each app has a file that says what it needs: both or tls. An app without a file doesn't use TLS.
+# This folder has a file per app with the protocols that the app needs: "both" or "tls". An app without a file doesn't
+# use TLS.
 apps=$redis_tls/apps
 
 tell_redis() {
@@ -68,14 +69,14 @@ install_supplied_certificate() {
     chown "root:$redis_account" "$redis_certificate.given"
     chmod 0640 "$redis_certificate.given"
     mv "$redis_certificate.given" "$redis_certificate"
-    # Sentinel reads it only when it starts.
+    # Sentinel reads the certificate only when it starts.
     systemctl try-restart "$sentinel_service"
 }
 
 wait_for_other_runs "$redis_state" "$busy_timeout"
 mkdir -p "$apps"
-# Keeps other apps' runs from disabling what this app is about to need. If this run is interrupted, the
-# next one starts over.
+# While the file contains "changing", other apps' deploys close neither of the two ports. If this script is interrupted,
+# that value also makes the next deploy repeat the change.
 echo changing >"$apps/$app_name"
 if [ -n "$settings" ]; then
     if [ -n "$supplied_certificate" ]; then
@@ -86,7 +87,7 @@ if [ -n "$settings" ]; then
     fi
     # shellcheck disable=SC2046
     tell_redis $(printf '%s\n' "$settings" | grep '^tls-')
-    # From here on, the client uses TLS.
+    # Once this file exists, redis_options selects the TLS port, so Redis must already listen on that port.
     place "$redis_tls_settings" 0644 "$settings"
 fi
 if all_speak_tls; then

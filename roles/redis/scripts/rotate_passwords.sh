@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Rotates the passwords of Redis and Sentinel on this host. Every client has a valid password at all times.
 #   action=accept  accepts the next passwords in addition to the current ones. begins=yes generates them;
-#                  those that the primary generated come as app_password and sentinel_password.
+#                  a replica gets the primary's new passwords in app_password and sentinel_password.
 #   action=use     replaces the current passwords, also for this host's connections to the other Redis hosts
 #   action=forget  rejects the old passwords, which no client uses any more
 # Each step can be repeated. Users' permissions and other apps' users don't change.
@@ -20,8 +20,8 @@ ask() { # ask UNIT [COMMAND...]: without a command, reads commands from standard
     REDISCLI_AUTH=$(cat "$redis_admin_password_file") timeout 5 "$redis_cli" $way "$@" 2>&1 || true
 }
 
-# Sends commands from standard input, which no process list shows. Each reply must be OK. A service that isn't
-# running reads the files when it starts.
+# Sends commands to Redis or Sentinel, and fails unless every reply is OK. The commands come from standard input, so
+# that process lists don't show passwords. A stopped service is skipped: it reads its files when it starts.
 tell() { # tell UNIT
     systemctl is-active --quiet "$1" || return 0
     ask "$1" >"$work/said"
@@ -31,7 +31,7 @@ tell() { # tell UNIT
     }
 }
 
-# Prints each user that has a password here, and the password's file.
+# Prints the name and password file of each user whose password is rotated on this host.
 logins() {
     for login in "default $redis_admin_password_file" "$app_name $redis_password_file" \
         "$sentinel_user $sentinel_password_file"; do
@@ -39,7 +39,7 @@ logins() {
     done
 }
 
-prepare() { # prepare FILE PASSWORD: stores the next one; if it is "" and begins=yes, generates it
+prepare() { # prepare FILE PASSWORD: stores the next password; generates one if PASSWORD is "" and begins=yes
     if [ -n "$2" ] && [ "$(cat "$1")" = "$2" ]; then
         rm -f "$1.coming"
     elif [ -n "$2" ] || [ -n "$begins" ]; then
@@ -47,7 +47,8 @@ prepare() { # prepare FILE PASSWORD: stores the next one; if it is "" and begins
     fi
 }
 
-# ACL SETUSER keeps existing connections; before Redis 7.4, ACL LOAD would close those of every app.
+# Writes the hashes of all valid passwords to the ACL file, and applies them to the running service. ACL LOAD isn't
+# used, because before Redis 7.4 it would close every app's connections.
 save_users() { # save_users USERS_FILE UNIT
     logins | while read -r name file; do
         echo "$name $(password_hashes "$file")"
@@ -81,8 +82,8 @@ use_next_passwords() {
         "$redis_group" "$secret" "$secret" | tell "$sentinel_service"
 }
 
-# Closes connections that logged in with an old password: they would stay valid until they end. Replication
-# links are spared, since a replica that loses its link may need a full resync.
+# Closes connections that are older than their user's current password, because they would remain authenticated after
+# the old password is removed. Replication links are kept, since a disconnected replica may need a full resync.
 end_older_connections() { # end_older_connections UNIT
     logins | while read -r name file; do
         echo "$name $(($(now) - $(stat -c %Y "$file")))"

@@ -1,11 +1,12 @@
 # shellcheck shell=sh
-# Removes Sentinel from the last remaining Redis host: no client asks it for the primary any more.
+# Removes Sentinel from the last remaining Redis host, once the app servers connect to that Redis directly.
 . engine/scripts/parts/common.sh
 . redis/scripts/parts/sentinel_host.sh
 . redis/scripts/parts/redis_cli.sh
 wait_for_other_runs "$redis_state" "$busy_timeout"
 systemctl disable --quiet --now "$sentinel_service"
-# Former replicas may still be running, and their Sentinels could turn this host into a replica.
+# Delete Sentinel's Redis user. The Sentinels on removed hosts may still be running, and could otherwise turn this host
+# into a replica.
 REDISCLI_AUTH=$(cat "$redis_admin_password_file")
 export REDISCLI_AUTH
 # shellcheck disable=SC2046

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Connects to all `endpoints` (ADDRESS/PORT) at once, and prints `open`, `refused` or `blocked` with each. A host
-# refuses a connection if nothing listens yet, which shows that no firewall has dropped it.
+# Connects to all `endpoints` (ADDRESS/PORT) in parallel, and prints `open`, `refused` or `blocked` for each. `refused`
+# means that nothing listens on the port yet, but that no firewall has dropped the packets.
 for endpoint in $endpoints; do
     case "$(LC_ALL=C timeout 5 bash -c "exec 3<>/dev/tcp/$endpoint && echo connected" 2>&1)" in
     *connected) echo "open $endpoint" ;;

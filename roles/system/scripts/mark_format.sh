@@ -1,6 +1,7 @@
 # shellcheck shell=sh
-# Stores the format of the host's state. Kits before format 3 don't read it. But each of their changes begins by
-# writing the file `step`, so a folder with that name stops them.
+# Stores the format version of the kit's state on this host. Kit versions before format 3 don't check that version, but
+# begin every change by writing the file `step`. Replacing that file with a folder makes them fail before they change
+# anything.
 . engine/scripts/parts/common.sh
 
 wait_for_other_runs "$state" "$busy_timeout"

@@ -1,23 +1,26 @@
 # shellcheck shell=sh disable=SC2154
-# Removes the hardening of sshd and the kernel with the last app that uses it.
+# Functions that reload sshd and remove the baseline (the hardening of sshd and the kernel). Apps on a host share the
+# baseline, so it is removed only when the last app stops using it.
 
-# Applies settings at boot too. It skips those that the kernel lacks or that a container can't write.
+# The program that also applies kernel settings at boot. It skips settings that the kernel lacks or that a container
+# can't write.
 set_kernel=/usr/lib/systemd/systemd-sysctl
 
 sshd_sockets() { ss -Hltnep | sed -n '/"sshd"/s/.*\(ino:[0-9]*\).*/\1/p'; }
 
-# Debian's sshd ends at a reload if a socket has started it. A restart keeps the socket and all connections.
+# Prints the systemctl command that makes sshd read its configuration. Debian's sshd exits on a reload if it was
+# socket-activated, so it is restarted in that case. The restart keeps the socket and all connections.
 reload_command() {
     if [ "$(systemctl is-active ssh.socket)" = active ]; then echo restart; else echo reload; fi
 }
 
-# Waits until sshd has closed its port and opened it again: it refuses connections in between, and the kit
-# connects right after this.
+# Reloads sshd and waits until it has reopened its port. sshd refuses connections during a reload, so the kit's next
+# connection could otherwise fail.
 reload_sshd() {
     systemctl is-active --quiet ssh || return 0
     before=$(sshd_sockets)
     systemctl "$(reload_command)" ssh
-    # With socket activation, the socket stays the same.
+    # With socket activation, the listening socket never changes, so reaching the end of this loop is not an error.
     for _ in $(seq 50); do
         sockets=$(sshd_sockets)
         [ -z "$sockets" ] || [ "$sockets" = "$before" ] || return 0
@@ -25,7 +28,7 @@ reload_sshd() {
     done
 }
 
-# Prints the shell commands that remove the baseline, now or when a trial ends.
+# Prints the shell commands that remove the baseline. The host also runs them to revert an unconfirmed change.
 removal_commands() {
     echo "rm -f $sshd_baseline $kernel_baseline
         [ ! -e $kernel_before ] || $set_kernel $kernel_before
@@ -41,7 +44,7 @@ leave_baseline() {
     reload_sshd
 }
 
-# For retire.sh:
+# retire.sh calls the following functions when it removes the app from a host.
 
 has_baseline() { [ -e "$baseline_mark" ]; }
 

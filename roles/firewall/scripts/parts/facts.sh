@@ -1,9 +1,10 @@
 # shellcheck shell=sh disable=SC2154
-# The processes that listen on a host. ss runs only once, because it searches all processes for the sockets'
-# owners.
+# Prints facts about a host's listening sockets and firewalls. A single call of ss serves all socket facts, because ss
+# is slow: it searches all processes for the sockets' owners.
 
-# Prints the processes on `ports`, sshd's ports and, if COUNTS is set, all sockets, for sockets.py. A UDP
-# socket is new if it wasn't open at the start of the script (`earlier`).
+# Prints the processes that listen on `ports`, and the ports of sshd. If COUNTS is not empty, also prints every
+# listening socket, for sockets.py. A UDP socket is reported as new if it is missing from `earlier`, the output of ss at
+# the start of the script.
 print_listeners() { # print_listeners COUNTS
     ss -Hltunwp | awk -v ports=" $ports " -v counts="$1" '
         # The unit is the first control group that is no slice. ps would take longer than all the rest.
@@ -40,7 +41,7 @@ print_listeners() { # print_listeners COUNTS
         }'
 }
 
-# Protocols that the kernel handles without a process.
+# Prints the IP protocols of IPsec and other tunnels. The kernel handles them, so they have no listening process.
 print_tunnels() {
     ip xfrm state 2>/dev/null | awk '$1 == "proto" { print "tunnel ip/" ($2 == "ah" ? 51 : 50) " IPsec" }'
     ip -o -d link show up 2>/dev/null | awk '
@@ -50,7 +51,7 @@ print_tunnels() {
 }
 
 print_sockets() {
-    # Before the firewall is enabled, the run reports what it would block.
+    # All sockets are needed only before the firewall is installed, to report which services it would block.
     counts=yes
     [ ! -e "$firewall_table" ] && [ "$firewall" != off ] || counts=
     {
@@ -62,7 +63,7 @@ print_sockets() {
     } | sort -u -V
 }
 
-# The kit's firewall, and others.
+# The following functions inspect the kit's firewall, and detect other firewalls.
 
 is_firewall_loaded() {
     systemctl is-enabled --quiet "$firewall_unit" &&
@@ -70,8 +71,8 @@ is_firewall_loaded() {
             "$(cat "$firewall_note" 2>/dev/null)" ]
 }
 
-# Finds tables that filter incoming packets. Tables that only translate addresses, such as Docker's, are no
-# firewall, and neither are the bans of fail2ban, CrowdSec or sshguard, which block single addresses.
+# If another firewall filters incoming packets, prints the command that lists its rules. Ignores tables that only
+# translate addresses, such as Docker's, and the bans of single addresses by fail2ban, CrowdSec or sshguard.
 print_other_firewalls() {
     nft list ruleset 2>/dev/null | awk '
         $1 == "table" { table = $2 " " $3 }
@@ -80,14 +81,15 @@ print_other_firewalls() {
         $1 == "}" { filters = 0 }
         /saddr @[^ ]+ .*(drop|reject)/ || /jump f2b-/ { next }
         filters && table != "inet session_cluster" { print "other_firewall nft list table " table; exit }'
-    # The older iptables has its own tables.
+    # nft doesn't list the tables of iptables-legacy.
     if [ -s /proc/net/ip_tables_names ] || ! command -v nft >/dev/null; then
         { iptables-legacy-save || iptables-save; } 2>/dev/null |
             grep -v -e '-j f2b-' -e '--match-set .* -j DROP' | grep -q '^-A INPUT\|^:INPUT DROP' && echo "other_firewall iptables -S INPUT"
     fi
 }
 
-# Prints for each other app on the host whether it uses the firewall, has rules only, or neither.
+# Prints for each other app on the host whether it enables the firewall (asks), only has a rules file (allows), or has
+# no rules file (unknown).
 print_other_apps() {
     for folder in "${state%/*}"/*/; do
         other_app=${folder%/}

@@ -1,7 +1,9 @@
 # shellcheck shell=sh disable=SC2154
-# The firewall that all apps on a host share: it stays as long as one of them uses it.
+# Functions that lock, reload and remove the firewall. All apps on a host share the firewall, which remains installed as
+# long as at least one app enables it.
 
-# Waits for other apps' steps and trials (up to a minute), and keeps further ones out.
+# Takes the lock that serializes the firewall changes of all apps. Then waits up to a minute for any change that is
+# still on trial to be confirmed or reverted.
 lock_firewall() {
     mkdir -p "${firewall_note%/*}"
     exec 7>"${firewall_note%/*}/step"
@@ -29,7 +31,7 @@ update_firewall() {
     systemctl daemon-reload
 }
 
-# For retire.sh:
+# retire.sh calls the following functions when it removes the app from a host.
 
 has_firewall() { [ -e "$firewall_rules" ]; }
 

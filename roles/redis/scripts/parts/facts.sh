@@ -1,15 +1,16 @@
 # shellcheck shell=sh disable=SC2154
-# Reports if the app can log in to a host's Redis, how many sessions it has there, and which host is the
-# primary.
+# Prints facts about a host's Redis, such as whether the app can log in, the number of sessions, and the replication
+# state. roles/redis/facts.py parses the output.
 
-# While a slot drains, the settings may already have another port and namespace than Redis.
+# Sets found_options to the redis-cli options for the installed port. While an old JVM drains, the port and namespace in
+# the kit's settings may already differ from those that are installed on this host.
 find_redis_options() {
     [ -z "${found_options:-}" ] || return 0
     installed_port=$(sed -n 's/^port //p' "$redis_settings" 2>/dev/null)
     found_options=$(redis_options "${installed_port:-$redis_port}")
 }
 
-# The first key pattern of the app's user is that of its sessions.
+# Prints the installed session namespace, which is the first key pattern in the ACL of the app's user.
 print_installed_namespace() {
     sed -n "s/^user $app_name [^~]*~\([^ ]*\):\*.*/\1/p" "$redis_users" 2>/dev/null
 }
@@ -21,8 +22,9 @@ ask_redis_for() { # ask_redis_for PASSWORD_FILE COMMAND...
     REDISCLI_AUTH=$password timeout 2 "$redis_cli" $found_options "$@" 2>/dev/null
 }
 
-# Prints the keys of visitors' sessions, each with 1 if it has the `expires` key of the indexed repository. That
-# repository has further keys, which aren't sessions. The IDs are secret, so they are no arguments of awk.
+# Prints the session keys among KEYS, except for the kit's test sessions. Each key is followed by 1 if the session has
+# an `expires` key (Spring Session's indexed repository), and otherwise by 0. The repository's auxiliary keys are
+# skipped. Session IDs are secret, so awk gets them on standard input, which process lists don't show.
 visitors_sessions() { # visitors_sessions KEYS
     printf '%s\n' "$test_session_ids" "$1" | awk -F: '
         NR == 1 { split($0, ids, " "); for (n in ids) is_test[ids[n]] = 1; next }
@@ -31,14 +33,16 @@ visitors_sessions() { # visitors_sessions KEYS
         END { for (id in keys) print keys[id], has_expires[id] + 0 }'
 }
 
-# After a logout, the indexed repository keeps a session for five minutes, without its `expires` key and with a
-# time-out of 0, as JSON or as Java's Integer. The limit bounds the cost for the default repository.
+# Prints how many of SESSIONS have been logged out. The indexed repository keeps such a session for five minutes,
+# without its `expires` key and with a maxInactiveInterval of 0 (as JSON or as a serialized Java Integer). At most 500
+# sessions are queried: the default repository has no `expires` keys, so all of its sessions would be.
 count_logged_out() { # count_logged_out SESSIONS
     printf '%s\n' "$1" | awk '/^[A-Za-z0-9:._-]+ 0$/ && ++asked <= 500 { print "hget", $1, "maxInactiveInterval" }' |
         ask_redis_for "$redis_admin_password_file" --no-raw | grep -cE '^"0"$|xp(\\x00){4}"$'
 }
 
-# The app's user may not list keys.
+# Prints whether the app can log in, Redis's free memory, and the number of sessions. The sessions are listed as the
+# administrator, because the app's user may lack the permission to list keys.
 print_sessions() {
     find_redis_options
     case "$(ask_redis_for "$redis_password_file" --user "$app_name" ping)" in
@@ -55,7 +59,8 @@ print_sessions() {
     echo "sessions_in_redis $(($(printf '%s' "$listed" | grep -c .) - $(count_logged_out "$listed")))"
 }
 
-# Passwords that all Redis hosts must share are compared by their hash.
+# Prints the replication state, a checksum of the passwords that must be equal on all Redis hosts, and whether a
+# password rotation is unfinished.
 print_replication() {
     find_redis_options
     ask_redis_for "$redis_admin_password_file" info replication |
@@ -69,14 +74,14 @@ print_replication() {
     done
 }
 
-# Reports the keys and clients of a Redis that the kit didn't set up.
+# The following functions inspect a Redis that the kit didn't set up.
 
 ask_found() {
     REDISCLI_AUTH=$(cat "$redis_admin_password_file" 2>/dev/null) \
         timeout 2 "$redis_cli" -p "$found_port" "$@" 2>/dev/null
 }
 
-# The files that a Redis without keys leaves when it stops are smaller.
+# Succeeds if Redis has data on disk. An empty Redis also leaves files when it stops, but none above 200 bytes.
 has_files() {
     folder=$(sed -n 's/^dir //p' "$redis_conf")
     [ -n "$(find "${folder:-$redis_data_folder}" -type f -size +200c 2>/dev/null | head -n 1)" ]
@@ -105,7 +110,7 @@ print_found_redis() {
     ask_found config get dir | sed -n '2s/^/found_folder /p'
     ask_found info stats | sed -n 's/^\(expired_keys\|keyspace_hits\|keyspace_misses\):[1-9].*/found_traffic \1/p'
     ! pgrep -a -x java | grep -qv -e -Dsession-cluster.port= || echo "found_jvm yes"
-    # Leaves out the client's own connection.
+    # Skip the connection that runs this CLIENT LIST command.
     ask_found client list | grep -v ' cmd=client' |
         sed -n 's/.* addr=\([^ ]*\):[0-9]* .*/found_client \1/p' | sort -u
 }
@@ -115,7 +120,8 @@ print_found_settings() {
         is_packaged "$redis_server" "$redis_conf" || echo "found_settings $redis_conf"
         [ ! -e "$redis_users" ] || echo "found_settings $redis_users"
     fi
-    # Sentinel rewrites its file at the first start. The package's own watches only this primary.
+    # Sentinel rewrites its file at its first start, so the file can't be compared with the packaged version. It counts
+    # as unmodified if it monitors only the package's default primary and knows no other hosts.
     if [ -e "$sentinel_conf" ] && ! is_marked "$sentinel_conf" &&
         grep '^sentinel \(monitor\|known-\)' "$sentinel_conf" | grep -qv ' mymaster 127.0.0.1 6379 2$'; then
         echo "found_settings $sentinel_conf"
@@ -134,7 +140,7 @@ print_own_redis() {
 }
 
 print_settings_and_users() {
-    # The first kit had all settings in Redis's own file.
+    # Also read redis.conf, where the first kit version stored all settings.
     sed -n 's/^port /redis_listens /p; s/^maxmemory \([0-9]*\)mb$/redis_memory_mb \1/p' \
         "$redis_settings" "$redis_conf" 2>/dev/null
     awk '$1 == "user" {

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Tests whether Redis accepts the app's writes; of several hosts, only the primary must. Also reports evictions.
+# Checks that Redis accepts the app's writes, and reports evictions. With several Redis hosts, only the primary has to
+# accept writes.
 
 # Redis counts evictions, but doesn't say when they happened. So each check compares the count with that of the
 # previous check, and reports an increase for five minutes, or until the memory limit is raised.

@@ -1,9 +1,9 @@
 # shellcheck shell=sh disable=SC2154
-# Local access to Redis. Uses TLS if it is enabled, since there may be no other port. Traffic that never
-# leaves the host needs no certificate check. --cacert is there because the client would otherwise load
-# all of the host's CAs, which takes longer than everything else.
+# Functions that run redis-cli against this host's Redis. They use TLS if it is enabled, because the plain port may be
+# closed. The certificate isn't verified, since the traffic never leaves the host. --cacert is passed anyway: without
+# it, redis-cli would spend most of its time loading all of the system's CA certificates.
 
-of_redis_tls() { # of_redis_tls DIRECTIVE: its value in the TLS files, which override other settings
+of_redis_tls() { # of_redis_tls DIRECTIVE: prints its value in the TLS files, which override other settings
     [ ! -e "$redis_tls" ] || sed -n "s/^$1 //p" "$redis_tls"/*.conf 2>/dev/null || true
 }
 

@@ -1,10 +1,11 @@
 # shellcheck shell=sh disable=SC2154
-# Redis's passwords on this host. During a rotation, there are further files next to a password's FILE:
+# Stores and hashes Redis's passwords on this host. During a rotation, two more files can exist next to the FILE that
+# holds the current password:
 #   FILE.coming    the next password, which is already valid
 #   FILE.leaving   the hashes of earlier passwords, which are valid until no client uses them
 # So a rotation interrupts no client, and an interrupted rotation can continue.
 
-keep_password() { # keep_password FILE PASSWORD: stores it; if it is "", generates one unless FILE has one
+keep_password() { # keep_password FILE PASSWORD: stores PASSWORD; if it is "", keeps FILE or generates a password
     if [ -n "$2" ]; then
         [ "$(cat "$1" 2>/dev/null)" = "$2" ] || place "$1" 0600 "$2"
     else

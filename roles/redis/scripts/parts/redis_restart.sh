@@ -1,8 +1,8 @@
 # shellcheck shell=sh disable=SC2046
 # Finds out if the new configuration needs a restart of Redis, and why.
 
-# Directives that Redis reads only when it starts. A new port needs a restart too, since the other changes are
-# sent through the old one.
+# Directives that Redis reads only when it starts. The port could be changed at runtime, but is listed too, because the
+# script sends all other changes through the old port.
 fixed="aclfile appenddirname appendfilename daemonize dir logfile pidfile port supervised"
 live_port=$port
 
@@ -11,7 +11,7 @@ ask_redis() {
         "$redis_cli" $(redis_options "$live_port") "$@" 2>/dev/null
 }
 
-# Sets live_port: the configured port or, if that is about to change, the one in Redis's files.
+# Sets live_port to the port on which Redis responds: the new port, or else the port in the installed files.
 find_redis() {
     written=$(cat "$redis_settings" "$redis_conf" 2>/dev/null | sed -n '/^port / { s///p; q; }')
     for live_port in "$port" "$written"; do
@@ -49,8 +49,8 @@ reasons_to_restart() {
 
 persistence_info() { ask_redis info persistence | sed -n "s/^$1:\([a-z0-9]*\).*/\1/p"; }
 
-# If the append-only file is enabled but doesn't exist yet, Redis starts empty, whatever its dump contains. So
-# a Redis without one writes it before the restart.
+# Makes a running Redis write an append-only file if it has none. Redis would otherwise restart empty: with appendonly
+# enabled, it ignores its RDB dump even if the append-only file is missing.
 write_append_only_file() {
     [ "$(running_value appendonly)" = no ] || return 0
     ask_redis config set appendonly yes | grep -qx OK || {
@@ -69,12 +69,12 @@ write_append_only_file() {
     done
 }
 
-# systemd restarts a crashed Redis. With several Redis hosts, it waits for the failover: otherwise the
-# host would be primary again without replicas, and reject writes.
+# Succeeds unless systemd is waiting to restart a crashed Redis. With several Redis hosts, that delay leaves time for
+# the failover. A Redis that started earlier would return as a primary without replicas, and reject writes.
 has_no_restart_pending() { [ "$(systemctl show -p SubState --value "$redis_server")" != auto-restart ]; }
 
-# Sets way to how Redis gets its new configuration: by a start, a restart or a change while it runs. Must be
-# called before Redis's files are replaced, because they contain the current port.
+# Sets `way` to the method that applies the new configuration: start, restart, or change (at runtime). Must be called
+# before Redis's files are replaced, because they contain the current port.
 choose_restart_method() {
     way=start
     systemctl is-active --quiet "$redis_server" || return 0

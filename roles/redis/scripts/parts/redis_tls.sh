@@ -1,19 +1,19 @@
 # shellcheck shell=sh disable=SC2154
-# Reports if a host's Redis uses TLS, what the app needs, and the certificate with its chain.
+# Prints the TLS facts of a host's Redis (port, certificate chain, protocols that the app needs), and removes TLS.
 
 print_redis_tls() {
     [ -e "$redis_tls" ] || return 0
     # shellcheck disable=SC2086
     sum=$(cat $redis_tls_files 2>/dev/null | sha256sum)
     echo "redis_tls ${sum%% *} $(cat "$redis_tls/apps/$app_name" 2>/dev/null)"
-    # The last file is the timer that renews a certificate made on the host.
+    # The last file in the list is the renewal timer, which exists only if the host creates its own certificate.
     [ ! -e "${redis_tls_files##* }" ] || echo "redis_tls_renews yes"
     echo "redis_tls_listens $(of_redis_tls tls-port)"
     pem='/^-----BEGIN CERT/,/^-----END CERT/p'
     echo "redis_certificate $(sed -n "$pem" "$(of_redis_tls tls-cert-file)" 2>/dev/null | base64 -w 0)"
 }
 
-# Removes TLS from Redis. The folder contains its keys.
+# Deletes Redis's TLS settings, renewal timer, certificates and private keys.
 
 end_redis_tls() {
     [ -e "$redis_tls" ] || return 0

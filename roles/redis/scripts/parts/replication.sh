@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# The roles of several Redis hosts, and failover without data loss.
+# Functions of redis.sh that configure replication between the Redis hosts, and fail over without losing writes.
 
 replicates() { [ -n "$replicates" ]; }
 
@@ -11,7 +11,8 @@ has_replicas() { replicates && is_primary && [ "$(replication_info connected_sla
 
 link_is_up() { [ "$(replication_info master_link_status)" = up ]; }
 
-# A primary requires a majority of replicas only once it has one: before that, it would reject all writes.
+# Succeeds if DIRECTIVE is min-replicas-to-write and the primary has too few replicas for the new value so far. Setting
+# the value now would make the primary reject all writes.
 must_wait_for_replicas() { # must_wait_for_replicas DIRECTIVE
     [ "$1" = min-replicas-to-write ] && replicates && is_primary &&
         [ "$(replication_info connected_slaves)" -lt "$(desired_value "$1")" ]
@@ -53,15 +54,15 @@ configure_replication() {
             return 1
         }
     elif ! is_primary; then
-        # The replica with the lowest priority number takes over. Sentinel reads the numbers every ten
-        # seconds.
+        # This replica is the only Redis host left in the inventory, so it must become the primary. Sentinel promotes
+        # the replica with the lowest replica-priority, which it polls every ten seconds.
         ask_redis config set replica-priority 1 >/dev/null
         hand_over "$address"
         printf 'CONFIG SET replica-priority 100\nCONFIG REWRITE\n' | ask_redis >/dev/null
     fi
 }
 
-hand_over() { # hand_over [ADDRESS]: makes that host the primary, or any other
+hand_over() { # hand_over [ADDRESS]: fails over to the replica at ADDRESS, or by default to any replica
     said=$(sh "$handover_script_file" "$@") || {
         say "$said: see session-cluster status, then deploy again"
         return 1

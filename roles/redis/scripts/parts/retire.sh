@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Removes an app from a Redis host. Redis itself stays while others have a user or a connection there.
+# Removes an app from a Redis host. Redis itself is removed too, unless another app has a Redis user or another remote
+# client is connected.
 
 . redis/scripts/parts/sentinel_host.sh
 
@@ -32,7 +33,8 @@ other_users() {
     grep -s "^user " "$redis_users" | grep -v "^user \(default\|$app_name\|$sentinel_user\) "
 }
 
-# Other Redis hosts don't count as clients; a replica lists its primary as (superuser).
+# Succeeds if anything other than this app uses Redis. Connections from the other Redis hosts don't count. On a replica,
+# CLIENT LIST shows the primary's connection with the user "(superuser)".
 is_shared() {
     other_users | grep -q . ||
         clients | grep -qv "^\($app_name\|$sentinel_user\|(superuser)\) "
@@ -79,7 +81,7 @@ remove_redis() {
         systemctl disable --quiet --now "${redis_room_files##*/}" 2>/dev/null || true
         # shellcheck disable=SC2086
         rm -f $redis_room_files
-        # A primary hands over to a replica when it stops.
+        # Stop Redis before Sentinel: a primary fails over to a replica when it stops.
         systemctl disable --quiet --now "$redis_server"
         [ ! -e "$sentinel_password_file" ] || systemctl disable --quiet --now "$sentinel_service"
         redis_data=$(cat "$redis_settings" "$redis_conf" 2>/dev/null | sed -n '/^dir / { s///p; q; }')
@@ -87,7 +89,7 @@ remove_redis() {
             "$redis_settings" "$redis_repair_script" "$redis_evictions_file"
         delete_sentinel_files
         end_redis_tls
-        # Redis itself stores the replication password there.
+        # Redis keeps the replication password in redis.conf, which isn't deleted.
         [ ! -e "$redis_conf" ] || sed -i '/^masterauth /d' "$redis_conf"
         rmdir "$(dirname "$redis_unit_options")" 2>/dev/null || true
         systemctl daemon-reload

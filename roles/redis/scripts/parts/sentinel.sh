@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Configures Sentinel, which elects the primary of several Redis hosts. It rewrites its configuration file
-# itself, so a running Sentinel gets changes as commands.
+# Configures Sentinel, which elects the primary of several Redis hosts. Sentinel rewrites its configuration file, so the
+# kit writes only the initial file (the seed), and changes a running Sentinel through commands.
 
 ask_sentinel() {
     # shellcheck disable=SC2046
@@ -43,7 +43,8 @@ desired_option() { # desired_option OPTION: prints its configured value
     esac
 }
 
-# Prints the Sentinels and replicas that are no longer among the Redis hosts: they would still count in votes.
+# Prints the Sentinels and replicas that this Sentinel still knows, although their hosts have left the inventory. Until
+# a reset, a removed Sentinel still counts when the majority for a failover is computed.
 former_peers() {
     for kind in sentinels replicas; do
         ask_sentinel sentinel "$kind" "$redis_group" | sed -n '/^ip$/{ n; p; }'
@@ -74,7 +75,7 @@ sentinel_is_current() {
         systemctl is-enabled --quiet "$sentinel_service"
 }
 
-# Redis's own unit runs one of them.
+# Installs the failover scripts. This must happen before Redis restarts, because Redis's unit runs hand-over.sh.
 place_scripts() {
     place "$sentinel_script_file" 0755 "$sentinel_script"
     place "$alone_script_file" 0755 "$alone_script"

@@ -1,8 +1,9 @@
 # shellcheck shell=sh disable=SC2154
-# Reports a Redis host's Sentinel, and the service with which an app server follows it.
+# Prints facts about Sentinel on a Redis host, and about the follower on an app server. The follower is the service that
+# closes the app's connections to a former primary.
 
 print_sentinel() {
-    # Debian's own file has a port too, but the kit doesn't use it.
+    # This runs only for a Sentinel that the kit has set up, so the port in Debian's default file isn't reported.
     sed -n 's/^\(tls-\)*port \([1-9]\)/sentinel_listens \2/p' "$sentinel_conf"
     # shellcheck disable=SC2046
     primary=$(REDISCLI_AUTH=$(cat "$redis_admin_password_file") timeout 2 "$redis_cli" $(sentinel_options) \
@@ -10,7 +11,8 @@ print_sentinel() {
     echo "sentinel_primary ${primary:--}"
 }
 
-# A follower that was stopped by hand doesn't count.
+# Succeeds if the follower is enabled, and is running unless the app is stopped too. A follower that was stopped by hand
+# counts as missing, so the next deploy starts it again.
 follower_runs() {
     follower=${follower_unit_file##*/}
     [ -e "$follower_unit_file" ] && systemctl is-enabled --quiet "$follower" || return 1

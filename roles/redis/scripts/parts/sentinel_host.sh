@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Functions for the Sentinel of this host.
 
-sentinel_options() { # prints the client's options; redis_cli.sh explains them
+sentinel_options() { # prints the redis-cli options for this host's Sentinel; redis_cli.sh explains the TLS options
     tr -d '"' <"$sentinel_conf" 2>/dev/null | awk '
         $1 == "tls-cert-file" { tls = "--tls --insecure --cacert " $2 " " }
         ($1 == "port" || $1 == "tls-port") && $2 != 0 { port = "-p " $2 }
@@ -17,7 +17,7 @@ forget_in_sentinel() {
 
 # Deletes a removed Sentinel's files, including its passwords.
 delete_sentinel_files() {
-    # The host may have someone else's Sentinel instead.
+    # Keep the configuration of a Sentinel that the kit didn't set up.
     if [ ! -e "$sentinel_conf" ] || is_marked "$sentinel_conf"; then
         rm -f "$sentinel_conf" "$sentinel_users_file"
     fi

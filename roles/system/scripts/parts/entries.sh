@@ -1,10 +1,11 @@
 # shellcheck shell=sh disable=SC2086,SC2154
-# Prints what exists at the paths that are named after the app; entries.py reads it.
+# Prints the type, owner and mode of the files and folders that are named after the app, and whether they are empty or
+# marked as made by the kit. entries.py parses the output.
 
 print_entries() {
     columns='entry %y\t%u\t%m\t%p\t%l\n'
-    # The supervisor and other runs add and remove files meanwhile, and a file that grep has missed
-    # would look like someone else's. So print only those that exist before and after grep.
+    # The kit's supervisor service and other commands may add or remove files while this function runs. A file that grep
+    # has missed would seem not to be made by the kit, so print only files that exist both before and after grep.
     set --
     for named_file in $named_files; do
         if [ -e "$named_file" ] || [ -L "$named_file" ]; then

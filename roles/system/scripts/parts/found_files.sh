@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Functions that several parts of facts.sh use. They start few processes, for hosts with many files.
+# Functions that several parts of facts.sh use. They start few processes, to be fast on hosts with many files.
 
 print_sum() { # print_sum KEY FILE...: prints the checksum of the concatenated files
     key=$1
@@ -18,7 +18,7 @@ print_line() { # print_line KEY FILE: prints the file's first line, if it exists
     echo "$1 $line"
 }
 
-find_place() { # find_place PATH APP: sets place to PATH, with ANOTHER replaced by APP
+find_place() { # find_place PATH APP: sets `place` to PATH, with the placeholder ANOTHER replaced by APP
     place=
     rest=$1
     while [ "${rest#*ANOTHER}" != "$rest" ]; do
@@ -28,7 +28,7 @@ find_place() { # find_place PATH APP: sets place to PATH, with ANOTHER replaced 
     place=$place$rest
 }
 
-# The ports of the other apps that the kit has deployed on this host, running or not.
+# Prints the ports of the other apps that the kit has deployed on this host, whether they are running or not.
 print_neighbours() {
     for neighbour in "${state%/*}"/*/; do
         neighbour=${neighbour%/}

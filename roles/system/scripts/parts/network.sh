@@ -1,13 +1,13 @@
 # shellcheck shell=sh
-# A host's addresses.
+# Prints facts about a host's network: the SSH connection, the IP addresses, and the ports of containers.
 
-# Prints the port and both addresses of the run's SSH connection. sudo removes SSH_CONNECTION from the
-# environment, so it is read from the parent processes.
+# Prints the client address, server address and server port of the kit's SSH connection. sudo removes SSH_CONNECTION
+# from the environment, so the variable is read from the parent processes.
 print_ssh() {
     process=$$
     while [ "${process:-1}" -gt 1 ]; do
         environments="${environments:-} /proc/$process/environ"
-        # The parent's ID follows the process's name, which may contain spaces, and its state.
+        # The line has the form "PID (NAME) STATE PARENT_PID ...", and NAME may contain spaces.
         read -r process <"/proc/$process/stat"
         process=${process##*) ? }
         process=${process%% *}
@@ -20,11 +20,12 @@ print_ssh() {
 }
 
 print_addresses() {
-    # Temporary IPv6 addresses change every day.
+    # Skip temporary IPv6 addresses, which change every day.
     ip -o address show scope global | awk '!/ temporary / { print "address", $2, $4 }'
 }
 
-# The rules by which Docker, Podman and Kubernetes publish ports. Unlike iptables, this loads no module.
+# Prints the NAT rules with which Docker, Podman and Kubernetes publish ports. Uses iptables-save because, unlike
+# iptables, it loads no kernel module.
 print_container_rules() {
     iptables-save 2>/dev/null | sed -n -E '/ -j DNAT /s/^-A (DOCKER|CNI-DN-|NETAVARK-DN-)[^ ]*/container_rule/p'
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Refreshes apt's package lists once no other process uses apt or dpkg; needs common.sh.
 interval=0.2
-# apt's own DPkg::Lock::Timeout applies to dpkg's locks only, not to the first two.
+# The script waits for these locks itself, because apt's DPkg::Lock::Timeout covers only the two locks of dpkg.
 lists_lock=/var/lib/apt/lists/lock
 locks="$lists_lock /var/cache/apt/archives/lock /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock"
 
@@ -23,16 +23,16 @@ holder() {
     done
 }
 
-# The URL of a source may contain a password, and servers and packages print in any encoding.
+# Sanitizes apt's output. Removes credentials from URLs, and non-ASCII bytes, which may be in any encoding.
 printable() { LC_ALL=C tr -cd '\n -~' | sed 's|//[^/ ]*@|//|g'; }
 
 fetch() {
     said=$(LC_ALL=C apt-get update -qq -o APT::Update::Error-Mode=any 2>&1)
 }
 
-# If a lock is still held after SECONDS, prints `held COMMAND (process PID), which holds LOCK` and returns
-# 3 without refreshing anything. Prints apt's errors if a download fails, which is no failure: the
-# existing lists may have the packages to install.
+# Waits for the locks and runs apt-get update. If a lock is still held after SECONDS, refreshes nothing, prints `held
+# COMMAND (process PID), which holds LOCK` and returns 3. If a download fails, prints apt's errors but succeeds, because
+# the existing lists may already have the packages to install.
 refresh_package_lists() { # refresh_package_lists SECONDS
     limit=$(($(now) + $1))
     while :; do
