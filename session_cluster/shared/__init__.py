@@ -1,1 +1,1 @@
-"""Code for all workflows: the cluster, a run, test visitors, output and reports."""
+"""Code that all workflows share: the cluster model, run state, test visitors and reports."""

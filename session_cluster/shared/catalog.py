@@ -1,6 +1,6 @@
-"""The commands that run a script, in the order of `session-cluster --help`.
+"""The commands that run a pyinfra script, in the order of `session-cluster --help`.
 
-The command line, the checks of pyinfra's options and docs/commands.md derive from this list.
+The command line, the validation of pyinfra's options and docs/commands.md derive from this list.
 """
 
 from os.path import isfile, samefile
@@ -39,5 +39,9 @@ COMMANDS = (
 
 
 def command_of(path: str) -> Command | None:
-    """Return the command whose script this is. A user's own file may have the same name."""
+    """Return the command whose script is at `path`; None for any other file.
+
+    Compares files, not names, because a user's script may have the same name as a script of the
+    kit.
+    """
     return next((each for each in COMMANDS if isfile(path) and samefile(path, each.script)), None)

@@ -1,1 +1,1 @@
-"""The cluster: its hosts, and the roles' settings, paths and facts put together."""
+"""The model of a cluster: its hosts, and the combined settings, paths and facts of all roles."""

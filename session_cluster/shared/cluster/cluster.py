@@ -1,4 +1,4 @@
-"""The cluster: its hosts and its settings."""
+"""Builds the validated model of a cluster, with its hosts and settings, from an inventory."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -29,7 +29,8 @@ GROUPS = ("lb", "app", "redis")
 class Cluster:
     """The validated settings and the members of each group, in the inventory's order.
 
-    The run doesn't touch the hosts in `without`; only the `every_` groups include them.
+    `without` names the hosts that the current command must skip. The `every_*` fields include these
+    hosts, while `lb`, `app` and `redis` don't.
     """
 
     settings: Settings
@@ -59,7 +60,7 @@ class Cluster:
 
     @cached_property
     def members(self) -> tuple[Member, ...]:
-        """All hosts of this run, without duplicates."""
+        """All hosts that aren't in `without`, each listed once."""
         return tuple(dict.fromkeys((*self.lb, *self.app, *self.redis)))
 
     def member(self, name: str) -> Member:
@@ -75,7 +76,7 @@ class Cluster:
         return has_external_redis and member in self.app
 
     def ports(self, member: Member) -> dict[str, int]:
-        """Return the ports that a host's roles use, by setting."""
+        """Return the ports that a host's roles use, keyed by the name of each port's setting."""
         used = {
             "http_port": member in self.lb,
             "https_port": member in self.lb and self.settings.uses_tls,

@@ -1,4 +1,4 @@
-"""Tests the connections that the hosts need between them, and says what to open."""
+"""Tests the TCP connections that the hosts need to each other, and suggests firewall rules."""
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -7,13 +7,13 @@ from roles.engine.member import Member
 from roles.system.packet_filter import iptables_for, opening_command
 from session_cluster.shared.cluster.cluster import Cluster
 
-# Runs a script as root on a host, and returns its lines.
+# A function that runs a script as root on a host, and returns the output lines.
 Ask = Callable[[Member, str, Mapping[str, str]], Sequence[str]]
 
 
 @dataclass(frozen=True)
 class Blocked:
-    """A host's ports that another one can't connect to, and what to do."""
+    """The ports of a host that another host can't connect to, with advice for the user."""
 
     ports: Sequence[int]
     advice: str
@@ -35,7 +35,7 @@ def needed_ports(cluster: Cluster, source: Member, target: Member) -> list[int]:
 def blocked_from(
     ask: Ask, cluster: Cluster, source: Member, targets: Collection[Member]
 ) -> Iterator[Blocked]:
-    """Yield the needed connections from a host that a firewall drops, or that have no route."""
+    """Yield the ports that `source` needs but can't reach, because of a firewall or routing."""
     needed = {target: needed_ports(cluster, source, target) for target in targets}
     endpoints = [f"{target.address}/{port}" for target in targets for port in needed[target]]
     lines = ask(source, "connections", {"endpoints": " ".join(endpoints)}) if endpoints else []
@@ -48,7 +48,7 @@ def blocked_from(
 
 
 def opening_advice(ask: Ask, target: Member, ports: Collection[int], source: Member | None) -> str:
-    """Say how to open a host's ports to another one, or to visitors."""
+    """Return advice on opening `target`'s ports to `source`, or to visitors if `source` is None."""
     iptables = iptables_for(target.address)
     rules = ask(target, "packet_filter", {"iptables": iptables})
     address = source.address if source else None

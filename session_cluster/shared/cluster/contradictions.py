@@ -13,7 +13,7 @@ from session_cluster.shared.cluster.settings import Settings
 
 
 def contradiction(settings: Settings) -> str | None:
-    """Report the first contradiction and how to fix it; None if there is none."""
+    """Return an error message for the first contradiction; None if there is none."""
     return (
         properties_error(settings.spring_properties)
         or _owned_property(settings)
@@ -104,7 +104,10 @@ def _session_loss(settings: Settings) -> str | None:
 
 
 def shared_port_error(name: str, ports: Mapping[str, int]) -> str | None:
-    """Report two roles of a host that use the same port; `ports` has the port of each setting."""
+    """Return an error message if two roles of a host use the same port.
+
+    `ports` maps the name of each setting to its port.
+    """
     owners: dict[int, str] = {}
     for setting, port in ports.items():
         if port in owners:
@@ -117,9 +120,9 @@ def shared_port_error(name: str, ports: Mapping[str, int]) -> str | None:
 
 
 def left_behind_error(settings: Settings, groups: Mapping[str, Sequence[str]]) -> str | None:
-    """Report why a run can't leave out the hosts in `without`; None if it can.
+    """Return why the hosts in the `without` setting can't be skipped; None if they can.
 
-    `groups` has the names of each group's hosts.
+    `groups` maps each inventory group to the names of its hosts.
     """
     without = set(settings.left_behind)
     hosts = list(dict.fromkeys(name for names in groups.values() for name in names))

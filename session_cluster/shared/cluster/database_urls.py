@@ -15,7 +15,7 @@ EMBEDDED_DATABASE = re.compile(
     r"jdbc:(h2|hsqldb|derby|sqlite|duckdb):(?!(\w+:)?//|tcp:|ssl:)|r2dbc:h2:(mem|file):"
 )
 URL = re.compile(r"\b(jdbc|r2dbc):\w|\b(mongodb(\+srv)?|postgres(ql)?|mysql|mariadb|neo4j|bolt)://")
-# Canonical names of properties and variables with a server's name, such as DB_HOST.
+# Matches the canonical name of a property or variable that holds a database host, such as DB_HOST.
 SERVER = re.compile(
     r"(db|database|datasource|datasourceproperties|pg|postgres|sql|mongo|cassandra|elasticsearch)"
     r"(host|hostname|server|servername|uris?|contactpoints)$"
@@ -23,14 +23,15 @@ SERVER = re.compile(
 PASSWORD = re.compile(r"(?:password|pwd)=([^&;]+)|//[^/:@]*:([^/]+)@|thin:[^/@]*/(.+)@", re.I)
 LOGIN = re.compile(r"(//[^/=]*|thin:.*)@(//)?")
 NAME_OPTION = re.compile(r"[?&;](?:databaseName|database|dbname|pgdbname)=([^&;]*)", re.I)
-# Properties that lead to the app's main database past DATASOURCE.
+# Matches properties that give the app's main database a separate URL, and so bypass DATASOURCE.
 BYPASSING = re.compile(
     r"spring\.(flyway|liquibase|r2dbc"
     r"|datasource\.(hikari|tomcat|dbcp2|druid|[\w.]*(master|primary)))\.(jdbc-?)?url",
     re.IGNORECASE,
 )
 JDBC_URL = re.compile(r"jdbc:(?P<driver>[a-z][\w+.-]*):(?P<rest>\S.*)")
-# What follows the names of well-known drivers. MySQL's may have a mode, such as replication:.
+# The syntax of a URL after "jdbc:<driver>:", for well-known drivers. A MySQL or MariaDB URL may
+# continue with a mode, such as "replication:".
 AFTER_DRIVER = {
     "postgresql": r"//[^/?\s]*/[^/?]*(\?.*)?|(//?|[^/:?]*)(\?.*)?",
     "mysql": r"([\w-]+:)?//.*",
@@ -51,11 +52,11 @@ def databases(configuration: Configuration) -> dict[str, str]:
 
 
 def is_jdbc_url(url: str) -> bool:
-    """Return whether a URL has the form that its driver expects, as far as the kit knows it."""
+    """Return whether a JDBC URL has its driver's syntax. Unknown drivers accept any syntax."""
     found = JDBC_URL.fullmatch(url)
     if not found:
         return False
-    # Spring replaces a placeholder, which may stand for several parts.
+    # A Spring placeholder may expand to several parts of the URL, so the syntax can't be checked.
     if "${" in found["rest"]:
         return True
     return bool(re.fullmatch(AFTER_DRIVER.get(found["driver"], ".*"), found["rest"]))
@@ -71,7 +72,7 @@ def _place(url: str) -> tuple[str, str]:
     plain = re.split("[?;]", LOGIN.sub("//", url))[0]
     if "//" not in plain:
         return "", plain.rpartition(":")[2]
-    # Oracle may have a colon before the name.
+    # An Oracle URL may have the form host:port:name instead of host:port/name.
     place = re.sub(r"(:\d+):(\w+)$", r"\1/\2", plain.partition("//")[2])
     server, _, path = place.partition("/")
     return server, path
@@ -91,7 +92,7 @@ def address(url: str) -> str:
 
 
 def bypassing_urls(configuration: Configuration) -> list[str]:
-    """Return the JAR's properties that name another database than the operator's DATASOURCE."""
+    """Return the JAR's properties that name a database other than the operator's DATASOURCE."""
     given, url = configuration.entries.get(canonical(DATASOURCE)), configuration.value(DATASOURCE)
     if not given or given.source.startswith(CLASSES):
         return []

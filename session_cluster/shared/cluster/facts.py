@@ -1,4 +1,4 @@
-"""All facts that the roles need of a host, read in one round trip."""
+"""Combines every role's facts about a host into one class, and derives the host's health."""
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
@@ -29,21 +29,23 @@ def _path(values: Sequence[str]) -> str:
 class HostFacts(
     LbFacts, AppFacts, RedisFacts, FirewallFacts, VirtualIpFacts, BaselineFacts, MonitoringFacts
 ):
-    """A host's facts; None stands for what doesn't exist yet."""
+    """The state that facts.sh has read from a host. None means that an item doesn't exist yet."""
 
-    # They need the operator, but visitors notice nothing yet.
+    # Problems that the operator must fix, but that don't affect visitors yet.
     warnings: tuple[str, ...] = all_of("warning", parse_warning)
-    # All facts as text, for `role_health`.
+    # All facts as unparsed text, which `role_health` evaluates.
     reported: ReportedFacts = facts(ReportedFacts)
     redis_accepts_writes: bool = flag()
     # The inode and the size of a load balancer's access log.
     log_end: str = text("0 0")
-    # When it last loaded its configuration, by its own clock.
+    # The Unix time at which a load balancer last loaded its nginx configuration, by that host's
+    # clock.
     last_cutover: int = number(0)
-    # Its record of the start pages that have worked (roles/agent/entrance/start_pages.py).
+    # A load balancer's record of the start pages that have worked (see
+    # roles/agent/entrance/start_pages.py).
     start_pages: str = text("")
-    # The apps from before an adoption, by port: those that run, drain, or have been stopped and
-    # had that many MB.
+    # The hand-started apps that an adoption (the takeover of a hand-made site) replaces, by port:
+    # the running apps, the draining apps, and the memory in MB that each stopped app used.
     old_apps: dict[int, FoundApp] = facts(found_apps)
     old_draining: tuple[int, ...] = all_of(read=int)
     old_stopped: dict[str, int] = by_name(read=int)
@@ -53,14 +55,16 @@ class HostFacts(
     backup_untested: bool = flag()
     # The file names of this site's backups.
     backups: tuple[str, ...] = all_of("backup")
-    # The inventory that has deployed the site: its name in its project, and where it was.
+    # The inventory that deployed the site: its path within its project, and its full path at that
+    # time.
     site_inventory: str = fact(_path)
     site_inventory_path: str = fact(_path)
-    # The overrides of the app's properties that a plan has named.
+    # The kit's overrides of the app's properties that an earlier plan has already shown to the
+    # user.
     named_overrides: tuple[str, ...] = all_of("named_override")
 
 
-# Returns a host's latest facts; raises RefusedError if they can't be read.
+# A function that returns a host's latest facts, or raises RefusedError if they can't be read.
 FactsOf = Callable[[Member], HostFacts]
 
 
@@ -81,7 +85,10 @@ def expected_of(cluster: Cluster, member: Member) -> Expected:
 def role_health(
     cluster: Cluster, member: Member, role: str, found: HostFacts | RefusedError
 ) -> Health:
-    """Return a host's health in a role. It has symptoms only if the run `checks_health`."""
+    """Return a host's health in a role.
+
+    The result includes symptoms only if the facts were gathered with `checks_health`.
+    """
     if isinstance(found, RefusedError):
         return Health(outage="it can't be read", failover_problem="", symptoms=(), drift=())
     return health_of(role, found.reported, expected_of(cluster, member))

@@ -23,22 +23,23 @@ def _marked(mark: object) -> frozenset[str]:
     return frozenset(name for name, field in fields if _has(field.rebuild_annotation(), mark))
 
 
-# The names of the settings that are paths on this machine, or have such paths as values.
+# The settings that hold a path on the control machine, or a dictionary of such paths.
 FILES = _marked(IS_FILE) | SSH_FILES
 PATHS = FILES | _marked(IS_FOLDER)
-# A file name may have any bytes, and YAML escapes them.
+# The settings that may contain any character: a file name may consist of any bytes, and
+# spring_properties is written as YAML, which escapes special characters.
 ANY_TEXT = {*PATHS, "spring_properties"}
 NUMBERS = ("ssh_connect_retries", "ssh_connect_retry_min_delay", "ssh_connect_retry_max_delay")
 
 
 def data_error(data: Mapping[str, Any]) -> str | None:
-    """Report the first value that is beyond the limits or no use for a login; None if none is."""
+    """Return an error message for the first value that exceeds a limit or can't be used for SSH."""
     for key, value in data.items():
         if key == "journey" and (error := size_error(value)):
             return error
         if problem := beyond_limits(value, allows_any_text=key in ANY_TEXT):
             return f"{key} {problem}: correct its value."
-        # pyinfra takes every empty value for one that is not set.
+        # Skip empty values, because pyinfra treats them as unset.
         if value and (expected := _expected(key, value)):
             found = "not valid" if "password" in key else shown(value)
             return f"{key} is {found}: expected {expected}."

@@ -26,7 +26,8 @@ MOST_SHOWN = 20
 def refuse_packaged_contradictions(artifact: Artifact, settings: Settings) -> None:
     """Raise RefusedError if a JAR's own properties contradict the kit's session settings.
 
-    The environment overrides them, except for those that Spring Boot prefers to a host and port.
+    The kit's environment variables override most packaged properties. They can't override a
+    property such as a Redis URL, which Spring Boot prefers to a host and port.
     """
     documents, given = artifact.documents + settings.file_documents, settings.given_properties
     _refuse_malformed_file(documents, active_profiles(documents, settings.active_profiles, *given))
@@ -39,7 +40,7 @@ def refuse_packaged_contradictions(artifact: Artifact, settings: Settings) -> No
 def _refuse_malformed_file(documents: tuple[Document, ...], profiles: frozenset[str]) -> None:
     for document in documents:
         if document.malformed_line and document.applies(profiles):
-            # The line itself may have a password.
+            # Don't quote the line, because it may contain a password.
             raise RefusedError(
                 f"{_owner(document)} has \\u without four hexadecimal digits in line "
                 f"{document.malformed_line} of {shortened(document.file)}, so Spring would not "
@@ -101,7 +102,10 @@ def _refuse_another_store(properties: list[Property], settings: Settings, is_boo
 
 
 def other_profiles(artifact: Artifact, settings: Settings) -> list[str]:
-    """Return a JAR's active profiles that the kit would not enable, if spring_profiles is unset."""
+    """Return the Spring profiles that the JAR activates but the kit would not.
+
+    The list is empty if the operator has set spring_profiles.
+    """
     if settings.spring_profiles is not None:
         return []
     profiles = list_elements(effective(active_properties(artifact.documents, ""), ACTIVE))
@@ -110,7 +114,7 @@ def other_profiles(artifact: Artifact, settings: Settings) -> list[str]:
 
 
 def version_error(artifact: Artifact, cluster: Cluster) -> str | None:
-    """Report a feature of the site that the app's Spring Boot lacks; None if it has all."""
+    """Return an error message if the app's Spring Boot is too old for a configured feature."""
     settings = cluster.settings
     uses_kits_redis = settings.uses_redis and not settings.redis_address
     features = (

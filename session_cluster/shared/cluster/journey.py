@@ -1,4 +1,7 @@
-"""The journey: how a visitor gets a session, and how to check that it still exists."""
+"""Parses and validates the journey: the scripted requests of a test visitor.
+
+The journey's steps create a session, and its last step checks that the session still exists.
+"""
 
 import json
 import re
@@ -22,12 +25,13 @@ from roles.engine.spelling import percent_encoded
 
 METHODS = ("get", "post", "put", "patch", "delete")
 UNIQUE = "{unique}"
-# A placeholder in a step's texts. Other braces are literal.
+# Matches a placeholder in a step, such as {unique} or {env:NAME}. Other braces are literal.
 TOKEN = re.compile(r"\{(env:)?([A-Za-z_][A-Za-z0-9_]*)\}")
-# In the error of a journey whose login has failed.
+# Part of the error message for a failed login. Callers search for this text to add advice.
 REFUSED_USER = "the app has refused the test user"
 FIELDS = "form, login, file, json, headers, status, shows, gives, attribute and takes"
-# Replaces pydantic's messages with regular expressions and Python errors.
+# What each field of a step accepts. Error messages use these texts, because pydantic's messages
+# would quote regular expressions and Python errors.
 ACCEPTED = {
     "path": "a path that starts with /, without spaces",
     "form": "field names with strings",
@@ -67,7 +71,7 @@ Taken = Annotated[str, StringConstraints(pattern=r"^[a-z][a-z0-9_]*$")]
 
 
 class Step(BaseModel):
-    """One request of a visitor and what it expects; docs/journey.md explains every field."""
+    """One request of a journey and the expected response; docs/journey.md explains every field."""
 
     model_config = ConfigDict(frozen=True, extra="forbid", strict=True, defer_build=True)
 
@@ -87,7 +91,7 @@ class Step(BaseModel):
     @model_validator(mode="before")
     @classmethod
     def _read(cls, supplied: Any) -> Any:
-        """Read {"post": "/login"} as the method and the path."""
+        """Convert the notation {"post": "/login"} into the fields `method` and `path`."""
         methods = [key for key in METHODS if isinstance(supplied, dict) and key in supplied]
         if len(methods) != 1:
             raise ValueError('one of get, post, put, patch and delete, such as {"get": "/"}')
@@ -109,12 +113,12 @@ class Step(BaseModel):
 
     @property
     def finds_login(self) -> bool:
-        """Return whether it looks for the login page, and then posts that page's form."""
+        """Return whether the step searches for the login page, and then posts that page's form."""
         return self.method == "GET" and bool(self.login)
 
     @property
     def follows(self) -> bool:
-        """Return whether redirects are followed: yes, unless the step expects one."""
+        """Return whether to follow redirects, which is the case unless the step expects a 3xx."""
         return self.status is None or not 300 <= self.status < 400
 
     @property
@@ -135,9 +139,10 @@ class Step(BaseModel):
 
 
 class StartPage(Step):
-    """The start page of an app that the kit knows nothing about.
+    """The default step for an app without a configured journey: a GET of the start page.
 
-    It may ask for a login, redirect to another site, or not exist.
+    Any status below 500 passes, because the page may require a login, redirect to another site, or
+    not exist.
     """
 
     @property
@@ -171,19 +176,19 @@ def substitute(value: Any, values: Mapping[str, Any]) -> Any:
 
 
 def variables(steps: Iterable[Step]) -> list[str]:
-    """Return the environment variables of the control machine that steps need, each once."""
+    """Return the variable names in the steps' {env:NAME} placeholders, without duplicates."""
     tokens = (TOKEN.finditer(text) for step in steps for text in step.texts())
     return list(dict.fromkeys(token[2] for found in tokens for token in found if token[1]))
 
 
 def proves_sessions(steps: Iterable[Step]) -> bool:
-    """Return whether the last step proves a session, because it checks for specific content."""
+    """Return whether the last step checks the content, and so can detect a lost session."""
     *_, last = steps
     return last.shows is not None or last.gives is not None
 
 
 def may_have_session(steps: Sequence[Step]) -> bool:
-    """Return whether a visitor may have a session afterwards, which must then be kept."""
+    """Return whether the steps may create a session that a deploy must then preserve."""
     return isinstance(steps[-1], StartPage) or proves_sessions(steps)
 
 
@@ -213,7 +218,10 @@ def _steps(supplied: Any) -> Any:
 
 
 def size_error(supplied: Any) -> str | None:
-    """Report a journey beyond the limits; call it before anything else walks through one."""
+    """Return an error message if a journey exceeds the size limits.
+
+    Call this function before any other code traverses the unvalidated journey.
+    """
     steps = _steps(supplied)
     if isinstance(steps, list | tuple) and len(steps) > MOST_STEPS:
         return f"journey is too large: expected at most {MOST_STEPS:,} steps, not {len(steps):,}."
@@ -232,7 +240,7 @@ def read_journey(supplied: Any) -> list[Step]:
 
 
 def journey_sentence(error: Mapping[str, Any]) -> str:
-    """Report a step's wrong value, and what is accepted.
+    """Return an error message that names a step's invalid value and the accepted values.
 
     `error` is an entry of pydantic's ValidationError.errors() that concerns a step.
     """

@@ -11,7 +11,7 @@ from session_cluster.shared.cluster.cluster import Cluster
 
 @dataclass(frozen=True)
 class OldApp:
-    """An app on a member, which nginx reaches at `address`."""
+    """A hand-started app on one of the cluster's hosts. nginx connects to the app at `address`."""
 
     member: Member
     address: str
@@ -20,7 +20,7 @@ class OldApp:
 
 @dataclass(frozen=True)
 class FoundApp:
-    """A running old app: its memory, and its unit if it has one of its own."""
+    """A running hand-started app: its memory in MB, and its dedicated systemd unit, if any."""
 
     mb: int
     unit: str = ""
@@ -40,7 +40,10 @@ def _apps(cluster: Cluster, endpoint: str) -> Iterator[OldApp]:
 
 
 def old_apps(cluster: Cluster) -> list[OldApp]:
-    """Return those on the run's hosts; a loopback address means each load balancer's own."""
+    """Return the apps in `adopt_apps` that are on the cluster's hosts.
+
+    A loopback address stands for one app on each load balancer.
+    """
     return [app for endpoint in cluster.settings.adopt_apps for app in _apps(cluster, endpoint)]
 
 

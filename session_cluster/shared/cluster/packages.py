@@ -9,23 +9,25 @@ from roles.engine.member import Member
 from roles.redis.paths import RedisPaths
 from session_cluster.shared.cluster.cluster import Cluster
 
-# Packages such as nginx-full depend on nginx, or satisfy its dependencies. curl checks the site.
+# "nginx" also covers variants such as nginx-full, which either depend on that package or satisfy
+# its dependencies. curl sends the health checks.
 LB_PACKAGES = ("nginx", "curl", PYTHON_PACKAGE)
-# Creates self-signed certificates for load balancers and Redis.
+# openssl creates self-signed certificates for load balancers and Redis.
 CERTIFICATE_PACKAGES = ("openssl",)
-# With nftables, a patch moves the address without breaking connections.
+# The `patch` command uses nftables to move the virtual IP without breaking connections.
 VIRTUAL_IP_PACKAGES = ("keepalived", "nftables")
-# Requests certificates, and renews them with its own timer.
+# certbot requests certificates, and renews them with its own timer.
 ACME_PACKAGES = ("certbot",)
 # systemd-run --wait needs D-Bus.
 APP_PACKAGES = ("curl", "dbus", PYTHON_PACKAGE)
-# Shares the folders of an adopted app.
+# ACLs give the app's user access to the folders of the hand-started app that the kit takes over.
 ACL_PACKAGES = ("acl",)
-# App servers query an external Redis, or Sentinel for the primary.
+# App servers need redis-cli to query an external Redis, or to get the primary from Sentinel.
 REDIS_CLIENT_PACKAGES = (RedisPaths.redis_tools,)
 BASE_PACKAGES = ("iproute2", "procps", "logrotate")
 FIREWALL_PACKAGES = ("nftables",)
-# Any of these synchronizes the clock; session timeouts depend on the app servers' clocks.
+# Any one of these packages synchronizes the clock. Session timeouts depend on the app servers'
+# clocks.
 TIME_PACKAGES = ("systemd-timesyncd", "chrony", "ntpsec", "ntp", "openntpd")
 
 
@@ -38,7 +40,7 @@ def packages(
 ) -> list[str]:
     """Return the missing packages for a host's roles and its firewall.
 
-    `java` is a package that replaces java_package.
+    `java`, if given, is the package to install instead of the java_package setting.
     """
     paths = cluster.settings.paths
     needed = [*BASE_PACKAGES, *(FIREWALL_PACKAGES if firewall else ())]
@@ -66,7 +68,7 @@ def packages(
 
 
 def known_packages(cluster: Cluster) -> list[str]:
-    """Return all packages that any host may need, and their alternatives, for the facts."""
+    """Return all packages that a host may need, and their alternatives, for facts.sh to query."""
     settings = cluster.settings
     return [
         *(BASE_PACKAGES + FIREWALL_PACKAGES + TIME_PACKAGES),

@@ -25,13 +25,16 @@ class Paths(
 ):
     """The paths of one app."""
 
-    # The service that brings back an adopted site if the run dies.
+    # The guard service, which restores a hand-made site if the command that is taking it over dies.
     guard_unit = AppPath("session-cluster-{app}-adoption.service")
     guard_unit_file = AppPath("/etc/systemd/system/session-cluster-{app}-adoption.service")
 
     @property
     def named_files(self) -> str:
-        """The files that someone else may have given the app's name, for entries.sh."""
+        """The kit's files that are named after the app, and so may collide with existing files.
+
+        entries.sh prints what exists at these paths.
+        """
         return " ".join([self.lock_guard, *app.named_files(self), *lb.named_files(self)])
 
     @property

@@ -1,4 +1,4 @@
-"""What each role must know about the others, as plain values."""
+"""Derives what each role must know about the other roles, such as addresses and ports."""
 
 from roles.app.environment import Peers
 from roles.engine.member import Member
@@ -10,7 +10,10 @@ from session_cluster.shared.cluster.old_apps import old_ports
 
 
 def app_peers(cluster: Cluster, redis_password: str | None = None, redis_ca: str = "") -> Peers:
-    """Return the app's load balancers and Redis; `redis_ca` is that of the kit's Redis with TLS."""
+    """Return the app's load balancers and Redis connection.
+
+    `redis_ca` is the CA certificate of the Redis that the kit manages, if that Redis uses TLS.
+    """
     settings, redis = cluster.settings, cluster.redis_group
     lbs = [lb.address for lb in cluster.every_lb]
     if not settings.uses_redis:
@@ -23,7 +26,8 @@ def services(cluster: Cluster, member: Member) -> list[Service]:
     """Return the connections that a host's roles accept."""
     lbs = [lb.address for lb in cluster.every_lb]
     redis_clients = [each.address for each in (*cluster.every_app, *cluster.every_redis)]
-    # A port that is missing here raises an error instead of being open to everyone.
+    # The addresses that may connect to each port: [] allows everyone, and None allows no other
+    # host. A port without an entry raises a KeyError instead of being opened to everyone.
     sources: dict[str, list[str] | None] = {
         "http_port": [],
         "https_port": [],
@@ -38,7 +42,7 @@ def services(cluster: Cluster, member: Member) -> list[Service]:
     found = [
         Service(name, f"{port}/tcp", sources[name]) for name, port in cluster.ports(member).items()
     ]
-    # Whoever has reached the old app still does.
+    # Keep the ports of hand-started apps open, so that their existing clients can still connect.
     found += [Service("adopt_apps", f"{port}/tcp", []) for port in old_ports(cluster, member)]
     if member in cluster.lb:
         own, known = cluster.settings.own_site, {each.port for each in found}
@@ -53,7 +57,7 @@ def services(cluster: Cluster, member: Member) -> list[Service]:
 
 
 def unit_patterns(cluster: Cluster, member: Member) -> list[str]:
-    """Return regular expressions for the site's services on a host."""
+    """Return regular expressions that match the site's systemd units on a host."""
     paths, name = cluster.settings.paths, cluster.settings.app_name
     return [
         *(["nginx", "keepalived", f"session-cluster-{name}-hold"] if member in cluster.lb else []),

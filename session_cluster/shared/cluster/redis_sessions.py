@@ -1,4 +1,7 @@
-"""Finds the slots that serve sessions from Redis, and counts those sessions."""
+"""Finds the slots that serve sessions from Redis, and counts those sessions.
+
+A slot is one of the two JVM instances of an app server, blue or green.
+"""
 
 from roles.agent.slots.session_store import SessionStore
 from roles.app.facts import AppFacts, SlotFacts
@@ -10,9 +13,10 @@ from session_cluster.shared.cluster.facts import FactsOf
 
 
 def slot_with_redis_sessions(facts: AppFacts) -> SlotFacts | None:
-    """Return the slot for a server's sessions in Redis, even if it is down; None if there is none.
+    """Return the server's slot that serves sessions from Redis, even if that slot is down.
 
-    A draining slot has visitors only if the active one doesn't keep its sessions in Redis.
+    The active slot takes precedence, because a draining slot with sessions in Redis only gets
+    visitors if the active slot doesn't use Redis. Returns None if neither slot does.
     """
     slots = (facts.slot("active"), facts.slot("draining"))
     return next((slot for slot in slots if slot.session_store), None)
@@ -21,7 +25,8 @@ def slot_with_redis_sessions(facts: AppFacts) -> SlotFacts | None:
 def count_redis_sessions(cluster: Cluster, facts: FactsOf) -> int | None:
     """Return the number of sessions in the Redis that the slots use; None if it is unknown.
 
-    While a slot drains, the inventory may already name another Redis, whose count says nothing.
+    The slots' facts determine which Redis to count in. While a slot drains, the inventory may
+    already name a different Redis, which doesn't hold that slot's sessions.
     """
     slots = filter(None, (slot_with_redis_sessions(facts(server)) for server in cluster.app))
     stores = {slot.session_store for slot in slots if slot.session_store}
@@ -40,10 +45,10 @@ def configured_store(cluster: Cluster) -> SessionStore:
 
 
 def is_configured_redis(cluster: Cluster, store: SessionStore) -> bool:
-    """Return whether a slot's Redis is the configured one.
+    """Return whether a slot's session store is the Redis that the settings and inventory describe.
 
-    The sessions stay the same if one Redis host becomes several, or several become one, and if only
-    some of several hosts are replaced.
+    The store still counts as the same if one Redis host becomes several, if several become one, or
+    if only some hosts are replaced, because the sessions survive those changes.
     """
     settings, configured = cluster.settings, configured_store(cluster)
     if store.uses_sentinel:
@@ -55,7 +60,10 @@ def is_configured_redis(cluster: Cluster, store: SessionStore) -> bool:
 
 
 def hosts_of_store(cluster: Cluster, facts: FactsOf, store: SessionStore) -> list[Member]:
-    """A host that has left the group redis may still have another role."""
+    """Return the hosts whose Redis or Sentinel listens at one of the store's addresses.
+
+    Searches all hosts, because a host that has left the group redis may still be in another group.
+    """
     return [member for member in cluster.members if _serves(member, facts(member), store)]
 
 

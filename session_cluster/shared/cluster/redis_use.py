@@ -1,4 +1,4 @@
-"""Finds code in an app that would fail with the kit's Redis or without it, and what to change."""
+"""Finds app code that would fail with the kit's Redis, or without any Redis, and suggests fixes."""
 
 import json
 from collections.abc import Iterator
@@ -11,7 +11,7 @@ from roles.app.redis_needs import KEEP_REDIS, RedisNeed
 from roles.engine.short_messages import shortened
 from session_cluster.shared.cluster.settings import Settings
 
-# Spring Boot prefers these providers of caches to Redis.
+# The libraries of the cache providers that Spring Boot prefers to Redis.
 BEFORE_REDIS = ("ehcache-", "jcache-", "hazelcast-spring", "infinispan-spring")
 CACHE_TYPE = "spring.cache.type"
 MOST_NAMED = 3
@@ -19,7 +19,7 @@ MOST_NAMED = 3
 
 @dataclass(frozen=True)
 class Change:
-    """A problem, and the lines that solve it."""
+    """A problem in the app, and instructions for fixing it."""
 
     problem: str
     fix: str
@@ -29,7 +29,7 @@ class Change:
 
 
 def factory_changes(artifact: Artifact, settings: Settings) -> Iterator[Change]:
-    """Yield the classes that connect to Redis without the app's user name."""
+    """Yield a problem for each class that connects to Redis without the app's user name."""
     if artifact.redis_code.sets_user or (settings.redis_address and not settings.redis_user):
         return
     for name in artifact.redis_code.factories:
@@ -45,7 +45,7 @@ def factory_changes(artifact: Artifact, settings: Settings) -> Iterator[Change]:
 
 
 def cache_changes(artifact: Artifact, settings: Settings) -> Iterator[Change]:
-    """Yield the caches that the Redis starter moves to keys which the app may not use."""
+    """Yield a problem if the app would store caches under Redis keys that its ACL denies."""
     code, configuration = artifact.redis_code, Configuration(artifact, settings, {})
     start = "" if code.has_cache_manager else configuration.value("spring.cache.redis.key-prefix")
     allowed = tuple(settings.redis_key_prefixes)
@@ -71,7 +71,7 @@ def cache_changes(artifact: Artifact, settings: Settings) -> Iterator[Change]:
 
 
 def _caches_in_redis(artifact: Artifact, configuration: Configuration) -> bool:
-    """Return whether the app's caches are in Redis whenever the app has one."""
+    """Return whether the app would store its caches in Redis if a Redis were configured."""
     kind = configuration.value(CACHE_TYPE).lower()
     is_default = not kind and not has_library(artifact, *BEFORE_REDIS)
     return artifact.redis_code.has_cache_manager or kind == "redis" or is_default
@@ -83,7 +83,7 @@ def _active_needs(artifact: Artifact, settings: Settings) -> list[RedisNeed]:
 
 
 def forced_redis_sessions(artifact: Artifact, settings: Settings) -> list[str]:
-    """Report the annotations that keep the sessions in Redis against the session profile."""
+    """Return a message for each annotation that forces sessions into Redis despite the profile."""
     if settings.session_profile.in_redis:
         return []
     prefix = "spring.session.redis" if boot_is_before(artifact, 4) else "spring.session.data.redis"
@@ -99,7 +99,7 @@ def forced_redis_sessions(artifact: Artifact, settings: Settings) -> list[str]:
 
 
 def data_without_redis(artifact: Artifact, settings: Settings) -> list[str]:
-    """Report the code that uses Redis for the app's own data, if the app gets no Redis."""
+    """Return a message if the app's code stores data in Redis, but the app gets no Redis."""
     if settings.uses_redis:
         return []
     needs = _active_needs(artifact, settings)

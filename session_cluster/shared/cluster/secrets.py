@@ -18,19 +18,22 @@ from roles.lb.static_files import StaticFolder
 from session_cluster.shared.cluster.journey import Step, variables
 from session_cluster.shared.cluster.settings import Settings
 
-# Masking shorter values, such as "prod" or "1", would make a log unreadable.
+# The length from which every value in app_env_file is masked. Masking shorter values, such as
+# "prod" or "1", would make a log unreadable.
 LONG = 8
-# What stands after a name such as "password-policy.enabled", or begins a placeholder.
+# Matches values that aren't secrets although their name suggests it: booleans, as for
+# "password-policy.enabled", and very short texts, such as the start of a placeholder.
 NO_SECRET = re.compile(r"(?i)true|false|.{0,3}")
 PRIVATE = ("app_env_file", "nginx_site", "tls_key", "redis_tls_key", "backup_private_key")
-# The app and the front end may both need these.
+# File types that may be in both app_files and static_folder, because the app and the front end may
+# both need such a file.
 MAY_BE_PUBLIC = re.compile(
     r"(?i)\.(png|jpe?g|gif|svg|webp|ico|pdf|css|html|[ot]tf|woff2?|crt|pub)$"
 )
 
 
 def read_secrets(names: Iterable[str], setting: str) -> dict[str, str]:
-    """Return environment variables; raises RefusedError with the names of missing ones."""
+    """Return the named environment variables; raises RefusedError if any of them is unset."""
     wanted = list(names)
     missing = [name for name in wanted if name not in os.environ]
     if missing:
@@ -88,7 +91,7 @@ def secrets_in_settings(settings: AppSettings) -> list[str]:
 def refuse_served_secrets(
     settings: Settings, static: StaticFolder, ssh_keys: Iterable[str]
 ) -> None:
-    """Raise RefusedError if the folder has a private file, also as a link or a bundler's copy."""
+    """Raise RefusedError if static_folder contains a private file, or a link to or copy of one."""
     private = [
         *((setting, getattr(settings, setting)) for setting in PRIVATE),
         *(

@@ -30,7 +30,7 @@ def unknown_setting_sentence(key: object, known: Sequence[str]) -> str:
 
 
 def setting_sentence(error: Mapping[str, Any]) -> str:
-    """Report a setting's invalid value and what is accepted.
+    """Return an error message that names a setting's invalid value and the accepted values.
 
     `error` is one entry of pydantic's ValidationError.errors().
     """

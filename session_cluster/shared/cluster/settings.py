@@ -81,7 +81,10 @@ class Settings(
 
     @property
     def public_journey(self) -> list[Step]:
-        """The journey with the paths that visitors use, which nginx_site may change for the app."""
+        """The journey (a test visitor's requests) with the paths that nginx publishes.
+
+        nginx_site may publish the app's paths under a different prefix.
+        """
         return self.with_public_paths(self.journey)
 
     def with_public_paths(self, steps: Iterable[Step]) -> list[Step]:
@@ -89,5 +92,5 @@ class Settings(
 
     @property
     def left_behind(self) -> list[str]:
-        """The names of the hosts that the run doesn't touch."""
+        """The names of the hosts to skip, from the `without` setting."""
         return self.without.split(",") if self.without else []

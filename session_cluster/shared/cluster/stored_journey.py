@@ -1,4 +1,8 @@
-"""A journey as the hosts keep it with a revision: without its passwords and tokens."""
+"""Serializes a journey (a test visitor's requests) without its passwords and tokens.
+
+The hosts store this form with each revision (a release plus its settings). When a stored journey is
+loaded, the missing secrets are filled in from the currently configured journey.
+"""
 
 import json
 import re
@@ -11,19 +15,21 @@ from session_cluster.shared.cluster.journey import TOKEN, StartPage, Step, read_
 
 WITHHELD = "<withheld>"
 LOGIN_NAME = re.compile(r"(?i)auth(?!or$)|session|signature|jwt|captcha|(\b|_)(pw|pin|t?otp|code)$")
-# Any other header may be a secret, such as the one that skips a captcha.
+# The headers that are safe to store. Any other header may hold a secret, such as a token that
+# bypasses a captcha.
 PLAIN_HEADER = re.compile(
     r"(?i)accept(-\w+)?|content-type|origin|user-agent|x-requested-with|hx-request|faces-request"
 )
-# What may stand next to a placeholder without being a secret.
+# A value is no secret if it consists only of placeholders and, optionally, this authorization
+# scheme.
 SCHEME = re.compile(r"(?i)(bearer |basic |token )?")
 
-# A step as the inventory has it.
+# A step in the notation of the settings, such as {"get": "/"}.
 Written = dict[str, Any]
 
 
 class Field(NamedTuple):
-    """A value that a step sends; `request` is its method and path, without the query."""
+    """A value that a step sends; `request` is the step's method and path, without the query."""
 
     request: str
     name: str
@@ -32,7 +38,7 @@ class Field(NamedTuple):
 
 
 class UnusableJourneyError(Exception):
-    """Why a stored journey can't run; the text has no value of it."""
+    """A stored journey can't be used. The message never quotes the journey's values."""
 
 
 def stored_text(journey: Sequence[Step]) -> str:
@@ -48,7 +54,10 @@ def stored_text(journey: Sequence[Step]) -> str:
 
 
 def restored(text: str, today: Sequence[Step]) -> list[Step]:
-    """Return a stored journey with today's secrets; raises UnusableJourneyError."""
+    """Parse a stored journey, and fill in its secrets from the configured journey, `today`.
+
+    Raises UnusableJourneyError.
+    """
     known = _fields(list(map(_written, today)))
     seen: list[tuple[str, str]] = []
 
@@ -65,13 +74,17 @@ def restored(text: str, today: Sequence[Step]) -> list[Step]:
         if journey := read_journey(steps):
             return journey
     except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
-        # Their messages quote the steps.
+        # Discard the exception, because its message may quote a step with its secrets.
         pass
     raise UnusableJourneyError("it is not a valid journey")
 
 
 def _todays_value(field: Field, turn: int, known: Sequence[Field]) -> Any:
-    """Prefer the same request's value, because a journey may log in as several users."""
+    """Return the value that the configured journey has for a withheld field.
+
+    Prefers the value from the same request, because a journey may log in as several users. `turn`
+    counts the earlier occurrences of this field in requests with the same method and path.
+    """
     named = [each for each in known if each.name.lower() == field.name.lower()]
     in_same_request = [each for each in named if each.request == field.request]
     if turn < len(in_same_request):
@@ -108,7 +121,7 @@ def _fields(steps: Sequence[Written]) -> list[Field]:
 
 
 def _with_fields(step: Written, change: Callable[[Field], Any]) -> Written:
-    """Return a step in which each value that it sends is replaced."""
+    """Return a copy of a step, with `change` applied to the values that the step sends."""
     method, *_ = step
     path, _, query = step[method].partition("?")
     request, changed = f"{method.upper()} {path}", dict(step)

@@ -17,10 +17,11 @@ from session_cluster.shared.cluster.journey import Journey, StartPage, read_jour
 from session_cluster.shared.cluster.setting_errors import setting_sentence, unknown_setting_sentence
 from session_cluster.shared.cluster.settings import Settings
 
-# Data of single hosts, not of the cluster.
+# The keys that apply to a single host, not to the whole cluster.
 HOST_KEYS = ("address", "sudo_password_from", "visitor_addresses")
 HostData = Mapping[str, Mapping[str, Any]]
-# Old settings, which `journey` has replaced, and their defaults: the sample app's picture upload.
+# Legacy settings, which `journey` has replaced. Their defaults describe the sample app's picture
+# upload.
 SMOKE_DEFAULTS = {
     "smoke_path": "/image",
     "smoke_field": "image",
@@ -71,7 +72,8 @@ def build_settings(data: dict[str, Any]) -> Settings:
 def cluster_data(hosts: HostData) -> dict[str, Any]:
     """Merge the cluster's settings from the data of all hosts.
 
-    Keeps unknown keys, which are refused later. Raises RefusedError if two hosts differ.
+    Keeps unknown keys, which are refused later. Raises RefusedError if two hosts have different
+    values for a setting.
     """
     merged: dict[str, Any] = {}
     source: dict[str, str] = {}
@@ -104,7 +106,7 @@ def check_login(hosts: HostData, app_name: str) -> None:
 
 
 def smoke_journey(data: Mapping[str, Any]) -> list[dict[str, object]] | None:
-    """Return the journey that the old settings describe; None if none is set."""
+    """Convert the legacy smoke_* settings to a journey (test requests); None if none is set."""
     if not SMOKE_DEFAULTS.keys() & data.keys():
         return None
     for name in SMOKE_DEFAULTS:
@@ -119,7 +121,7 @@ def smoke_journey(data: Mapping[str, Any]) -> list[dict[str, object]] | None:
 
 
 def with_journey(data: Mapping[str, Any]) -> dict[str, Any]:
-    """Replace the old settings by a journey, unless the operator has set one."""
+    """Replace the legacy smoke_* settings with a journey. A custom `journey` takes precedence."""
     journey = smoke_journey(data)
     if journey is None:
         return dict(data)
@@ -129,7 +131,7 @@ def with_journey(data: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def default_journey(settings: Settings) -> Journey:
-    """Return the journey for an app whose operator has set none."""
+    """Return the default journey: the sample app's picture upload, or a GET of the start page."""
     if is_sample(settings.jar):
         return read_journey(smoke_journey(SMOKE_DEFAULTS))
     return [StartPage.model_validate({"get": f"{settings.actuator.site}/"})]

@@ -1,4 +1,4 @@
-"""Settings of the rollout, an adoption, the rehearsal, `check`, backups and `patch`."""
+"""The settings that belong to a workflow, such as the rollout or backups, instead of a role."""
 
 from contextlib import suppress
 from datetime import UTC, datetime
@@ -34,7 +34,7 @@ def _page(path: str) -> str:
 
 
 class RolloutSettings(SiteSettings):
-    """The release, the size of a batch, the health checks, and the operator's hooks."""
+    """Settings of the rollout: the release, the batch size, the health checks and the hooks."""
 
     release: Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9._-]*$")] = setting(
         example="original",
@@ -71,7 +71,7 @@ class RolloutSettings(SiteSettings):
 
     @property
     def linger_seconds(self) -> int:
-        """Return for how long a previous release keeps the visitors who have a session there."""
+        """Return how long the previous release may keep serving its existing sessions."""
         return int(seconds_of(self.linger or self.session_timeout))
 
 
@@ -85,7 +85,7 @@ def _endpoint(text: str) -> str:
 
 
 class AdoptionSettings(RoleSettings):
-    """The apps that were started by hand."""
+    """Settings of an adoption, in which the kit takes over a site that was set up by hand."""
 
     adopt_apps: list[Annotated[str, AfterValidator(_endpoint)]] = setting(
         example=["127.0.0.1:8080"], accepts='addresses with ports, such as ["127.0.0.1:8080"]'
@@ -93,7 +93,7 @@ class AdoptionSettings(RoleSettings):
 
 
 class RehearsalSettings(RoleSettings):
-    """The size of the sample, the page to request, and how many sessions may be unreadable."""
+    """Settings of the rehearsal, which tests a new release on copies of live sessions."""
 
     rehearsal_sessions: Annotated[int, Field(ge=0, le=MOST_SESSIONS)] = setting(example=500)
     rehearsal_tolerance: Annotated[int | str, number_or_share("sessions", 0, MOST_SESSIONS)] = (
@@ -105,12 +105,12 @@ class RehearsalSettings(RoleSettings):
     )
 
     def tolerated_sessions(self, tested: int) -> int:
-        """Return how many of the tested sessions may be unreadable; a share is rounded down."""
+        """Return how many tested sessions may be unreadable; a percentage is rounded down."""
         return int(part_of(self.rehearsal_tolerance, tested))
 
 
 class CheckSettings(RoleSettings):
-    """The scratch database."""
+    """Settings of the `check` command: the scratch database that the app uses during the check."""
 
     scratch_database_url: TextLine = setting(
         example="jdbc:postgresql://localhost/shop_scratch", accepts="a JDBC URL on one line"
@@ -122,7 +122,7 @@ class CheckSettings(RoleSettings):
 
 
 class BackupSettings(RoleSettings):
-    """The place, encryption, number and age of backups, and the one to restore."""
+    """Settings of the `backup` and `restore` commands."""
 
     backup_folder: LocalFolder = setting(example="~/backups/shop")
     backup_public_key: LocalFile = setting(example="~/.ssh/id_ed25519.pub")
@@ -133,7 +133,7 @@ class BackupSettings(RoleSettings):
 
 
 class PatchSettings(RoleSettings):
-    """The updates to install, and the time for it."""
+    """Settings of the `patch` command: which updates to install, and when."""
 
     patch_updates: Literal["all", "security"] = setting(example="security")
     patch_window: Annotated[str, StringConstraints(pattern=rf"^({TIME}-{TIME})?$")] = setting(
@@ -142,7 +142,7 @@ class PatchSettings(RoleSettings):
     reboot_timeout: Seconds = setting(example="15min")
 
     def window_error(self, now: datetime) -> str | None:
-        """Report that a moment is outside patch_window, which may include midnight."""
+        """Return an error message if `now` is outside patch_window, which may span midnight."""
         opens, _, closes = self.patch_window.partition("-")
         time = f"{now.astimezone(UTC):%H:%M}"
         is_open = opens <= time < closes if opens < closes else not closes <= time < opens

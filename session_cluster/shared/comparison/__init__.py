@@ -1,1 +1,4 @@
-"""Compares a run with what the hosts have: for the plan, and to stop what would destroy it."""
+"""Compares the desired settings with the deployed site.
+
+The plan lists the differences, and guards refuse changes that would destroy the site.
+"""

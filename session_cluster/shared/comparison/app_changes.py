@@ -17,7 +17,8 @@ from roles.app.settings import AppSettings
 from roles.app.spring import canonical, flattened
 from roles.profile import Profile
 
-# What the settings put into a slot's unit.
+# Patterns that extract the configurable values from the app's systemd unit, keyed by each value's
+# label in the plan.
 IN_UNIT = {
     "Java": r"^ExecStart=(\S+)",
     "app_heap_percent": r"MaxRAMPercentage=(\d+)",
@@ -27,9 +28,11 @@ IN_UNIT = {
     "the writable folders": r"^RequiresMountsFor=(.*)",
 }
 LONGEST_VALUE = 40
-# The plan has its own sentence for another profile.
+# The variables that depend on the session profile. They aren't listed when the profile changes,
+# because the plan reports that change separately.
 OF_THE_PROFILE = re.compile(f"{ANY_REDIS}|{EXCLUDE}")
-# A rollback gives them today's values.
+# The variables that depend on the cluster's hosts. They aren't listed for a rollback, which sets
+# them to their current values instead of restoring the stored values.
 OF_THE_HOSTS = re.compile(
     r"SPRING_(DATA_)?REDIS_(HOST|PORT|PASSWORD|SENTINEL|SSL)|SPRING_SSL_BUNDLE_PEM_SESSIONCLUSTER"
     f"|SERVER_ADDRESS|{PROXIES}"
@@ -38,9 +41,10 @@ OF_THE_HOSTS = re.compile(
 
 @dataclass(frozen=True, repr=False)
 class AppSetup:
-    """All that a revision gives the app besides its JAR, in a form that can be compared.
+    """The app's configuration in one revision (a release plus its settings), parsed for comparison.
 
-    `properties` includes those in the `files`. Only `service` has no secrets.
+    `properties` includes the properties that are defined in `files`. `variables`, `properties` and
+    `files` may contain secrets, while `service` is safe to print.
     """
 
     variables: Mapping[str, str]
@@ -57,10 +61,10 @@ def read_setup(
     variables = parse_lines(environment)
     profiles = variables.get("SPRING_PROFILES_ACTIVE", "")
     documents = configuration_in(files)
-    # To Spring, a name without a value is empty.
+    # Spring treats a property without a value as an empty string.
     values = {name: None for each in documents for name, value in each.properties if value is None}
     values |= {each.name: each.value for each in active_properties(documents, profiles)}
-    # If an edit by hand has broken the file, all its properties count as new.
+    # If a manual edit has made the YAML invalid, all properties of that file are listed as added.
     with suppress(yaml.YAMLError):
         if isinstance(own := yaml.safe_load(properties), dict):
             values |= dict(flattened(own))
@@ -97,7 +101,10 @@ def listed_changes(
 
 @dataclass(frozen=True)
 class AppChange:
-    """`plain_names` are the canonical names of the kit's variables that hold no secret."""
+    """The difference between the running and the desired configuration of the app.
+
+    `plain_names` are the canonical names of the kit's variables that hold no secret.
+    """
 
     before: AppSetup
     after: AppSetup
@@ -139,13 +146,16 @@ class AppChange:
             name: value
             for name, value in setup.variables.items()
             if canonical(name) not in self.plain_names and not OF_THE_PROFILE.match(name)
-            # The JVM's options, and the kit's aliases for Spring Boot 2.
+            # Also skip the JVM's options, and the aliases that the kit sets for Spring Boot 2.
             if name != "JAVA_OPTS" and not value.startswith("${SERVER_")
         }
 
     @property
     def has_other_configuration(self) -> bool:
-        """Return whether the app may get another database, or other accounts."""
+        """Return whether the operator's variables, Spring profiles, properties or files change.
+
+        Such a change may point the app at a different database or different accounts.
+        """
         before, after = (
             (
                 self._operators_variables(each),
@@ -161,7 +171,8 @@ class AppChange:
         """Yield the names of the variables, properties and files that would lose their secret."""
         before, after = self.before, self.after
         declared = {*settings.app_secrets, *settings.env_file_variables}
-        # A secret may move between a property and a variable, which overrides the property.
+        # Compare properties and variables together, because a secret may move from one kind to the
+        # other. A variable overrides the property of the same name.
         live = {
             canonical(name): value
             for name, value in {**before.properties, **before.variables}.items()
@@ -174,7 +185,8 @@ class AppChange:
             old = live.get(key, "")
             is_secret = name in declared or SECRET_NAME.search(name) or passwords_in_urls(old)
             is_emptied = is_secret and old.strip() and not value.strip()
-            # A plan doesn't know the password of a Redis that the run has yet to set up.
+            # Ignore the kit's Redis variables: at planning time, the password of a Redis that isn't
+            # set up yet is still empty.
             is_the_kits = name not in declared and OF_THE_PROFILE.match(name)
             if (is_emptied or _loses_url_password(old, value)) and not is_the_kits:
                 yield name

@@ -1,4 +1,4 @@
-"""What visitors meet at a load balancer: host names, ports and HTTPS."""
+"""Compares the running and the desired nginx site: host names, ports, HTTPS and limits."""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
@@ -12,7 +12,7 @@ from roles.lb.syntax import Directive, parse
 from session_cluster.shared.comparison.app_changes import listed_changes
 
 ANY_NAME = "any name"
-# The directives of the kit's own site that show a setting.
+# Maps directives in the kit's generated site file to the plan's label for the setting behind each.
 SETTINGS = {
     "client_max_body_size": "upload_limit_mb",
     "proxy_read_timeout": "read_timeout",
@@ -24,7 +24,7 @@ SETTINGS = {
 
 @dataclass(frozen=True)
 class Front:
-    """A site without names has ANY_NAME."""
+    """A site's public host names, ports and use of HTTPS. A site without names gets ANY_NAME."""
 
     names: frozenset[str]
     ports: frozenset[int]
@@ -48,7 +48,7 @@ def _front_of(servers: Iterable[Directive], paths: LbPaths) -> Front:
 
 
 def running_front(paths: LbPaths, facts: LbFacts) -> Front | None:
-    """Return None if nginx has no such site, or can't read its configuration."""
+    """Return the deployed site's `Front`; None if nginx lacks the site or can't read its config."""
     text = facts.nginx_files.get(paths.own_site_link) or facts.nginx_files.get(paths.site_link, "")
     front = _front_of(http_blocks(parse(text), "server"), paths)
     return front if front.ports else None
@@ -73,7 +73,7 @@ def front_changes(before: Front, after: Front) -> Iterator[str]:
 
 
 def site_file_changes(before: str, after: str) -> Iterator[str]:
-    """Compare two versions of the kit's own site file."""
+    """Yield a line with the settings that differ between two versions of the kit's site file."""
     return listed_changes("nginx", _shown_settings(before), _shown_settings(after))
 
 

@@ -1,4 +1,4 @@
-"""Stops a run that would replace another inventory's site, or empty a live secret."""
+"""Refuses changes that would replace another inventory's site, or empty a secret that is in use."""
 
 from functools import cache
 
@@ -15,7 +15,7 @@ from session_cluster.shared.run.run import Run
 
 
 def destruction_error(run: Run) -> str:
-    """Return what the run would destroy, and the way through; "" if there is nothing."""
+    """Return an error that says what would be destroyed and how to allow it; "" if all is safe."""
     return _decided(run, run.stage).get()
 
 
@@ -23,7 +23,8 @@ def destruction_error(run: Run) -> str:
 def _decided(run: Run, stage: StateStage) -> Once[str]:
     def decide() -> str:
         if _is_way_back(run):
-            # The old app has none of the running one's settings, and no revision to compare.
+            # This rollback restores the hand-made site that the kit took over. That site's app has
+            # no stored settings to compare, and gets none of the running app's settings.
             return _another_site(run, has_other_configuration=True)
         changes = app_changes(run)
         differs = any(each.has_other_configuration for each in changes)

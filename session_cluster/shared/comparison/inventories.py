@@ -1,6 +1,7 @@
-"""Tells another inventory's site from one whose inventory was edited, renamed or cloned.
+"""Decides whether a deployed site belongs to a different inventory.
 
-docs/hosts.md has the rules.
+An inventory that was only edited, renamed or cloned still owns its site. docs/hosts.md has the
+rules.
 """
 
 from contextlib import suppress
@@ -14,7 +15,10 @@ from session_cluster.shared.comparison.front import ANY_NAME, Front
 
 @dataclass(frozen=True)
 class Deployed:
-    """A site on the hosts. Earlier kits have left neither its inventory's `name` nor its `path`."""
+    """A deployed site, with the `name` and `path` of the inventory that deployed it.
+
+    Both are empty if a previous kit version deployed the site without recording the inventory.
+    """
 
     name: str
     path: str
@@ -32,14 +36,18 @@ def name_of(inventory: Path) -> str:
 
 
 def inventories_beside(inventory: Path) -> list[Path]:
-    """Return the other inventories in a folder, as far as they have settings of their own."""
+    """Return the other inventories in the same folder that have their own file in group_data/."""
     settings = sorted((inventory.parent / "group_data").glob("*.py"))
     files = (inventory.parent / each.name for each in settings if each.stem not in ("all", *GROUPS))
     return [each for each in files if _is_another_file(each, inventory)]
 
 
 def _is_another_file(path: Path, inventory: Path) -> bool:
-    """A link with another name counts too, because the name chooses the settings."""
+    """Return whether `path` is an existing file other than `inventory`.
+
+    A link to `inventory` under a different name counts as another file, because the file name
+    selects the settings in group_data/.
+    """
     with suppress(OSError):
         return isfile(path) and not (path.name == inventory.name and path.samefile(inventory))
     return False

@@ -1,4 +1,4 @@
-"""The app's own properties that get another value in a cluster."""
+"""Finds the app's properties that the kit overrides with a different value."""
 
 from collections.abc import Mapping
 

@@ -1,4 +1,4 @@
-"""Reads the app's settings from the servers that a run would update."""
+"""Reads the app's running settings from the servers, and pairs them with the desired settings."""
 
 from functools import cache, partial
 
@@ -25,7 +25,11 @@ def plain_variables(run: Run) -> frozenset[str]:
 
 
 def app_changes(run: Run) -> list[AppChange]:
-    """Return a change for each state that the servers are in; raises RefusedError."""
+    """Return the configuration changes of the servers that need an update; raises RefusedError.
+
+    Servers on the same revision (a release plus its settings) share one entry, unless their files
+    were edited.
+    """
     if not run.command.changes_revision:
         return []
     by_state: dict[object, Member] = {}
@@ -38,7 +42,8 @@ def app_changes(run: Run) -> list[AppChange]:
 
 
 def _change_on(run: Run, server: Member) -> AppChange:
-    # A rollback reads both set-ups from the hosts, so the two queries run concurrently.
+    # For a rollback, the desired configuration is also read from a host. `Once` starts that query
+    # in the background, so that both queries run concurrently.
     desired = Once(partial(_desired, run, server))
     running = _stored(run, server)
     return AppChange(running, desired.get(), plain_variables(run), run.command.goes_back)
@@ -63,7 +68,10 @@ def _stored(run: Run, server: Member, revision: str = "") -> AppSetup:
 
 @cache
 def _read(run: Run, server: Member, revision: str, fingerprint: str | None) -> AppSetup:
-    """With the fingerprint, a server is read again only if it has changed."""
+    """Read a stored revision's configuration from a server; "" means the installed files.
+
+    `fingerprint` is only a cache key, so that a server is read again after it has changed.
+    """
     call = call_of(read_settings.main, run.paths.layout, read_settings.Revision(revision))
     result = run.ask(server, *call, READING_TIMEOUT)
     if not result.succeeded:

@@ -1,4 +1,8 @@
-"""The plan's sentences about changed settings, and the record that the next run compares with."""
+"""Describes changed settings for the plan, and records on the hosts which inventory deployed them.
+
+The record also lists the overridden properties that the plan has shown, so that later plans don't
+repeat them.
+"""
 
 from collections.abc import Iterator
 from functools import cache
@@ -29,7 +33,10 @@ from session_cluster.shared.run.run import Run
 
 
 def announced_changes(run: Run, routing: lb.Routing) -> list[str]:
-    """Return how the settings differ from those that run; `routing` is the run's last one."""
+    """Return the plan's sentences on how the desired settings differ from the running settings.
+
+    `routing` is the routing that nginx will have after the cutover.
+    """
     changes = app_changes(run)
     sentences = [
         *_other_inventory(run),
@@ -64,7 +71,7 @@ def _of_nginx(run: Run, member: Member, routing: lb.Routing) -> Iterator[str]:
 
 
 def _doubtful_secrets(run: Run, changes: list[AppChange]) -> Iterator[str]:
-    """Warn of a value only while it is new to the app."""
+    """Yield warnings about new or changed secrets that are empty or may have been misparsed."""
     is_first = not any(run.facts(server).healthy for server in run.cluster.app)
     doubts = read_env_file(run.settings.app_env_file).doubts
     for name, value in run.decision.secrets.items():
@@ -93,8 +100,9 @@ def _must_record(run: Run, facts: HostFacts, inventory: Path) -> bool:
     is_renamed = recorded.parent == inventory.parent and not recorded.exists()
     if is_renamed or not facts.site_inventory or run.settings.replace_site:
         return True
-    # Two inventories may take turns, such as a pipeline's and a laptop's. That is no reason for
-    # a run, so it is recorded only by one that happens anyway.
+    # Two inventories may deploy the site alternately, for example from a pipeline and from a
+    # laptop. That alone must not count as a change in the plan, so the inventory is recorded only
+    # if the deploy executes for another reason.
     return run.stage == StateStage.Execute
 
 

@@ -1,1 +1,1 @@
-"""The operator's own commands."""
+"""Runs the operator's shell commands before and after a rollout."""

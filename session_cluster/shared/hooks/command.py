@@ -1,4 +1,7 @@
-"""Runs a shell command on this machine without blocking, so that the run still renews its lock."""
+"""Runs a shell command on the control machine.
+
+Waiting for the command doesn't block other greenlets, so the deploy lock is still renewed.
+"""
 
 import os
 import signal
@@ -12,15 +15,15 @@ from gevent import spawn
 from gevent.subprocess import DEVNULL, PIPE, STDOUT, Popen, TimeoutExpired
 from pyinfra import logger
 
-# Repeated in the error message.
+# The number of final output lines that an error message quotes.
 LAST_LINES = 5
-# In seconds, for processes to exit after a signal, and for the rest of their output.
+# How many seconds to wait for a process to exit after a signal, and for its remaining output.
 PATIENCE = 5
 
 
 @dataclass(frozen=True)
 class CommandEnd:
-    """A command's exit code, None if it was stopped, and the last lines that it printed."""
+    """A command's exit code (None after a timeout), and the last lines that it printed."""
 
     exit_code: int | None
     lines: tuple[str, ...]
@@ -31,7 +34,7 @@ def run_command(
 ) -> CommandEnd:
     """Run a shell command for up to `timeout` seconds, and print its output with the prefix `name`.
 
-    All processes that it started are stopped at the end, also after an exception.
+    The command's whole process group is stopped at the end, also after an exception.
     """
     last = deque[str](maxlen=LAST_LINES)
     process = Popen(
@@ -40,7 +43,7 @@ def run_command(
         stdin=DEVNULL,
         stdout=PIPE,
         stderr=STDOUT,
-        # A process group of its own, which `_end` can stop as a whole.
+        # Start a new process group, so that `_end` can also stop the command's child processes.
         start_new_session=True,
     )
     assert process.stdout is not None

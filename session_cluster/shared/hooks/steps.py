@@ -1,4 +1,4 @@
-"""Runs the operator's own commands on this machine: before_roll and after_deploy."""
+"""Runs the operator's hooks, before_roll and after_deploy, on the control machine."""
 
 import os
 from textwrap import shorten
@@ -15,12 +15,12 @@ from roles.engine.steps.run import Outcome
 from session_cluster.shared.hooks.command import run_command
 from session_cluster.shared.run.run import Run
 
-# The settings with the commands.
+# The names of the settings that hold a hook's shell command.
 Hook = Literal["before_roll", "after_deploy"]
 HookOutcome = Literal["pending", "succeeded", "failed"]
-# The prefix of the environment variables.
+# The prefix of the environment variables that the kit passes to a hook.
 PREFIX = "SESSION_CLUSTER_"
-# Messages shorten longer commands.
+# The maximum length of a command that a message quotes.
 SHOWN_LENGTH = 120
 
 
@@ -36,9 +36,9 @@ def named(run: Run, hook: Hook) -> str:
 
 
 def hook_environment(run: Run, outcome: HookOutcome, reason: str = "") -> dict[str, str]:
-    """Return a command's environment: this process's own, and variables about the run.
+    """Return a hook's environment: the kit's environment, plus variables that describe the run.
 
-    The kit adds no secrets, but those in this process's environment are passed on.
+    The kit adds no secrets, but the hook inherits any secrets in the kit's environment.
     """
     about = {
         "WORK": run.command.work,
@@ -53,7 +53,7 @@ def hook_environment(run: Run, outcome: HookOutcome, reason: str = "") -> dict[s
 
 
 def run_hook(run: Run, hook: Hook, outcome: HookOutcome, reason: str = "") -> str | None:
-    """Run a hook's command; return the error with its last lines, or None."""
+    """Run a hook; return an error message with the last output lines, or None on success."""
     timeout = run.settings.hook_timeout
     logger.info(f"    Runs on this machine: {named(run, hook)}")
     end = run_command(hook, command_of(run, hook), hook_environment(run, outcome, reason), timeout)
@@ -82,14 +82,14 @@ def _is_due(run: Run) -> bool:
 
 
 def announced_command(run: Run) -> list[str]:
-    """Report in the plan that the run will run before_roll."""
+    """Return the plan's line that announces before_roll, if that hook will run."""
     if not _is_due(run):
         return []
     return [f"Runs on this machine before the first restart: {named(run, 'before_roll')}."]
 
 
 def _stop(state: State, host: Host, reason: str) -> bool:
-    # Without a host's name, because the command ran on this machine.
+    # The message names no host, because the hook ran on the control machine.
     logger.error(format_text(f"    {reason}", "red"))
     return False
 
@@ -98,7 +98,8 @@ def _stop(state: State, host: Host, reason: str) -> bool:
 def run_command_before_roll(run: Run, member: Member) -> Commands:
     """Run before_roll once if app servers will restart; stop the run if it fails."""
     executes = host.state.current_stage == StateStage.Execute
-    # Runs here and not as the operation's command, which would count as a change of the host.
+    # Run the hook directly instead of yielding it, because pyinfra would count a yielded command as
+    # a change to the host.
     if member != run.cluster.members[0] or not executes or not _is_due(run):
         return
     lost_on = run.lease.lost_on

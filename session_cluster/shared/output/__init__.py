@@ -1,1 +1,1 @@
-"""What a run prints instead of pyinfra's output."""
+"""The kit's terminal output, which replaces pyinfra's output."""

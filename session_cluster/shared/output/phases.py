@@ -1,4 +1,4 @@
-"""Prints one line for each phase of a run; a terminal also shows the one that is under way."""
+"""Prints one line for each finished phase of a command, and a spinner if on a terminal."""
 
 import sys
 from time import monotonic
@@ -14,7 +14,7 @@ from roles.engine.steps.run import FAILED
 if TYPE_CHECKING:
     from rich.progress import Progress
 
-# Phases that take longer, in seconds, say how long.
+# A phase's duration is printed only if it exceeds this many seconds.
 PATIENCE = 2
 
 
@@ -27,7 +27,7 @@ def on_hosts(title: str, hosts: list[str]) -> str:
 
 
 def _spinner() -> "Progress":
-    # Imported here because it loads slowly, and only terminals need it.
+    # Imported lazily, because rich loads slowly and is only needed on a terminal.
     from rich.console import Console
     from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
 
@@ -37,7 +37,10 @@ def _spinner() -> "Progress":
 
 
 class Phases(RunCallbacks):
-    """A phase is a step that changes hosts, or a part of one that the step has announced."""
+    """pyinfra callbacks that print each phase when it ends.
+
+    A phase is a step that changes hosts, or a part of a step that was started with `announce`.
+    """
 
     def __init__(self) -> None:
         self.changed: list[str] = []
@@ -71,7 +74,11 @@ class Phases(RunCallbacks):
         logger.info(f"{mark} {title}{f' ({seconds:.0f} s)' if seconds > PATIENCE else ''}")
 
     def announce(self, phase: str, activity: str) -> None:
-        """Begin a part of the current step, continue it, or end it as FAILED."""
+        """Show `activity` next to the spinner, and track the parts of the current step.
+
+        `phase` is the title of a new part, "" to continue the current part, or FAILED to end the
+        current part as failed.
+        """
         self._show(activity)
         if phase in ("", self._part):
             return
@@ -98,10 +105,12 @@ class Phases(RunCallbacks):
     def _host_ended(self, state: State, host: Host, op_hash: str, succeeded: bool) -> None:
         self._ended[host] = succeeded
         failed = [each.name for each in state.inventory if self._ended.get(each) is False]
-        # pyinfra doesn't announce the end of a step that has failed.
+        # pyinfra doesn't call `operation_end` for a failed step, so print when the last host is
+        # done.
         if failed and self._running <= self._ended.keys():
             title = self._part or on_hosts(step_name(state, op_hash), failed)
-            # What follows a failed part is the recovery.
+            # A part that follows a failed part is the recovery, so that part is printed as
+            # successful.
             if self._part or not self._has_failed:
                 self._print(title, succeeded=self._has_failed)
 

@@ -1,11 +1,11 @@
-"""The layout of a rollout's plan: each topic once, at the left of its lines."""
+"""Formats a rollout's plan in two columns: each topic on the left, and its lines on the right."""
 
 from collections.abc import Iterable, Iterator
 from enum import StrEnum
 
 
 class Topic(StrEnum):
-    """In the order of the plan."""
+    """The plan's topics, in the order in which they are printed."""
 
     RELEASE = "Release"
     SETTINGS = "Settings"
@@ -21,10 +21,10 @@ class Topic(StrEnum):
 
 
 class ToDo(str):
-    """A line that asks the user to act. The plan shows it last, whichever section has it."""
+    """A line that asks the user to act. It is printed last, under "To do", whatever its section."""
 
 
-# What the plan says about a topic; several sections may have the same one.
+# A topic and its lines. Several sections may share a topic.
 Section = tuple[Topic, Iterable[str]]
 WIDTH = max(map(len, Topic)) + 2
 

@@ -1,4 +1,4 @@
-"""Prints a run's plan, phases and result instead of pyinfra's output."""
+"""Prints a command's plan, phases and result instead of pyinfra's output."""
 
 import atexit
 import logging
@@ -19,12 +19,15 @@ from roles.engine.pyinfra_internals import Stage, replace_stages
 from roles.engine.steps.run import MEASURED, PHASE, PLAN
 from session_cluster.shared.output.phases import Phases, on_hosts, step_name
 
-# Without its operations, which log the differences for --diff.
+# MACHINERY lists the folders of pyinfra whose informational messages are hidden. pyinfra's
+# operations aren't included, because they log the differences for --diff.
 PACKAGES = Path(pyinfra.__path__[0]).parent
 MACHINERY = (f"{PACKAGES}/pyinfra/api/", f"{PACKAGES}/pyinfra_cli/")
-# pyinfra logs one of these when it has read the script for all hosts, before it asks to continue.
+# pyinfra logs one of these messages after it has read the script for all hosts, and before it asks
+# for confirmation.
 PREPARED = ("--> Detected changes:", "--> Skipping change detection")
-# Errors that name no cause: after each failed step, and at the end.
+# Generic error messages that name no cause. STEP_ERROR follows each failed step, and LAST_ERROR
+# ends the output.
 STEP_ERROR = re.compile(r"Error: .*executed \d+ commands")
 LAST_ERROR = re.compile(r"for the reason above\.$")
 
@@ -44,9 +47,10 @@ def summary(changed: Collection[str], seconds: float) -> str:
 
 
 class QuietRun(logging.Filter):
-    """Keeps the plan until it is complete, and errors until the end, where people look for them.
+    """A log filter that hides pyinfra's progress messages, and reorders the kit's messages.
 
-    `command` repeats the run.
+    The plan is buffered until it is complete. Errors are buffered until the end of the output,
+    where users look for them. `command` is the command line to suggest for a retry.
     """
 
     def __init__(self, state: State, command: str) -> None:
@@ -65,7 +69,8 @@ class QuietRun(logging.Filter):
             self.measured = message
         elif hasattr(record, PLAN):
             if self.plan is None:
-                # The hosts have changed, so this is a new plan.
+                # The first plan is already printed. This line belongs to a new plan, made because
+                # the hosts have changed since, so print the line at once.
                 return True
             self.plan.append(message.removeprefix("    "))
         elif message in PREPARED:
@@ -102,7 +107,7 @@ class QuietRun(logging.Filter):
             logger.warning(click.style(self.errors.pop(0).strip().replace("\n", "\n    "), "red"))
 
     def _fail(self, message: str) -> bool:
-        """Print the errors; return whether pyinfra's last message adds to them."""
+        """Print the buffered errors; return whether to print pyinfra's final message too."""
         is_vague = LAST_ERROR.search(message)
         self.phases.stop()
         self._show_measured()
@@ -124,7 +129,7 @@ class QuietRun(logging.Filter):
             logger.info("--> The plan:")
         for sentence in self.plan or ():
             logger.info(click.style(sentence, fg="cyan", bold=True))
-        # The time that the user takes to confirm doesn't count.
+        # Stop the clock, so that the reported duration excludes the wait for confirmation.
         self.plan, self.seconds = None, monotonic() - self.began
 
 
@@ -148,5 +153,5 @@ def replace_output(state: State, command: str) -> None:
     logger.addFilter(run)
     replace_stages(state, lambda set_stage: partial(run.begin, set_stage))
     atexit.register(run.flush)
-    # pyinfra's own spinner would overwrite the kit's.
+    # pyinfra's spinner would overwrite the kit's spinner.
     os.environ["PYINFRA_PROGRESS"] = "off"

@@ -1,4 +1,8 @@
-"""Runs the shell command of `exec` or `logs` on the hosts that are up, and names the others."""
+"""Adapts pyinfra's output and error handling for the `exec` and `logs` commands.
+
+The shell command runs on every reachable host. A final error lists the hosts on which it failed or
+didn't run.
+"""
 
 import logging
 import os
@@ -21,7 +25,7 @@ from roles.engine.scripts import SudoAsksError
 from roles.engine.ssh.connecting import ADVICE
 from session_cluster.shared.output.quiet_run import STEP_ERROR
 
-# The key of a command's failure in a host's connector data.
+# The key under which a host's `connector_data` stores why the command failed.
 FAILURE = "session_cluster_failure"
 LOST = "the connection was lost"
 # paramiko's exit code if the host has sent none.
@@ -38,7 +42,8 @@ def _print(message: Any = None, **_: Any) -> None:
     try:
         click.echo(message)
     except BrokenPipeError:
-        # The reader has enough, as `head` does. An exception would only end one host's greenlet.
+        # The reader, such as `head`, has closed the pipe. Exit the process, because an exception
+        # would only end one host's greenlet.
         os._exit(128 + signal.SIGPIPE)
 
 
@@ -75,7 +80,7 @@ def _failures(state: State) -> str:
 
 
 def report_failures(state: State) -> None:
-    """Print the command's output to stdout, and end with the hosts on which it didn't succeed."""
+    """Make pyinfra print the command's output to stdout, and list the failed hosts at the end."""
 
     def fail(fail_hosts: Callable[[], None]) -> None:
         try:
@@ -90,7 +95,7 @@ def report_failures(state: State) -> None:
             raise RefusedError(_failures(state))
 
     set_echo(_print)
-    # pyinfra's spinner would be part of the output.
+    # pyinfra's spinner would get mixed into the command's output.
     os.environ["PYINFRA_PROGRESS"] = "off"
     replace_execution(_execute)
     replace_failing(state, fail)

@@ -1,1 +1,1 @@
-"""The report of each run."""
+"""Measures and reports how a run (one execution of a command) affected requests and sessions."""

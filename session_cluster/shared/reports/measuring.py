@@ -1,4 +1,8 @@
-"""Measures at the end of a run what its visitors got."""
+"""Measures how a run (one execution of a command) affected requests and sessions.
+
+At the end of the run, this module reads the access logs, and the session counts of Redis and of
+each slot (one of the two JVM instances of an app server).
+"""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -24,21 +28,26 @@ from session_cluster.shared.reports.requests import (
 )
 from session_cluster.shared.run.run import Run
 
-# The run may have failed because a host doesn't respond.
+# The timeout for reading the facts again. The run may have failed because a host doesn't respond.
 WAIT_SECONDS = 15
-# For the requests that are open at the end, such as those that were held.
+# How long to wait for requests that are still open at the end, such as requests that nginx delayed
+# during a restart.
 OPEN_SECONDS = 5
 NEW_SITE = "The site is new, so there are no requests or sessions to compare."
 
 
 @dataclass(frozen=True)
 class Measured:
-    """The hosts before and after a run, and each load balancer's requests; None is unknown."""
+    """The hosts' facts before and after a run, and each load balancer's requests during the run.
+
+    An entry in `logs` is None if that load balancer's requests are unknown.
+    """
 
     before: Mapping[Member, HostFacts]
     after: Mapping[Member, HostFacts]
     logs: Mapping[Member, Visited | None]
-    # What the logs lack; each continues "unknown …".
+    # Descriptions of the requests that the logs don't cover. Each is printed after the word
+    # "unknown".
     gaps: Sequence[str] = ()
 
     @property
@@ -64,8 +73,8 @@ def _facts_now(run: Run) -> dict[Member, HostFacts]:
 
 
 def _read_log(run: Run, lb: Member, began: float) -> tuple[Visited | None, list[str]]:
-    """Return a load balancer's requests, and what its log lacks."""
-    # Without a position, the whole log would count.
+    """Return a load balancer's requests during the run, and descriptions of gaps in its log."""
+    # Without the log's position at the start of the run, all older requests would be counted too.
     if not (first := run.first_facts.get(lb)):
         return None, [f"on {lb.name}"]
     settings, log = run.settings, AccessLog(run, lb, first.log_end)
@@ -84,7 +93,7 @@ def _read_log(run: Run, lb: Member, began: float) -> tuple[Visited | None, list[
 
 
 def measure(run: Run, has_worked: bool, began: float) -> Measured:
-    """Read the hosts again, unless the run has changed nothing."""
+    """Read the final facts and the access logs. Without `has_worked`, reuse the initial facts."""
     first = dict(run.first_facts)
     last = _facts_now(run) if has_worked else first
     before, after = ({m: each.get(m, HostFacts()) for m in run.members} for each in (first, last))
@@ -95,14 +104,15 @@ def measure(run: Run, has_worked: bool, began: float) -> Measured:
 
 
 def _crashed(run: Run, measured: Measured) -> Iterator[SlotFacts]:
-    """Yield the active slots whose JVM has ended without the run's doing, as they were before."""
+    """Yield the initial facts of each active slot whose JVM exited without being stopped."""
     for server in run.cluster.app:
         old, after = measured.before[server].slot("active"), measured.after[server]
         is_gone = after != HostFacts() and old.process not in (
             0,
             *(each.process for each in after.slots),
         )
-        # As soon as the run has released its lock, the host stops a slot that has no sessions left.
+        # A drained slot hasn't crashed: as soon as the run releases its lock, the host itself stops
+        # a slot that has no sessions left.
         has_drained = any(
             each.name == old.name and each.state == "empty" and not each.lost
             for each in after.slots
@@ -112,7 +122,7 @@ def _crashed(run: Run, measured: Measured) -> Iterator[SlotFacts]:
 
 
 def in_memory(facts: HostFacts) -> int | None:
-    """Return the sessions of a server's current and previous release; None if unknown."""
+    """Count the in-memory sessions of a server's current and previous release; None if unknown."""
     slots = [slot for slot in facts.slots if slot.state == "active" or not slot.is_shared]
     counts = [slot.sessions for slot in slots if slot.profile and not slot.profile.in_redis]
     return None if None in counts or facts == HostFacts() else sum(filter(None, counts))
@@ -130,30 +140,34 @@ def _sum(counts: Sequence[int | None]) -> str:
 
 
 def _on_old_release(run: Run, measured: Measured) -> list[int | None]:
-    """Count the sessions that another revision serves, or a JVM that this run has replaced."""
+    """Count the sessions on draining slots that run an old revision or that this run replaced.
+
+    A revision is a release plus its settings. None in the result is an unknown count.
+    """
     counts, drains_redis = list[int | None](), False
     for server in run.cluster.app:
         facts, earlier = measured.after[server], measured.before[server].slot("active")
         slot, active = facts.slot("draining"), facts.slot("active")
         is_replaced = bool(slot.process) and slot.process == earlier.process
         is_old = is_replaced or slot.revision != active.revision
-        # The kit can't count those of an app that was started by hand.
+        # The kit can't count the sessions of an unreadable host, or of an app that was started by
+        # hand.
         if facts == HostFacts() or facts.old_apps:
             counts.append(None)
         elif is_old and slot.profile.saves_sessions:
             counts.append(slot.staying if slot.is_shared else slot.sessions)
         elif is_old and slot.profile.in_redis and not active.profile.in_redis:
             drains_redis = True
-    # All servers share the sessions in Redis, so these count once.
+    # All servers share the sessions in Redis, so add their count only once.
     return [*counts, in_redis(run, measured.after)] if drains_redis else counts
 
 
 def _left_in_redis(run: Run, measured: Measured) -> int | None:
-    """Count the sessions that have lost their last slot, in the Redis that this slot used."""
+    """Count the sessions left in Redis after the run stopped the last slot that served them."""
 
     def with_latest_count(member: Member) -> HostFacts:
         before, after = measured.before[member], measured.after[member]
-        # A Redis that the run has configured again may count another namespace now.
+        # If the run has reconfigured Redis, the new count may be for a different namespace.
         if after.sessions_in_redis is None or after.redis_files != before.redis_files:
             return before
         return replace(before, sessions_in_redis=after.sessions_in_redis)
@@ -189,7 +203,7 @@ def _requests(visited: Visited, gaps: Iterable[str]) -> str:
 
 
 def returning_sentences(results: ReturningResults) -> Iterator[str]:
-    """Yield what test visitors have seen of sessions, as opposed to what the hosts have counted."""
+    """Yield sentences on whether test visitors kept their sessions from before the change."""
     if results.lost:
         yield "A returning visitor lost its session."
     elif len(results.survived) > 1:
@@ -204,7 +218,7 @@ def returning_sentences(results: ReturningResults) -> Iterator[str]:
 
 
 def sentence(run: Run, measured: Measured) -> str:
-    """Return the numbers that a run ends with."""
+    """Return the summary of requests and sessions that is printed at the end of a run."""
     record, before = record_of(run), measured.before.values()
     if not any(e.upstream or e.release or e.old_apps or e == HostFacts() for e in before):
         return NEW_SITE
@@ -215,7 +229,8 @@ def sentence(run: Run, measured: Measured) -> str:
     if is_adopting or run.settings.release == ORIGINAL:
         gaps.append("for the old site")
     uncounted = [None for slot in crashed if slot.profile.saves_sessions and not slot.is_shared]
-    # Each exercise has reported these, and "0 failed" would seem to deny that.
+    # Each exercise of a drill has already reported its test visitors' failed requests. Without this
+    # note, "0 failed" would seem to contradict those reports.
     left_out = " That leaves out the drill's own visitors." if record.exercises else ""
     return (
         f"Requests: {_requests(measured.visited, gaps)}. "

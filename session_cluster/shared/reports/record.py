@@ -1,4 +1,4 @@
-"""The events of a run, for its report."""
+"""Collects the events of a run (one execution of a command) for the run's report."""
 
 from dataclasses import dataclass, field
 from functools import cache
@@ -9,7 +9,7 @@ from session_cluster.shared.run.run import Run
 
 @dataclass(frozen=True)
 class Check:
-    """A health check that has run."""
+    """The result of one health check."""
 
     host: str
     check: str
@@ -19,7 +19,7 @@ class Check:
 
 @dataclass
 class Phase:
-    """A phase of a rollout, from a Unix time."""
+    """A phase of a rollout; `began` is a Unix time."""
 
     title: str
     began: float
@@ -28,51 +28,64 @@ class Phase:
 
 @dataclass
 class ReturningResults:
-    """What the returning visitors have seen, by the place of each one's session."""
+    """The results of the returning visitors, who test a session from before the change.
+
+    Each visitor is identified by the place where its session is stored: Redis, or a specific JVM.
+    """
 
     survived: set[str] = field(default_factory=set)
     lost: set[str] = field(default_factory=set)
-    # A session has worked right after the cutover, whatever became of it later.
+    # Whether a session worked right after the cutover, even if it was lost later.
     has_passed_cutover: bool = False
-    # Why a session was not followed to the end; the place "" stands for the whole site.
+    # By place, the reason why a session wasn't checked to the end. The key "" means the whole site.
     gaps: dict[str, str] = field(default_factory=dict)
 
 
 @dataclass
 class Record:
-    """The events of a rollout, and the exercises of a drill."""
+    """The events of a rollout, and the exercises of a drill.
+
+    A slot is one of the two JVM instances of an app server. A candidate is a started slot that
+    hasn't passed its health checks yet.
+    """
 
     checks: list[Check] = field(default_factory=list)
     phases: list[Phase] = field(default_factory=list)
     exercises: list[dict[str, object]] = field(default_factory=list)
-    # From which time an address has served a release.
+    # (Unix time, upstream address, release) for each time that an address began to serve a release.
     releases: list[tuple[float, str, str]] = field(default_factory=list)
-    # The sessions that each restart, stop or crash has ended; None is an unknown number.
+    # The number of sessions that each restart, stop or crash has ended; None is an unknown number.
     lost_sessions: list[int | None] = field(default_factory=list)
     lost_by_candidate: dict[str, int | None] = field(default_factory=dict)
-    # Whether it has stopped the last slot that served the sessions in Redis.
+    # Whether the run has stopped the last slot that served the sessions in Redis.
     has_left_redis: bool = False
-    # The sessions that a handover or a restart has moved, by server or draining slot.
+    # The number of sessions that were moved to a new JVM, or into or out of Redis, by server or
+    # draining slot.
     moved_sessions: dict[str, int] = field(default_factory=dict)
     moved_by_candidate: dict[str, int] = field(default_factory=dict)
-    # A JVM has ended before it could report how many sessions it had moved.
+    # Whether a JVM exited before it could report how many sessions it had moved.
     has_uncounted_moves: bool = False
-    # The JVMs that the run has stopped for good, by server and process. Its facts still list them.
+    # (server, PID) of each JVM that the run has stopped permanently. The cached facts still list
+    # these JVMs.
     stopped: set[tuple[str, int]] = field(default_factory=set)
-    # The slots that it has started or stopped, by server and name.
+    # (server, slot name) of each slot that the run has changed, for example started or stopped.
     changed: set[tuple[str, str]] = field(default_factory=set)
-    # The name of the session cookie of each slot that it has accepted, by slot ID; "" is unknown.
+    # The session cookie's name for each slot that the run has accepted, by slot ID; "" is unknown.
     cookies: dict[str, str] = field(default_factory=dict)
-    # The same names from the JVMs that it has started, which test visitors need before that.
+    # The session cookie names that candidates have reported. Test visitors need the names before
+    # the slots are accepted.
     candidate_cookies: set[str] = field(default_factory=set)
     returning: ReturningResults = field(default_factory=ReturningResults)
-    # What the watch has found: a crash, and pages that refuse their visitors.
+    # The findings of the watch (error monitoring after the cutover): whether a JVM crashed, and the
+    # pages that began to reject requests.
     has_crashed: bool = False
     refusing: list[str] = field(default_factory=list)
-    # Whether a release has been started, and what became of each migration, by host and name.
+    # Whether the run has started a release, and the outcome of each database migration, by host and
+    # migration name.
     started: bool = False
     migrations: dict[tuple[str, str], str] = field(default_factory=dict)
-    # Whether visitors may have reached the slots that an adoption stops.
+    # Whether real visitors may have reached the kit's slots during an adoption (the takeover of a
+    # hand-made site). If so, undoing the adoption counts the slots' sessions as lost.
     has_visitors: bool = False
 
     def note_check(self, host: str, check: str, began: float, passed: bool) -> None:

@@ -1,4 +1,4 @@
-"""Counts what visitors got during a run, from a load balancer's log: in all, and over time."""
+"""Counts the served and failed requests in an access log, in total and over time."""
 
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Sequence
@@ -10,13 +10,16 @@ from roles.agent.access_log.pages import Pages, Requests
 from roles.agent.access_log.requests import ABANDONED, REDIRECTS
 
 MOST_BARS, MOST_PAGES = 120, 10
-# Stands for the release of requests that no app server has answered.
+# The label that replaces the release name for requests that no app server responded to.
 NGINX = "nginx alone"
 
 
 @dataclass(frozen=True)
 class Visited:
-    """The requests of a run. Those that visitors have left for their own reasons are neither."""
+    """The requests during a run (one execution of a command), classified as served or failed.
+
+    A request that the client cancelled through no fault of the site is in neither list.
+    """
 
     served: Sequence[Requests] = ()
     failed: Sequence[Requests] = ()
@@ -39,7 +42,11 @@ def sort_requests(
     removed_pages: Iterable[str] = (),
     refusing: Collection[str] = (),
 ) -> Visited:
-    """Sort a run's requests; the watch has found the `refusing` pages."""
+    """Classify a run's requests as served or failed.
+
+    `earlier` has requests from before the run, which show how each page normally responds.
+    `refusing` has the pages that the monitoring after the cutover found to reject requests.
+    """
     pages, stopped = Pages(removed_pages), set(refusing)
     pages.add(earlier)
     waiting = {each.page for each in earlier if each.is_slow and not pages[each.page].is_quick}
@@ -54,7 +61,8 @@ def sort_requests(
         is_refused = each.is_refused and each.page in stopped
         return each.has_failed or is_refused or (each.is_given_up and each.page not in waiting)
 
-    # Of a request from before the run, only the rest counts. The log has whole seconds.
+    # If a request began before the run, count only the part of its wait that fell within the run.
+    # The added seconds allow for timestamps that are rounded down to whole seconds.
     waits = (min(each.longest_wait_seconds, each.time + 2 - began) for each in requests)
     return Visited(
         [each for each in requests if each.status < ABANDONED and not has_failed(each)],
@@ -83,9 +91,10 @@ def timeline(
     began: float,
     seconds: int,
 ) -> dict[str, Any]:
-    """Return each release's served and failed requests, in steps of some seconds.
+    """Return each release's served and failed requests per time interval, for the report's chart.
 
-    `releases` has, oldest first, from which time an address has served a release.
+    `releases` has (Unix time, upstream address, release) for each time that an address began to
+    serve a release, oldest first.
     """
     step = ceil((seconds + 1) / MOST_BARS)
     bars = seconds // step + 1
@@ -94,7 +103,7 @@ def timeline(
     )
     failed = set(visited.failed)
     for each in sorted([*visited.served, *visited.failed], key=lambda each: each.time):
-        # The log has whole seconds.
+        # Allow one more second, because the log's timestamps are rounded down to whole seconds.
         served = (
             name
             for at, to, name in reversed(releases)

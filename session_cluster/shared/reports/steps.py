@@ -1,4 +1,4 @@
-"""Writes the report of a run on this machine, as JSON and as an HTML page."""
+"""Writes a command's report to the control machine, as JSON and as an HTML page."""
 
 import json
 from dataclasses import asdict
@@ -68,7 +68,7 @@ def _releases(run: Run, measured: Measured) -> list[tuple[float, str, str]]:
 
 
 def write_report(run: Run, outcome: Outcome) -> None:
-    """Print what was measured, and write both files; if that fails, print a warning."""
+    """Print the measurements, and write both report files. A write error is only a warning."""
     lock, failure, has_worked = outcome.lock, outcome.failure, outcome.has_worked
     settings, began = run.settings, datetime.fromisoformat(lock.since)
     measured = measure(run, has_worked, began.timestamp())

@@ -1,1 +1,1 @@
-"""A run: its hosts' facts, and the desired state."""
+"""The state of a run (one execution of a command): the hosts' facts, and the desired state."""

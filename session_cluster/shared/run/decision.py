@@ -1,4 +1,7 @@
-"""The target state of a run, decided once per stage from the hosts' facts."""
+"""Decides which revision (a release plus its settings) the app servers should run.
+
+The decision is based on the hosts' facts, and is made once per pyinfra stage.
+"""
 
 from collections.abc import Mapping
 
@@ -18,15 +21,15 @@ from roles.redis.tls_plan import trusted_ca
 from session_cluster.shared.cluster.peers import app_peers
 from session_cluster.shared.run.hosts import ClusterHosts
 
-# Replaces the server in a revision's name, which is the same on all servers.
+# A placeholder server for computing a revision's name, which must be the same on all servers.
 ANY_SERVER = Member("any", "0.0.0.0")
 
 
 class Decision:
-    """The release, the session profile and the app servers' files.
+    """The desired release, session profile and configuration files of the app servers.
 
-    Only a deploy has an `artifact` and the app's `secrets`. With `stays`, each server keeps its
-    revision.
+    Only a deploy passes an `artifact` and the app's `secrets`. If `stays` is true, each server
+    keeps its current revision.
     """
 
     def __init__(
@@ -43,7 +46,7 @@ class Decision:
 
     @property
     def new_artifact(self) -> Artifact:
-        """The JAR, for steps that only a deploy has."""
+        """The JAR to install. Only the steps of a deploy may use this property."""
         assert self.artifact is not None
         return self.artifact
 
@@ -69,21 +72,21 @@ class Decision:
 
     @property
     def profile(self) -> Profile:
-        """The session profile of every server; in a rollback that of the old revision."""
+        """The desired session profile. A rollback uses the profile of the revision it restores."""
         if self.artifact is not None:
             return self.hosts.settings.session_profile
         return self.kept_revision.profile
 
     @property
     def actuator(self) -> str:
-        """The Actuator URL of every server, as stored in its environment."""
+        """The desired Actuator URL, in the form that the servers' environment files store."""
         if self.artifact is not None:
             return self.hosts.settings.actuator.urls["actuator"]
         return self.kept_revision.actuator
 
     @property
     def revision(self) -> str:
-        """The name of the release with its settings; raises RefusedError if there is none."""
+        """The name of the desired revision; raises RefusedError if there is none."""
         if self.artifact is None:
             return self.kept_revision.name
         environment, properties, unit = self.app_files(ANY_SERVER).values()
@@ -91,7 +94,7 @@ class Decision:
 
     @property
     def static_folder(self) -> StaticFolder | None:
-        """The static files on this machine; only a deploy reads them."""
+        """The static files on the control machine; None unless this is a deploy with such files."""
         folder = self.hosts.settings.static_folder
         return read_static_folder(folder) if folder and self.artifact else None
 
@@ -109,7 +112,8 @@ class Decision:
     def redis_password(self) -> str | None:
         """Return the app's Redis password; None if there is none yet, or the app uses no Redis.
 
-        Only a deploy uses the new password of a rotation, because it adds it to all Redis hosts.
+        During a password rotation, only a deploy gets the new password, because a deploy also adds
+        that password to all Redis hosts.
         """
         uses_redis = self.profile.in_redis or self.hosts.settings.uses_redis
         is_deploy = self.artifact is not None
@@ -123,12 +127,14 @@ class Decision:
         return trusted_ca(self.hosts.facts(self.redis.primary()).redis_tls)
 
     def app_files(self, member: Member) -> dict[str, str]:
-        """Return an app server's environment, properties and unit.
+        """Render an app server's environment file, properties and systemd unit.
 
-        Only for a deploy: a rollback uses the files that the servers have kept.
+        Only a deploy may call this method. A rollback uses the files that are stored on the
+        servers.
         """
         settings, artifact = self.hosts.settings, self.new_artifact
-        # Not part of a revision, which stays the same with a new password.
+        # Leave the password out of the revision's name, so that a new password doesn't change the
+        # name.
         password = None if member == ANY_SERVER else self.redis_password()
         peers = app_peers(self.hosts.cluster, password, self.redis_ca())
         return {
@@ -140,21 +146,25 @@ class Decision:
         }
 
     def java(self, member: Member) -> str:
-        """Return the path of the configured Java on a host; for ANY_SERVER its package's name."""
+        """Return the path of the configured Java on a host.
+
+        For ANY_SERVER, return java_command or java_package, which don't depend on the host.
+        """
         settings = self.hosts.settings
         if member == ANY_SERVER:
             return settings.java_command or settings.java_package
         return java_path(settings, self.hosts.facts(member), self.artifact)
 
     def is_desired(self, member: Member, slot: SlotFacts) -> bool:
-        """Return whether a slot has started from the files that its server should run."""
+        """Return whether a slot (a server's blue or green JVM) started from the desired files."""
         facts = self.hosts.facts(member)
         if not facts.is_intact(slot) or slot.profile != self.profile:
             return False
         if self.artifact is None:
             return slot.revision == self.revision_of(member)
         environment, properties, unit = self.app_files(member).values()
-        # For a unit of format 2, the facts cover only its command.
+        # If a previous kit version wrote the unit (host format 2), the slot's fingerprint covers
+        # only the unit's ExecStart line.
         command = "".join(line for line in unit.splitlines(True) if line.startswith("ExecStart="))
         return slot.fingerprint in (
             app_fingerprint(environment, properties, text, self.release) for text in (unit, command)

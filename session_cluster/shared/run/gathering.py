@@ -17,17 +17,18 @@ from session_cluster.shared.cluster.packages import known_packages
 from session_cluster.shared.cluster.paths import Paths
 
 FACTS_TIMEOUT = 60
-# Tries to open an IPv6 socket: the kernel may lack IPv6, or a filter may forbid it. bash is on
-# every Debian and Ubuntu, and starts faster than Python. It sends nothing; its connect may fail.
+# Tests whether the host can open an IPv6 socket: the kernel may lack IPv6, or a filter may forbid
+# it. bash is on every Debian and Ubuntu, and starts faster than Python. The test sends no packet,
+# and ignores a failure of connect().
 TRY_IPV6_SOCKET = "LC_ALL=C bash --norc -c ': </dev/udp/::1/9' 2>&1"
 OPENS_IPV6_SOCKET = f"! {TRY_IPV6_SOCKET} | grep -q ': socket: '"
-# facts.sh replaces this name to find other apps' files.
+# Path templates for finding other apps' files. facts.sh replaces ANOTHER with an app's name.
 ANOTHER = Paths("ANOTHER")
 # Actuator's number of sessions in a server's memory, if the app exposes its metrics.
 SESSIONS_METRIC = "/metrics/tomcat.sessions.active.current"
-# The app's unit hides them (ProtectHome) or replaces them with private ones.
+# The folders that the app's systemd unit hides (ProtectHome) or replaces with private folders.
 HIDDEN_FOLDERS = ("/home", "/root", "/run/user", "/tmp", "/var/tmp")
-# Their disks need free space for a deploy.
+# The folders whose file systems need free space for a deploy.
 GROWING_FOLDERS = ("/opt", "/var", "/etc")
 
 
@@ -50,7 +51,10 @@ def gather_facts(hosts: Hosts, member: Member, variables: Mapping[str, str]) -> 
 def fact_variables(
     cluster: Cluster, member: Member, desired_release: str = "", checks_health: bool = False
 ) -> dict[str, str]:
-    """Return the variables of facts.sh. Health checks send requests, so a deploy does without."""
+    """Return the variables for facts.sh.
+
+    `checks_health` enables the health checks. A deploy skips them, because they send requests.
+    """
     settings = cluster.settings
     pages = (s.path for s in settings.journey if s.method == "GET" and "{" not in s.path)
     return {
@@ -72,7 +76,7 @@ def fact_variables(
 
 def _system_variables(cluster: Cluster) -> dict[str, str]:
     settings = cluster.settings
-    # The ports of all roles, not only the host's own.
+    # Include the ports of all roles, even of roles that this host doesn't have.
     ports = {settings.http_port, settings.https_port, settings.app_port, settings.actuator.port}
     ports |= {
         settings.second_port,

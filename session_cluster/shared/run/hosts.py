@@ -1,4 +1,4 @@
-"""The hosts of an inventory with their facts, which are read at the same time, once per stage."""
+"""Reads the facts of an inventory's hosts concurrently, and caches them for each pyinfra stage."""
 
 from collections.abc import Iterable
 from functools import cache
@@ -39,15 +39,15 @@ def inventory_hosts(inventory: Inventory) -> list[InventoryHost]:
 
 @cache
 def cluster_of(inventory: Inventory) -> Cluster:
-    """Return the cluster of a pyinfra inventory; all its hosts share one."""
+    """Return the cluster of a pyinfra inventory. The cache gives all hosts the same object."""
     return build_cluster(inventory_hosts(inventory))
 
 
 class ClusterHosts(Hosts):
-    """The hosts of an inventory, with their cluster, its settings and their facts."""
+    """The hosts of an inventory, with the cluster model, the settings and each host's facts."""
 
     paths: Paths
-    # Its files are verified, like those of the running release.
+    # The release whose files facts.sh verifies, in addition to the files of the running release.
     desired_release = ""
     checks_health = False
 
@@ -57,14 +57,18 @@ class ClusterHosts(Hosts):
         self.settings = self.cluster.settings
         super().__init__(inventory, self.cluster.members, self.settings.paths)
         self._facts: dict[StateStage, dict[str, Greenlet[..., HostFacts | RefusedError]]] = {}
-        # Each host's first facts in the latest stage, from before the run changed it.
+        # The first facts read from each host in the latest stage, before the command changed that
+        # host.
         self.first_facts: dict[Member, HostFacts] = {}
         # The Redis keys that may belong to test visitors. The count of sessions leaves them out.
         self.test_sessions = set[str]()
 
     @property
     def test_session_ids(self) -> list[str]:
-        """Without the namespace, because a draining slot may have another one than the settings."""
+        """The session IDs in `test_sessions`, without the Redis namespace.
+
+        A draining JVM may use a different namespace from the one in the settings.
+        """
         return sorted(key.rpartition(":")[2] for key in self.test_sessions)
 
     def facts(self, member: Member) -> HostFacts:
@@ -99,7 +103,7 @@ class ClusterHosts(Hosts):
             self._facts.setdefault(self.stage, {})[member.name] = job
 
     def inspect_sessions(self, servers: Iterable[Member], profile: Profile) -> None:
-        """Add to the facts of app servers whether their sessions can move to a profile."""
+        """Test whether the servers' live sessions can move to `profile`, and update the facts."""
         for server in servers:
             facts = self.facts(server)
             if any(slot.needs_inspection for slot in facts.slots):
@@ -111,7 +115,7 @@ class ClusterHosts(Hosts):
         return facts.with_inspection(facts_in(result.lines))
 
     def used_redis(self) -> set[str]:
-        """Return the addresses at which app servers without Sentinel keep their sessions."""
+        """Return the Redis hosts in which running apps store sessions without using Sentinel."""
         running = (app for app in map(self.facts, self.cluster.app) if app.answers)
         stores = filter(None, (app.slot("active").session_store for app in running))
         return {

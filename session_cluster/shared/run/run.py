@@ -1,4 +1,4 @@
-"""One run of the kit: its hosts, their facts and the decisions."""
+"""Defines `Run`, the state that all steps share during one execution of a command."""
 
 from collections.abc import Mapping
 
@@ -31,18 +31,18 @@ from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.decision import Decision
 from session_cluster.shared.run.hosts import ClusterHosts
 
-# How long the audit log may wait for hosts that haven't been read yet.
+# The timeout for reading any facts that are still missing when the audit log entry is written.
 AUDIT_SECONDS = 20
 
 
 class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
-    """A run, with the hosts' facts and the decisions.
+    """One execution of a command, with the hosts' facts and the desired state.
 
-    Nothing here outlives the run: all state is on the hosts.
+    Nothing in this object outlives the run, because all persistent state is on the hosts.
     """
 
     def __init__(self, inventory: Inventory, command: Command) -> None:
-        """Read the cluster, and a deploy's artifact; raises RefusedError."""
+        """Build the cluster and, for a deploy, read the JAR; raises RefusedError."""
         super().__init__(inventory)
         self.command = command
         settings = self.settings
@@ -91,10 +91,11 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         return f"{self.command.work} of {settings.app_name}"
 
     def _sets_up_redis(self, is_last: bool) -> bool:
-        """Return whether an app server may configure Redis when it starts.
+        """Return whether any app server may send CONFIG commands to Redis when the app starts.
 
-        Servers that an earlier kit deployed do. After the rollout (`is_last`), only the JAR, the
-        settings and servers that were left out of the run count.
+        Apps that a previous kit version deployed send such commands. After the rollout (`is_last`)
+        those apps have been replaced, so the result depends only on the JAR, the settings, and
+        whether the run skipped any server.
         """
         artifact, servers = self.decision.artifact, self.cluster.app
         if (artifact and artifact.sets_up_redis) or servers != self.cluster.every_app:
@@ -106,13 +107,20 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         return not is_last and any(self.facts(server).sets_up_redis for server in servers)
 
     def needs_update(self, server: Member) -> bool:
-        """Return whether a host is an app server that has yet to start the desired revision."""
+        """Return whether a host is an app server that must still start the desired revision.
+
+        A revision is a release plus its settings.
+        """
         facts = self.facts(server)
         is_done = facts.active and self.decision.is_desired(server, facts.slot("active"))
         return server in self.cluster.app and (self.command.renews_passwords or not is_done)
 
     def found_lock(self, member: Member) -> FoundLock:
-        """Return a host's lock; raises RefusedError if commands don't run as root there."""
+        """Return a host's deploy lock.
+
+        Raises RefusedError if commands don't run as root on the host, or if a newer kit version has
+        written state that this version can't read.
+        """
         self.require_root(member)
         facts = self.facts(member)
         if facts.host_format > HOST_FORMAT:
@@ -123,12 +131,12 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         return FoundLock(facts.lock, facts.lock_age)
 
     def was_interrupted(self, member: Member) -> bool:
-        """Return whether an interrupted run has left its lock, or the mark of an updated server."""
+        """Return whether an interrupted run has left its lock or its `moved` marker on a host."""
         facts = self.facts(member)
         return bool(facts.lock) or facts.moved
 
     def audit(self) -> Mapping[str, object]:
-        """Return each server's previous release and profile, and the new ones."""
+        """Return the release and session profile before and after the run, for the audit log."""
         try:
             with Timeout(AUDIT_SECONDS, RefusedError):
                 before = {server.name: self._before_run(server) for server in self.cluster.app}

@@ -1,7 +1,8 @@
-"""Replaces how pyinfra reads inventories, group_data and --data.
+"""Replaces pyinfra's readers for inventories, group_data and --data.
 
-pyinfra prints a traceback for a file with an unexpected encoding, ignores files and settings that
-it doesn't know, and turns texts into numbers. It also reads no defaults outside the current folder.
+pyinfra's readers print a traceback for a file with an unexpected encoding, ignore unknown files and
+settings, and convert numeric strings to numbers. They also wouldn't find the kit's defaults outside
+the current folder.
 """
 
 import json
@@ -49,11 +50,13 @@ from session_cluster.shared.startup.operator_files import (
     stray_settings,
 )
 
-# Settings in an inventory file, where they have no effect, with that file.
+# The settings found in an inventory file, where they have no effect. Maps each name to (file,
+# value).
 _stray: dict[str, tuple[str, Any]] = {}
 DEFAULTS = KIT / "group_data"
 
-# pyinfra would turn `--data NAME=0042` into 42. TEXTS stay texts; NAMES may also be null or a list.
+# pyinfra would turn `--data NAME=0042` into 42. The settings in TEXTS always remain strings. The
+# settings in NAMES never become numbers, but may be null or a list.
 NAMES = {"spring_profiles", "without", *SSH_FILES, *SSH_NAMES, *SSH_PASSWORDS}
 TEXTS = {name for name, field in Settings.model_fields.items() if field.annotation is str} - NAMES
 
@@ -83,12 +86,16 @@ def validate_cluster(inventory: Inventory) -> None:
                 f"to group_data/{Path(file).stem}.py."
             )
     if deploys_a_jar():
-        # A refusal shouldn't wait for the hosts.
+        # Read the JAR now, so that an invalid JAR is refused before connecting to the hosts.
         read_artifact(settings.jar)
 
 
 def _group_data(folder: str) -> dict[str, dict[str, Any]]:
-    """Return the user's settings for each group. In a checkout, they lie next to the defaults."""
+    """Return the user's settings for each group.
+
+    In a checkout of the kit, the same folder also holds the files with the defaults, which are
+    skipped.
+    """
     has_defaults = Path(folder).resolve() == DEFAULTS.resolve()
     return {
         group: with_files_of(_folder(), settings)
@@ -100,7 +107,7 @@ def _group_data(folder: str) -> dict[str, dict[str, Any]]:
 def _add_defaults(inventory: Inventory) -> None:
     """Give each host the defaults that it still lacks.
 
-    As data of a group, they would outrank the user's all.py.
+    If the defaults were loaded as group data, a group's defaults would override the user's all.py.
     """
     defaults = _read_defaults(["all", *inventory.groups])
     for host in inventory:
@@ -115,13 +122,17 @@ def _read_defaults(groups: Sequence[str]) -> dict[str, dict[str, Any]]:
     defaults = {file.stem: settings_of(run_file(file)) for file in files if file.is_file()}
     _warn_of_repeated_defaults(defaults)
     if not Path(state.cwd or "").samefile(KIT) and not isfile(defaults["all"][KNOWN_HOSTS]):
-        # The default is for a checkout, which has its inventories in a folder.
+        # The default path only fits a checkout of the kit, which has its inventories in a
+        # subfolder.
         defaults["all"][KNOWN_HOSTS] = "known_hosts"
     return {group: with_files_of(_folder(), settings) for group, settings in defaults.items()}
 
 
 def _warn_of_repeated_defaults(defaults: Mapping[str, Mapping[str, Any]]) -> None:
-    """In a checkout, users can edit these files. The kit can't tell which line is theirs."""
+    """Warn if the kit's all.py and a role's file in group_data/ set a name to different values.
+
+    In a checkout, users can edit both files, and the kit can't tell which value the user wrote.
+    """
     for group in ROLES:
         for name, value in defaults.get(group, {}).items():
             if defaults["all"].get(name, value) != value:
@@ -137,13 +148,13 @@ def _settings_in(path: Path) -> Iterator[tuple[str, dict[str, Any]]]:
         return
     if error := misnamed_file(path, set(ctx_inventory.get().groups)):
         raise RefusedError(error)
-    # macOS adds files such as ._production.py to archives and shared disks.
+    # Skip hidden files: macOS adds files such as ._production.py to archives and shared disks.
     for file in sorted(path.glob("[!.]*.py")):
         yield file.stem, settings_of(run_file(file))
 
 
 def _command_line_data(typed: Sequence[str], login: Mapping[str, Any]) -> dict[str, Any]:
-    """Read the items of --data, and find their files; options such as --ssh-user win."""
+    """Parse --data and resolve its file paths. Options such as --ssh-user take precedence."""
     return typed_files(_folder(), {**typed_data(typed), **login})
 
 
@@ -155,7 +166,7 @@ def replace_pyinfra_readers() -> None:
 
 @short_refusals()
 def typed_data(items: Iterable[str]) -> dict[str, Any]:
-    """Return the values of items such as app_port=8081; raises RefusedError."""
+    """Parse --data items such as app_port=8081; raises RefusedError."""
     texts = dict(item.split("=", 1) for item in items)
     return {name: _value(name, text) for name, text in texts.items()}
 

@@ -1,4 +1,4 @@
-"""Checks of the command line."""
+"""Inspects pyinfra's command line, and refuses invalid or unsafe options."""
 
 import shlex
 import sys
@@ -15,7 +15,7 @@ from roles.engine.inventory_file import find_inventory
 from roles.engine.steps.failures import can_ask
 from session_cluster.shared.catalog import command_of
 
-# The name under which `exec` and `logs` start pyinfra.
+# The program name (argv[0]) with which `exec` and `logs` start pyinfra.
 SHELL_PROGRAM = "session-cluster exec"
 ASKING_FLAGS = ("same_sudo_password", "ssh_password_prompt")
 REFUSED_FLAGS = {
@@ -30,8 +30,8 @@ UNCONFIRMED = (
     "Nothing was changed: the run needs a confirmation, but there is no terminal. Add -y, or --dry "
     "for a dry run."
 )
-# What a deploy with the current command line would be refused for. While deploy files run, click's
-# options are not available.
+# The errors that the current command line would cause for a deploy. They are saved at start-up,
+# because click's options are no longer available while a user's deploy file runs.
 _errors_of_a_deploy: list[str] = []
 _inventory = ["INVENTORY"]
 
@@ -40,13 +40,14 @@ DETAILS = (*("verbosity", "debug", "debug_all", "debug_facts", "debug_operations
 
 
 def _commands() -> list[Command | None]:
-    """Return the command of each script on the command line; None for anything else."""
+    """Return the kit's command for each operation on the command line, or None if it has none."""
     parameters = click.get_current_context().params
     operations, folder = parameters["operations"], parameters["chdir"]
-    # The words of a shell command may look like scripts.
+    # The arguments of `exec` are a shell command, even if they look like the names of scripts.
     if operations[0] == "exec":
         return [None]
-    # pyinfra has changed to that folder, and accepts paths that begin with it.
+    # pyinfra has already changed to the --chdir folder, but accepts paths that begin with that
+    # folder.
     paths = (each if exists(each) or not folder else relpath(each, folder) for each in operations)
     return list(map(command_of, paths))
 
@@ -56,7 +57,7 @@ def _kit_commands() -> list[Command]:
 
 
 def runs_kit_script() -> bool:
-    """Return whether the run needs valid settings, unlike `pyinfra ... exec` and `fact`."""
+    """Return whether the command line names a script of the kit, and so needs valid settings."""
     return bool(_kit_commands())
 
 
@@ -99,7 +100,7 @@ def limit() -> Sequence[str]:
 def _calls_deploy_site() -> bool:
     """Return whether the command line names a user's deploy file that calls `deploy_site()`.
 
-    The output must be chosen before pyinfra runs the file, so this searches the file's text.
+    Searches the file's text, because the output format must be chosen before pyinfra runs the file.
     """
     operations = click.get_current_context().params["operations"]
     files = (Path(each) for each in operations if each.endswith(".py") and isfile(each))
@@ -107,9 +108,10 @@ def _calls_deploy_site() -> bool:
 
 
 def is_quiet() -> bool:
-    """Return whether the kit's output replaces pyinfra's.
+    """Return whether the kit's output replaces pyinfra's output.
 
-    A deploy's JSON is pyinfra's own; the status prints the kit's.
+    With --json, a deploy prints pyinfra's JSON, but a read-only command such as `status` keeps the
+    kit's output.
     """
     parameters = click.get_current_context().params
     requested = {name for name in DETAILS if parameters[name]}
@@ -118,7 +120,7 @@ def is_quiet() -> bool:
 
 
 def kit_command() -> str:
-    """Return the command of this run without its options, which may contain secrets."""
+    """Return the current command line without its options, which may contain secrets."""
     parameters = click.get_current_context().params
     inventory, files = parameters["inventory"], parameters["operations"]
     if runs_own_code():
@@ -127,7 +129,7 @@ def kit_command() -> str:
 
 
 def command_for(script: str, *options: str) -> str:
-    """Return another command for the inventory of this run."""
+    """Return the command line that runs `script` on the current inventory, for use in messages."""
     return shlex.join(["session-cluster", script, *_inventory, *options])
 
 
@@ -158,7 +160,7 @@ def refuse_unsafe_invocation() -> None:
 
 
 def refuse_unsafe_inclusion() -> None:
-    """Raise RefusedError if the command line of another deploy file would break the rollout."""
+    """Raise RefusedError if a user's deploy file was started with options that break a rollout."""
     _refuse(_errors_of_a_deploy)
 
 

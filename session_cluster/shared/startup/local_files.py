@@ -1,4 +1,4 @@
-"""Prepares the data that pyinfra gets, and finds the files of this machine that it names."""
+"""Normalizes inventory data before pyinfra gets it, and resolves the local file paths in it."""
 
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -19,9 +19,9 @@ KNOWN_HOSTS = "ssh_known_hosts_file"
 
 @short_refusals()
 def prepared(data: Mapping[str, Any]) -> dict[str, Any]:
-    """Return data with its paths and `without` as plain text; raises RefusedError.
+    """Return the data with its paths and `without` converted to strings; raises RefusedError.
 
-    pyinfra and the choice of hosts use these before the settings are validated.
+    pyinfra and the host selection use these values before the settings are validated.
     """
     if error := data_error(data):
         raise RefusedError(error)
@@ -38,20 +38,20 @@ def _each(change: Callable[[Any], Any], value: Any) -> Any:
 
 
 def _expanded(value: Any) -> Any:
-    # The validation reports an invalid path.
+    # Keep an invalid path unchanged. The validation of the settings reports it later.
     with suppress(ValueError):
         return local_path(value)
     return value
 
 
 def with_files_of(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
-    """Return prepared data with the full paths of those files that are in an inventory's folder.
+    """Normalize the data, and resolve each file path that exists in the inventory's `folder`.
 
-    Other relative paths stay as they are, and start in the current folder.
+    Other relative paths are left unchanged, and so are relative to the current folder.
     """
     found = prepared(data)
     for name in FILES & found.keys():
-        # Messages show the path of known_hosts in commands.
+        # Keep the path of known_hosts relative, because messages quote it in suggested commands.
         path_of = relpath if name == KNOWN_HOSTS else str
         found[name] = _each(partial(_found, folder, path_of), found[name])
     return found
@@ -67,7 +67,7 @@ def _exists(path: Path) -> bool:
 
 
 def typed_files(folder: Path, data: Mapping[str, Any]) -> dict[str, Any]:
-    """Do the same for settings from the command line, which prefers the current folder."""
+    """Resolve file paths from the command line against the current folder, or else `folder`."""
     data = prepared(data)
     elsewhere = {
         name: value

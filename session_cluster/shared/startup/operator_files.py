@@ -1,4 +1,4 @@
-"""Runs the operator's Python files, inventories and group_data, and reports errors by line."""
+"""Executes the operator's inventory and group_data files, and reports errors with line numbers."""
 
 import ast
 import sys
@@ -17,12 +17,12 @@ from roles.engine.text_files import decoded, garbled_line
 from session_cluster.shared.cluster.settings import Settings
 
 PYINFRA_KEYS = [name for name in (*CONNECTION_KEYS, *STEERING_KEYS) if name.startswith("_")]
-# JSON and YAML literals, and what Python calls them.
+# JSON and YAML literals, with their Python equivalents.
 LITERALS = {"true": "True", "false": "False", "null": "None", "yes": "True", "no": "False"}
 # The kit's groups, and pyinfra's group of all hosts.
 ROLES = ("lb", "app", "redis", "all")
 HOST = 'a host is a name, "app1", or a name with its data, ("app1", {"ssh_hostname": "…"})'
-# Copies of group_data/all.py from earlier versions import it by these names.
+# Users' copies of group_data/all.py from previous kit versions import `transport` by these names.
 sys.modules.update(dict.fromkeys(("roles.transport", "roles.connection.transport"), transport))
 
 
@@ -46,7 +46,8 @@ def run_file(path: Path) -> dict[str, Any]:
         raise _error(path, lines, line, problem)
     names: dict[str, Any] = {"__file__": str(path)}
     try:
-        # Programs read the kit's standard output as JSON.
+        # A print() in the file must not corrupt the JSON that other programs read from the kit's
+        # stdout.
         with redirect_stdout(sys.stderr):
             exec(compile(tree, str(path), "exec"), names)
     except RefusedError:
@@ -75,7 +76,7 @@ def settings_of(names: dict[str, Any]) -> dict[str, Any]:
 
 
 def _is_helper(name: str) -> bool:
-    """Return whether a name is private to the file, and not a misspelt key of pyinfra's."""
+    """Return whether a name is private (_name), and doesn't resemble a pyinfra key like _sudo."""
     if not name.startswith("_"):
         return False
     return name.startswith("__") or not get_close_matches(name, PYINFRA_KEYS, cutoff=0.8)
@@ -107,7 +108,7 @@ def _imported(tree: ast.Module) -> Iterator[str]:
 
 
 def misnamed_file(folder: Path, groups: set[str]) -> str | None:
-    """Report a file of group_data that is ignored because of its case or its ending."""
+    """Return an error message if a group_data file would be ignored for its case or extension."""
     known = {group.lower(): group for group in groups}
     files = sorted(folder.iterdir()) if folder.is_dir() else []
     for file in files:
@@ -127,13 +128,13 @@ def groups_of(path: Path, names: Mapping[str, Any]) -> dict[str, Any]:
         name: _group(path, name, value)
         for name, value in names.items()
         if not name.startswith("_") and isinstance(value, list | tuple)
-        # Other lists may be anything.
+        # A list that isn't named after a role is a group only if it looks like a list of hosts.
         if name in ROLES or (name not in Settings.model_fields and _names_hosts(value))
     }
 
 
 def stray_settings(names: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the settings in an inventory file, which pyinfra ignores there."""
+    """Return the settings that are defined in an inventory file, where pyinfra ignores them."""
     return {name: value for name, value in names.items() if name in Settings.model_fields}
 
 
@@ -143,7 +144,7 @@ def _names_hosts(value: Any) -> bool:
 
 
 def _group(path: Path, name: str, value: Any) -> Any:
-    # A trailing comma after the bracket makes a tuple of the list.
+    # A trailing comma, as in `app = [...],`, wraps the list in a tuple.
     if isinstance(value, tuple) and len(value) == 1 and isinstance(value[0], list):
         value = value[0]
     hosts = value[0] if _has_data(value) else value
@@ -166,5 +167,5 @@ def _has_data(value: Any) -> bool:
 
 
 def _is_pair(value: Any) -> bool:
-    """Return whether a value is a name, or a list of hosts, with its data."""
+    """Return whether a value has the form (host name, data) or (list of hosts, data)."""
     return isinstance(value, tuple) and len(value) == 2 and isinstance(value[1], dict)

@@ -1,8 +1,8 @@
 """Lets only the operator's own files import from the current folder.
 
-pyinfra adds that folder to Python's path. A file there would then stand in for a module that a
-library only tries to import, such as brotli or gssapi. This module imports only what Python
-has loaded at its start, because such a file could stand in for anything else.
+pyinfra adds the current folder to sys.path. A file in that folder could then be executed in place
+of a library's optional dependency, such as brotli or gssapi. For the same reason, this module
+imports only modules that Python has already loaded at start-up.
 """
 
 import os
@@ -12,7 +12,7 @@ import sys
 def hide_own_modules() -> None:
     here = os.getcwd()
     sys.path[:] = [folder for folder in sys.path if folder not in (".", here)]
-    # It may be a checkout, in which Python finds the kit itself.
+    # If the current folder is a checkout of the kit, Python needs it on the path to import the kit.
     if os.path.normpath(f"{__file__}/../../../..") == here:
         show_own_modules()
 

@@ -1,7 +1,8 @@
-"""Lets the operator's files import a package `roles` of their own, although the kit has one.
+"""Lets the operator's files import their own `roles` package.
 
-Both may have modules of the same name, such as roles.app. So theirs is loaded as `own_roles`, and
-the import statements of their files lead there.
+The kit also has a package named `roles`, and both packages may have modules of the same name, such
+as roles.app. So the operator's package is loaded as `own_roles`, and import statements in the
+operator's files are redirected to it.
 """
 
 import builtins
@@ -18,7 +19,7 @@ ALIAS = "own_roles"
 
 
 def admit_own_roles() -> None:
-    """Do so if the current folder has a folder `roles`, and is not the kit's checkout."""
+    """Redirect the operator's imports to ./roles, if the operator has such a folder."""
     folder = Path.cwd() / "roles"
     if not folder.is_dir() or any(map(folder.samefile, PACKAGES)):
         return
@@ -42,9 +43,10 @@ def admit_own_roles() -> None:
 
 
 def admit_own_functions() -> None:
-    """Let the command line name a function of theirs, unless the kit has a module of that name.
+    """Let the command line name a function in the operator's `roles` package.
 
-    pyinfra imports it before it reads config.py, and without an import statement.
+    pyinfra imports such a function before it reads config.py, and without an import statement, so
+    the redirection doesn't apply. If the kit has a module of the same name, the kit's module wins.
     """
     sys.modules["roles"].__path__.append("roles")
 
@@ -55,7 +57,11 @@ def _is_kits_file(names: Mapping[str, Any]) -> bool:
 
 
 def _has_module(folder: Path, path: Sequence[str]) -> bool:
-    """A copy of the kit's group_data/all.py still finds the kit's module that it imports."""
+    """Return whether the operator's `roles` folder contains the module.
+
+    Other imports aren't redirected, so a copy of the kit's group_data/all.py can still import from
+    the kit's `roles`.
+    """
     return not path or bool(PathFinder.find_spec(path[-1], [str(folder.joinpath(*path[:-1]))]))
 
 

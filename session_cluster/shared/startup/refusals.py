@@ -9,7 +9,7 @@ import click
 @contextmanager
 def showing_refusals() -> Iterator[None]:
     """Report a RefusedError without a traceback."""
-    # Imported here because it loads pyinfra, which `--help` doesn't need.
+    # Imported lazily, because the module loads pyinfra, which `--help` doesn't need.
     from roles.engine.errors import RefusedError
 
     try:

@@ -1,4 +1,4 @@
-"""Chooses the hosts of a run: those of --limit, except those of `without`."""
+"""Selects the hosts to run on: the hosts that match --limit, minus the `without` setting."""
 
 from collections.abc import Sequence
 from fnmatch import fnmatch
@@ -13,7 +13,7 @@ from session_cluster.shared.startup.inputs import validate_cluster
 
 
 def selection_error(inventory: Inventory, limit: Sequence[str], needs_all: bool) -> str | None:
-    """Report a --limit that names no host, or leaves out one that the command `needs_all` of."""
+    """Return an error message if --limit matches no host, or omits a host despite `needs_all`."""
     names = [host.name for host in inventory]
     if not names:
         return "The inventory has no hosts: name an inventory file, or a host that SSH can find."
@@ -33,20 +33,23 @@ def selection_error(inventory: Inventory, limit: Sequence[str], needs_all: bool)
 
 
 def left_out(inventory: Inventory) -> list[str]:
-    """Return the hosts of `without`."""
+    """Return the hosts that the `without` setting names."""
     names = {name for host in inventory for name in str(host.data.get("without") or "").split(",")}
     return [host.name for host in inventory if host.name in names]
 
 
 def exclude_hosts(state: State) -> None:
-    """Exclude the hosts of `without` from connections and steps."""
+    """Exclude the hosts in the `without` setting from connections and steps."""
     if names := left_out(state.inventory):
         chosen = filter(state.is_host_in_limit, state.inventory)
         limit_hosts(state, [host for host in chosen if host.name not in names])
 
 
 def select_hosts(state: State, limit: Sequence[str], needs_all: bool) -> None:
-    """Raise RefusedError for a run without hosts; pyinfra would exit with 0."""
+    """Validate --limit and apply `without`.
+
+    Raises RefusedError if no host remains, because pyinfra would do nothing and exit with 0.
+    """
     if error := selection_error(state.inventory, limit, needs_all):
         raise RefusedError(error)
     exclude_hosts(state)
@@ -55,7 +58,10 @@ def select_hosts(state: State, limit: Sequence[str], needs_all: bool) -> None:
 
 
 def warn_before_shell_command(state: State) -> None:
-    """Name left out hosts and invalid settings. The command still runs: it may be the repair."""
+    """Warn of skipped hosts and invalid settings.
+
+    Invalid settings don't stop the shell command, because the user may need it for a repair.
+    """
     if names := left_out(state.inventory):
         logger.warning(f"Left out: {', '.join(names)} (without).")
     try:

@@ -1,1 +1,1 @@
-"""Test visitors who follow the journey."""
+"""Test visitors: HTTP clients that test a site with a scripted list of requests, the journey."""

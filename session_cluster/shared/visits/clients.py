@@ -22,8 +22,9 @@ AS_TEST = {TEST_HEADER: "1"}
 def trusting(certificate: bytes | None) -> ssl.SSLContext:
     """Return a TLS context that trusts a certificate and its chain, whoever issued it.
 
-    Without a certificate the connection is plain HTTP. The system's certificates are never loaded:
-    that would take longer than a journey.
+    Without a certificate, the context trusts nothing, which is enough for plain HTTP. The system's
+    CA certificates are never loaded, because that would take longer than all of a visitor's
+    requests.
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     if certificate is not None:
@@ -62,7 +63,8 @@ class SiteTransport(httpx.HTTPTransport):
         self, backend: httpcore.NetworkBackend, context: ssl.SSLContext, source: str | None = None
     ) -> None:
         super().__init__(verify=context)
-        # httpx has no argument for a network backend, and only uses this pool to send requests.
+        # httpx has no argument for a network backend, so replace the pool through which it sends
+        # all requests.
         self._pool = httpcore.ConnectionPool(
             network_backend=backend, ssl_context=context, local_address=source
         )
@@ -83,9 +85,9 @@ def forwarded_headers(cluster: Cluster) -> dict[str, str]:
 def server_client(
     cluster: Cluster, server: Member, port: int, transport: Transport, seconds: float
 ) -> httpx.Client:
-    """Return a client that connects to a server through its host's SSH connection.
+    """Return a client that connects to an app through the SSH connection to the app's host.
 
-    It sends the headers of a load balancer, over plain HTTP.
+    Like a load balancer, the client uses plain HTTP and adds the X-Forwarded-* headers.
     """
     return httpx.Client(
         base_url=site_url(cluster.settings, cluster.lb[0].url_address),
@@ -99,7 +101,8 @@ def server_client(
 def nginx_client(cluster: Cluster, transport: Transport, seconds: float) -> httpx.Client:
     """Return a client that connects to nginx through its load balancer's SSH connection."""
     settings, context = cluster.settings, trusting(None)
-    # SSH has authenticated the host, and the connection doesn't leave it.
+    # Skip certificate verification: SSH has authenticated the host, and the forwarded connection
+    # goes to that host's loopback address.
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     begins_with = PROXY_PROTOCOL if settings.proxy_protocol else b""
     forwarding = Forwarding(transport, "127.0.0.1", settings.visitor_port, begins_with)
@@ -125,7 +128,8 @@ def lb_client(
     `address` is written as in a URL. Over HTTPS, the client trusts `certificate` and its chain.
     """
     context = trusting(certificate)
-    # The operator's own certificate may have any name; the verification reports that.
+    # A certificate that the operator manages may be for any host name. `verify` reports a mismatch
+    # separately.
     context.check_hostname = not (settings.nginx_site and settings.has_certificate_on_hosts)
     return httpx.Client(
         base_url=site_url(settings, address),

@@ -1,4 +1,4 @@
-"""HTTP to an app or nginx through its host's SSH connection, so that no other port must be open."""
+"""Tunnels HTTP to an app or nginx through SSH, so that no other port needs to be reachable."""
 
 import ssl
 from collections.abc import Iterable
@@ -11,9 +11,10 @@ from paramiko import Channel, ChannelException, SSHException, Transport
 
 # SSH requires a source address for forwarded connections, but it has no effect here.
 NOWHERE = ("127.0.0.1", 0)
-# sshd's answer if its configuration forbids forwarding (RFC 4254, 5.1).
+# sshd's error code if its configuration forbids forwarding (RFC 4254, 5.1).
 PROHIBITED = 1
-# Not used for TLS. It avoids loading the system's certificates, which takes longer than a journey.
+# A marker context that makes `start_tls` skip TLS. Passing a context also keeps httpx from loading
+# the system's CA certificates, which takes longer than all of a test visitor's requests.
 NO_TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 
 
@@ -47,7 +48,7 @@ class ForwardedStream(httpcore.NetworkStream):
         server_hostname: str | None = None,
         timeout: float | None = None,
     ) -> httpcore.NetworkStream:
-        """With NO_TLS, do nothing: app servers get plain HTTP, as from the load balancers."""
+        """Start TLS on the channel, unless the context is NO_TLS: app servers expect plain HTTP."""
         if ssl_context is NO_TLS:
             return self
         try:
@@ -59,11 +60,11 @@ class ForwardedStream(httpcore.NetworkStream):
             raise httpcore.ConnectError(str(error)) from None
 
     def close(self) -> None:
-        """Close the channel; the SSH connection stays."""
+        """Close the channel, but leave the SSH connection open."""
         self._channel.close()
 
     def get_extra_info(self, info: str) -> Any:
-        """Return whether the channel is readable, which means closed if the connection is idle."""
+        """Support "is_readable", with which httpcore detects that an idle connection was closed."""
         channel = self._channel
         return channel.closed or channel.recv_ready() if info == "is_readable" else None
 
@@ -100,7 +101,7 @@ class Forwarding(httpcore.NetworkBackend):
 
 
 def forwarding_refusal(transport: Transport, address: str, port: int) -> str | None:
-    """Report that sshd forbids forwarding to an address; None if it doesn't."""
+    """Return an error message if sshd forbids forwarding to an address; None otherwise."""
     try:
         transport.open_channel("direct-tcpip", (address, port), NOWHERE).close()
     except ChannelException as error:

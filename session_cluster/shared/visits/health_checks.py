@@ -1,7 +1,8 @@
-"""Health checks with test visitors, from this machine, before a server returns to the rotation.
+"""Health checks that test visitors run from the control machine, before a slot gets traffic.
 
-The new release must read a session of the previous one, and a new visitor must get a session,
-which must be in Redis if the profile stores sessions there.
+A slot is one of the two JVM instances of an app server. Each test visitor sends the journey, a
+scripted list of requests. The new release must read a session of the previous release, and a new
+visitor must get a session, which must be in Redis if the profile stores sessions there.
 """
 
 import re
@@ -31,10 +32,11 @@ from session_cluster.shared.visits.sessions import expects_session, session_cook
 from session_cluster.shared.visits.visitor import Visitor
 from session_cluster.shared.visits.walk import StepFailedError
 
-# The names of these checks. The host itself checks "start" and "readiness".
+# The names of this module's checks. The checks "start" and "readiness" run on the host itself.
 SESSIONS, SMOKE = "sessions", "smoke"
-# A JVM is slow after its start: better for the test visitor than for real ones. It is warm when the
-# last looks were about as fast as the ones before, and in any case after the most.
+# A new JVM is slow, so a test visitor warms it up before real visitors arrive. The warm-up ends
+# when the last LAST_LOOKS requests were hardly faster than the earlier requests, or after
+# MOST_LOOKS requests.
 LAST_LOOKS, MOST_LOOKS = 4, 30
 AS_FAST = 0.9
 OLD_SESSION = "a session of the previous release can't be read"
@@ -49,22 +51,23 @@ NO_USER_YET = (
 
 
 def is_warm(seconds: Sequence[float]) -> bool:
-    """Return whether a server no longer gets faster; `seconds` has the duration of each look."""
+    """Return whether response times have stopped improving, given each request's duration."""
     last, before = seconds[-LAST_LOOKS:], seconds[:-LAST_LOOKS]
     return len(before) >= LAST_LOOKS and min(last) >= AS_FAST * min(before)
 
 
 @dataclass
 class SharedUser:
-    """What a run's test visitors know of each other, because they all log in as the same user.
+    """The state that all test visitors share, because they all log in as the same user.
 
     An app may limit each user's sessions, as with Spring Security's maximumSessions. A further
     login is then refused, or ends the oldest session.
     """
 
-    # The journeys that test visitors have begun; each may have logged in.
+    # The number of journeys that test visitors have started. Each journey may have logged in.
     logins: int = 0
-    # Logs out the visitors who keep a session between steps, and returns whether there were any.
+    # A callback that logs out the test visitors who keep a session across the rollout's steps. It
+    # returns whether there were any such visitors.
     free_sessions: Callable[[], bool] = lambda: False
 
 
@@ -74,11 +77,13 @@ def shared_user_of(run: Run) -> SharedUser:
 
 
 class Visits:
-    """The test visitors of one slot; `said` has their lines for the user.
+    """Runs the test visitors of one slot, and collects their messages for the user in `said`.
 
-    With `is_plain`, they ask for the site over HTTP: an app that the kit has not started may ignore
-    the forwarded headers, and redirect there. The slot's `revision` decides their journey; by
-    default, it is the one that the run wants there.
+    With `is_plain`, the visitors use the site's http:// URL. An app that the kit didn't start may
+    ignore the forwarded headers, and redirect to that URL.
+
+    `revision` (a release plus its settings) selects the journey. The default is the revision that
+    the server should run after this command.
     """
 
     def __init__(
@@ -90,11 +95,11 @@ class Visits:
             plain = run.settings.model_copy(update={"tls": "off", "http_port": 80})
             self._cluster = replace(run.cluster, settings=plain)
         self.said: list[str] = []
-        # The server gave errors or no answer for all of smoke_timeout.
+        # Whether the smoke check still got a 5xx or no response when smoke_timeout expired.
         self.has_timed_out = False
         self._since = monotonic()
         self._secrets = journey_secrets(self.settings.journey)
-        # Each visitor who may have to log out, and the port at which it does.
+        # Each visitor who may have to log out, with the port to send the logout to.
         self._visitors: list[tuple[Visitor, int]] = []
         self._session_keys = set[str]()
         self._probe: Visitor | None = None
@@ -109,13 +114,13 @@ class Visits:
         return expects_session(settings, visitor.cookies)
 
     def session_cookies(self, cookies: Mapping[str, str]) -> dict[str, str]:
-        """Return the session cookies among these, also by the names that JVMs have reported."""
+        """Return the session cookies in `cookies`, including names that the JVMs have reported."""
         reported = reported_cookie_names(self.run)
         named = {name: value for name, value in cookies.items() if name in reported}
         return named | session_cookies(self.settings, cookies)
 
     def write_probe(self) -> None:
-        """Create a session with the running release, for the next one to read."""
+        """Create a test session on the running release, which the new release must later read."""
         facts, seconds = self.run.facts(self.member), self.settings.session_gate_timeout
         if not facts.active or not may_have_session(self.journeys[0]):
             return
@@ -125,16 +130,18 @@ class Visits:
         except StepFailedError as error:
             self.said.append(f"no test session from the running release: {error}")
             return
-        # The server is drained next, which waits for open connections.
+        # Close the connection, because the server is drained next, and draining waits for open
+        # connections.
         probe.client.close()
         if self.expects_session(probe):
             self._probe, self._probe_cookies = probe, session_cookies(self.settings, probe.cookies)
 
     def failed_check(self, keeps_in_redis: bool, warms_up: bool = True) -> str | None:
-        """Return the check that the server fails, with the error; None if it passes all.
+        """Run the health checks; return the failed check's name and error, or None if all pass.
 
-        The old session is checked and ended first, because an app may allow its user only
-        one. A server that fails both checks reports smoke, since no visitor can use it.
+        The old session is checked and ended first, because an app may allow only one session per
+        user. If both checks fail, the smoke check's error is returned, because it means that no
+        visitor can use the server.
         """
         unread = self._session_check()
         self._log_out()
@@ -142,7 +149,7 @@ class Visits:
         smoke, failed = self._smoke_check()
         if smoke and warms_up and not unread:
             self._warm_up(smoke)
-        # The logout may delete the cookies.
+        # Save the cookies first, because the logout may delete them.
         cookies = smoke.cookies if smoke and self.expects_session(smoke) else None
         forgotten = self.forget()
         if keeps_in_redis and cookies is not None:
@@ -151,7 +158,7 @@ class Visits:
         return failed or unread
 
     def unreadable(self, visitor: Visitor) -> str | None:
-        """Return the error of a visitor who comes from another release; None if there is none."""
+        """Return why this slot can't read a session from another release; None if it can."""
         if not self.expects_session(visitor):
             return None
         seconds = self.settings.session_gate_timeout
@@ -160,17 +167,17 @@ class Visits:
         try:
             within(seconds, self._look_again)
         except StepFailedError as error:
-            # The visitor may have another session now.
+            # Clean up, because the failed request may have created a new session.
             self.forget()
             return str(error)
         return None
 
     def forget(self) -> Forgotten:
-        """End the sessions of these visitors; the result has those that were in Redis."""
+        """End all visitors' sessions, and return the keys that were deleted from Redis."""
         keys = self._session_keys | {key for each, _ in self._visitors for key in self._keys(each)}
         forgotten = forget(self.run, keys)
         self._log_out()
-        # Without the library, the app may have answered the logout with a new session.
+        # If the app runs without the kit's Java library, the logout may have created a new session.
         forget(self.run, self._session_keys - keys)
         self._session_keys.clear()
         return forgotten
@@ -193,7 +200,7 @@ class Visits:
         return server_client(self._cluster, self.member, port, transport, seconds)
 
     def set_journey(self, visitor: Visitor, journey: Sequence[Step]) -> None:
-        """Continue with other steps, but keep the cookies and the placeholders' values."""
+        """Give a visitor a different journey, but keep its cookies and placeholder values."""
         visitor.journey = visitor.walk.journey = journey
 
     def visitor(self, port: int, seconds: int, journey: Sequence[Step]) -> Visitor:
@@ -204,12 +211,16 @@ class Visits:
         return visitor
 
     def receive(self, visitor: Visitor, seconds: int) -> None:
-        """Let a visitor from elsewhere continue here, with its cookies."""
+        """Connect an existing visitor to this slot, keeping the visitor's cookies."""
         self._connect(visitor, self.port, seconds)
         self._visitors.append((visitor, self.port))
 
     def receive_copy(self, visitor: Visitor, seconds: int) -> Visitor:
-        """Return a copy of a visitor who has come through nginx, which may rewrite cookie paths."""
+        """Return a copy of a visitor, connected to this slot.
+
+        The cookies are copied without their paths, because the visitor may have got them through
+        nginx, which may rewrite cookie paths.
+        """
         twin = copy(visitor)
         twin.walk = copy(visitor.walk)
         twin.client = twin.walk.client = self.client(self.port, seconds)
@@ -218,19 +229,23 @@ class Visits:
         return twin
 
     def _connect(self, visitor: Visitor, port: int, seconds: int) -> None:
-        # The visitor may get another session with its next request.
+        # Remember the current session for the clean-up, because the next request may replace it.
         self._session_keys.update(self._keys(visitor))
         visitor.client.close()
         visitor.move_to(self.client(port, seconds))
         self.set_journey(visitor, visitor.journey)
 
     def attempt(self, arrive: Callable[[Visitor], None], seconds: int) -> Visitor:
-        """Return a visitor who has completed a journey; raises the first one's StepFailedError."""
+        """Return a new visitor who has completed the preferred journey, or else the fallback.
+
+        If neither journey passes, raises the StepFailedError of the preferred journey.
+        """
         first, *others = self.journeys
         try:
             return self._arrived(first, arrive, seconds, self.port)
         except StepFailedError as error:
-            # A server error is the release's fault; a refusal may be that of an outdated journey.
+            # A 5xx or a missing response is the release's fault. Any other failure may mean that
+            # the journey doesn't fit this release, so try the fallback journey.
             if error.is_passing or not others:
                 raise
             try:
@@ -254,7 +269,7 @@ class Visits:
             within(seconds, partial(arrive, visitor))
         except StepFailedError as error:
             self._log_out(visitor)
-            # The app may have refused the login because a returning visitor is logged in.
+            # The app may have refused the login because another test visitor is still logged in.
             may_be_refused = not error.is_passing and error.status != httpx.codes.NOT_FOUND
             if may_be_refused and visitor.walk.login_url and user.free_sessions():
                 return self._arrived(journey, arrive, seconds, port)
@@ -283,12 +298,15 @@ class Visits:
         return tried.failed
 
     def _clear_caches(self) -> None:
-        """On the way back to a release, delete what the later one has cached meanwhile."""
+        """During a rollback, clear the Redis caches, which the newer release may have refilled."""
         if self.run.command.goes_back or self.run.failure:
             self.said += [line for line in clear_caches(self.run) if line not in self.said]
 
     def _look_again(self) -> None:
-        """Repeat the probe's last request; a start page shows only by its cookie what it lost."""
+        """Repeat the last request with the old session; raises StepFailedError if it is lost.
+
+        A start page works with any session, so in that case only a changed cookie reveals the loss.
+        """
         assert self._probe is not None
         self._probe.look()
         cookies = session_cookies(self.settings, self._probe.cookies)
@@ -314,15 +332,17 @@ class Visits:
         return None, failed
 
     def new_session(self) -> tuple[Visitor | None, Tried]:
-        """Get a session, with a new visitor for each attempt."""
+        """Run the journey with retries, using a new visitor for each attempt."""
         seconds, passed = self.settings.smoke_timeout, list[Visitor]()
-        # Before the attempts, whose time limit is for the app.
+        # Load the stored journey first, so that loading doesn't count against the attempts'
+        # timeout.
         journeys_of(self.run).read(self.member, self.revision)
 
         def arrive() -> None:
             passed.append(self.attempt(Visitor.arrive_for_sure, seconds))
 
-        # Unlike Actuator, a page answers before the app's start-up tasks have ended.
+        # Unlike Actuator's readiness probe, an ordinary page responds before the app's start-up
+        # tasks have finished. If readiness_path is such a page, retry after any error.
         page = self.settings.readiness_path
         is_starting = bool(page) and not re.search("/health|/readyz", page)
         tried = keep_trying(
@@ -331,14 +351,14 @@ class Visits:
         return passed[0] if passed else None, tried
 
     def failed_journey(self) -> str | None:
-        """Return why a new visitor gets no session, even after retries; None if one does."""
+        """Run the journey with retries; return the error, or None on success."""
         try:
             return self.new_session()[1].failed
         finally:
             self.forget()
 
     def failed_attempt(self) -> str | None:
-        """Return why the journey fails right now; None if it doesn't."""
+        """Run the journey without retries; return the error, or None on success."""
         try:
             self.attempt(Visitor.arrive_for_sure, self.settings.smoke_timeout)
         except StepFailedError as error:
@@ -348,10 +368,11 @@ class Visits:
         return None
 
     def answer(self, path: str) -> Response:
-        """Return what a visitor without a session gets."""
+        """Request `path` without a session; return the status (0 if no response) and Location."""
         client = self.visitor(self.port, self.settings.smoke_timeout, self.settings.journey).client
         try:
-            # The path is from the log: it must not be taken for another host's URL.
+            # The path comes from the access log. Set it as the raw path, so that httpx can't
+            # interpret it as the URL of another host.
             with client.stream(
                 "GET", client.base_url.copy_with(raw_path=path.encode())
             ) as response:

@@ -1,4 +1,4 @@
-"""Deletes test visitors' sessions and cache entries, and finds out why Redis denied access."""
+"""Deletes test sessions and the app's caches from Redis, and finds out why Redis denied access."""
 
 import json
 import re
@@ -22,21 +22,22 @@ from session_cluster.shared.visits.sessions import INDEX_SECONDS
 FORGET_TIMEOUT = 10
 CLEAR_TIMEOUT = 60
 ASK_TIMEOUT = 10
-# Redis's ACL log has 128 entries; those of the test visitors are among the newest.
+# How many of the 128 entries in Redis's ACL log to read. The entries that test visitors caused are
+# among the newest.
 MOST = 32
 SESSIONS = ":sessions:"
 
 
 @dataclass(frozen=True)
 class Forgotten:
-    """The keys that existed; `trouble` has the error if Redis couldn't be queried."""
+    """The session keys that were deleted; `trouble` has the error if Redis couldn't be queried."""
 
     keys: frozenset[str] = frozenset()
     trouble: str | None = None
 
 
 def _as_app(run: Run, script: str, own: Mapping[str, str], seconds: int) -> ScriptResult:
-    """Run a script with the app's login for the primary Redis; a failure has one line."""
+    """Run a script with the app's login for the Redis primary. A failure returns one error line."""
     access = redis_access(run.redis.group)
     login = {
         "redis_password": run.decision.redis_password() or "",
@@ -58,10 +59,11 @@ def _on_host(
 
 
 def forget(run: Run, keys: Collection[str]) -> Forgotten:
-    """Delete sessions from the Redis that the slots use. Without one, no host is contacted."""
+    """Delete sessions from the Redis that the app uses. If it uses none, no host is contacted."""
     if not keys:
         return Forgotten()
-    # The indexed repository's stay for INDEX_SECONDS, and the deletion may fail.
+    # Exclude these keys from session counts, because the deletion may fail, and sessions of
+    # Spring's indexed repository remain for another INDEX_SECONDS.
     run.test_sessions.update(keys)
     by_id = {key.rpartition(":")[2]: key for key in keys}
     in_redis = run.decision.profile.in_redis
@@ -80,7 +82,11 @@ def _to_delete(keys: Iterable[str]) -> dict[str, str]:
 
 
 def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[ScriptResult]:
-    """Go by the hosts' facts: in `sticky`, the settings may name another Redis, or none."""
+    """Delete sessions from the Redis that the slots (the app's JVM instances) actually use.
+
+    The hosts' facts identify that Redis, because with the `sticky` profile the settings may name a
+    different Redis, or none.
+    """
 
     def facts(member: Member) -> HostFacts:
         return run.first_facts.get(member, HostFacts())
@@ -99,11 +105,15 @@ def _forget_in_store_of_slots(run: Run, sessions: Collection[str]) -> list[Scrip
 
 
 def clear_caches(run: Run) -> list[str]:
-    """Delete the app's cache entries, which may have another release's classes; return lines."""
+    """Delete the app's cache entries, and return messages for the user.
+
+    The entries may contain serialized classes of another release.
+    """
     settings = run.settings
     if not (caches := settings.cache_prefixes):
         return []
-    # "cache:locks:" is inside of "cache:".
+    # Keep the keys of other prefixes that begin with a cache prefix, such as "cache:locks:" under
+    # "cache:".
     others = [
         prefix
         for prefix in (settings.session_keys, *settings.redis_key_prefixes)
@@ -123,7 +133,10 @@ def clear_caches(run: Run) -> list[str]:
 
 @contextmanager
 def fresh_caches(run: Run) -> Iterator[None]:
-    """Empty the caches before visitors leave a release, and again when it no longer fills them."""
+    """Empty the caches before and after a block that moves visitors off a release.
+
+    The outgoing release may refill the caches until the block ends.
+    """
     lines = clear_caches(run)
     yield
     for line in dict.fromkeys(lines + clear_caches(run)):
@@ -131,15 +144,17 @@ def fresh_caches(run: Run) -> Iterator[None]:
 
 
 def refused_sessions(run: Run, seconds: float) -> str | None:
-    """Report whether the kit's Redis has just denied the app access to another namespace.
+    """Return an error message if Redis recently denied the app access to a session namespace.
 
-    None if it hasn't, if Redis is external, or if it can't be queried.
+    Returns None if there was no denial in the last `seconds`, if Redis is external, or if Redis
+    can't be queried.
     """
     cluster, settings = run.cluster, run.settings
     if not run.decision.profile.in_redis or not cluster.redis:
         return None
     variables = {"port": str(settings.redis_port), "most": str(MOST)}
-    # Any of them may have been the primary at that time.
+    # Query every Redis host, because any of them may have been the primary at the time of the
+    # denial.
     results = [
         run.ask(member, "redis_refusals", variables, ASK_TIMEOUT) for member in cluster.redis
     ]
@@ -159,7 +174,7 @@ def refused_sessions(run: Run, seconds: float) -> str | None:
 
 
 def _advice_to_accept(run: Run, namespace: str) -> str:
-    """Return how the site can use the app's namespace; "" if the setting doesn't allow it."""
+    """Return advice to set session_namespace to `namespace`; "" if that value would be invalid."""
     if not re.fullmatch(NAMESPACE_PATTERN, namespace):
         return ""
     advice = f", or set session_namespace={namespace}"

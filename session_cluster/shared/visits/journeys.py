@@ -1,4 +1,8 @@
-"""Chooses the journeys that judge a revision: its own, which its hosts keep, and today's."""
+"""Chooses the journey (a test visitor's requests) for testing a revision.
+
+A revision is a release plus its settings. The choice is between the journey that the hosts have
+stored with the revision, and the currently configured journey (`today`).
+"""
 
 from functools import cache
 
@@ -14,7 +18,7 @@ READING_SECONDS = 20
 
 
 class Journeys:
-    """The journeys of one run. A revision's own is read from its host when it is first needed."""
+    """The journeys for one command. A stored journey is read from its host when first needed."""
 
     def __init__(self, run: Run) -> None:
         self._run, self.today = run, run.settings.journey
@@ -23,7 +27,7 @@ class Journeys:
         self._said: set[tuple[Member, str]] = set()
 
     def of(self, member: Member, revision: str) -> list[list[Step]]:
-        """Return a revision's journey, and perhaps one to try if it fails without a 5xx."""
+        """Return a revision's preferred journey, and any fallback for failures other than a 5xx."""
         if revision in self._settled:
             return [self._settled[revision]]
         own = self._own_journey(member, revision)
@@ -32,26 +36,28 @@ class Journeys:
         return [self.today, own] if self.is_in_doubt(member, revision) else [own, self.today]
 
     def is_in_doubt(self, member: Member, revision: str) -> bool:
-        """Return whether a revision gets today's journey first, although that may not fit it.
+        """Return whether the configured journey comes first, although it may not fit the revision.
 
-        So does one whose own proves less: users often write a journey after their first deploy.
+        That is the case if the revision has no usable stored journey, or if only the configured
+        journey can detect a lost session. Users often write a journey only after their first
+        deploy.
         """
         own = self._own_journey(member, revision)
         return own is None or (proves_sessions(self.today) and not proves_sessions(own))
 
     def read(self, member: Member, revision: str) -> None:
-        """Get a revision's own journey now, so that no later step waits for it."""
+        """Load a revision's stored journey now, so that no later step has to wait for it."""
         self._own_journey(member, revision)
 
     def is_settled(self, revision: str) -> bool:
         return revision in self._settled
 
     def keep_todays(self, revision: str) -> None:
-        """For the rest of the run, judge a revision by today's journey alone."""
+        """From now on, test the revision only with the configured journey."""
         self._settled[revision] = self.today
 
     def give_up_todays(self, member: Member, revision: str) -> None:
-        """For the rest of the run, judge a revision by its own journey, or else its start page."""
+        """From now on, test the revision only with its stored journey, or else its start page."""
         start_page = StartPage.model_validate({"get": f"{self._run.settings.actuator.site}/"})
         self._settled[revision] = self._own_journey(member, revision) or [start_page]
 
@@ -61,7 +67,10 @@ class Journeys:
             self._run.host(member).log(line)
 
     def _own_journey(self, member: Member, revision: str) -> list[Step] | None:
-        """An empty `revision` is the one that the run wants on that server."""
+        """Return the journey that belongs to a revision; None if no usable journey is stored.
+
+        An empty `revision` means the revision that the server should run after this command.
+        """
         run = self._run
         if run.command.installs_jar and (
             not revision or revision == run.decision.revision_of(member)
@@ -86,7 +95,8 @@ class Journeys:
 
     def _usable(self, text: str) -> list[Step]:
         journey = restored(text, self.today)
-        # Otherwise a host could ask for any variable of this machine.
+        # Allow only the configured journey's variables. Otherwise a host could use a stored journey
+        # to obtain any environment variable of the control machine.
         allowed = variables(self.today)
         if others := [name for name in variables(journey) if name not in allowed]:
             raise UnusableJourneyError(f"it needs {others[0]}, which today's journey doesn't use")

@@ -16,10 +16,11 @@ LOGIN_WORDS = re.compile(
     r"|войти|로그인|ログイン|登录",
     re.IGNORECASE,
 )
-# Only at a path's end: /devices/logout-all or /orders/7/sign-off would do something else.
+# Matches only at the end of a path, and not "sign-off", because paths such as /devices/logout-all
+# or /orders/7/sign-off trigger other actions.
 LOGOUT_PATH = re.compile(r"(log.?(out|off)|sign.?out)(\.\w+|/)?$", re.IGNORECASE)
 FAILURE_WORDS = re.compile(r"error|fail|invalid|denied", re.IGNORECASE)
-# Yields each request, and receives its response.
+# A generator that yields each request, receives its response, and returns the page that it found.
 Search = Generator[httpx.Request, httpx.Response, httpx.Response | None]
 
 
@@ -37,7 +38,11 @@ class LoginSearch:
     seen: dict[httpx.URL, httpx.Response] = field(default_factory=dict)
 
     def page_with_form(self) -> Search:
-        """Try the first page, which may redirect to the login; then the usual places above it."""
+        """Return the first page that has a login form; None if the search finds none.
+
+        Tries `start`, which may redirect to the login, then `login` in each parent folder, then the
+        folders themselves. Login links on these pages are followed first.
+        """
         waiting = [self.start, *self._named_login(), *self._folders()]
         while waiting and len(self.seen) < MOST_PAGES:
             url = waiting.pop(0)
@@ -55,12 +60,12 @@ class LoginSearch:
         return None
 
     def page_without_form(self) -> httpx.URL | None:
-        """Return the `login` where a script may draw the form, as in a single-page app."""
+        """Return a `login` URL that responded with a 2xx, where JavaScript may render the form."""
         found = [url for url in self._named_login() if url in self.seen]
         return next((url for url in reversed(found) if self.seen[url].is_success), None)
 
     def _folders(self) -> list[httpx.URL]:
-        """Return the folders of the first page, up to the root: one is the context path."""
+        """Return the parent folders of `start`, up to the root. One of them is the context path."""
         path = self.start.raw_path.decode().partition("?")[0]
         parents = PurePosixPath(f"{path}page").parents
         paths = (f"{str(each).rstrip('/')}/" for each in parents)
@@ -89,7 +94,8 @@ def logout_path(page: httpx.Response) -> str:
 
 
 def _shortest(paths: Iterator[str]) -> str:
-    # An administrator's page may also have /users/7/logout.
+    # Prefer the shortest path, because an admin page may also log out others, as with
+    # /users/7/logout.
     return min(paths, key=len, default="")
 
 
@@ -102,10 +108,11 @@ def _within_site(page: httpx.Response, target: str) -> httpx.URL | None:
 
 
 def sign_of_refusal(responses: Sequence[httpx.Response]) -> str:
-    """Return what shows that a login was refused; "" if nothing does.
+    """Describe the evidence that a login was refused; "" if there is none.
 
-    `responses` are those to the login and its redirects. A login form after several redirects
-    rather means that the login has worked, and the session was lost.
+    `responses` are the responses to the login request and to its redirects. A login form after
+    several redirects is no such evidence: it more likely means that the login succeeded and the
+    session was then lost.
     """
     first, last = responses[0], responses[-1]
     if first.status_code == httpx.codes.UNAUTHORIZED:

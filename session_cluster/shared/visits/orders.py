@@ -1,6 +1,7 @@
-"""Orders about a test visitor's own session, which the kit's library answers (library/README.md).
+"""Tells the library (the kit's Java code inside the app) to keep, move or end a test session.
 
-An app without the library gets a harmless OPTIONS request. The visitor's client must be open.
+Each such order is a header on an OPTIONS request (see library/README.md), which is harmless to an
+app without the library. The visitor's HTTP client must be open.
 """
 
 from collections.abc import Iterator
@@ -16,27 +17,29 @@ from session_cluster.shared.visits.visitor import Visitor, keep_cookies
 from session_cluster.shared.visits.walk import CSRF_FIELD
 
 SECONDS = 10
-# An order often follows a restart or a reload, which closes idle connections.
+# Orders are retried, because they often follow a restart or reload, which closes idle connections.
 ATTEMPTS = 3
-# The session has ended, but Spring Security's registry in another JVM may still list it.
-# A name for the answering JVM follows.
+# The start of the library's response if the session has ended, but Spring Security's registry in
+# another JVM may still list it. The rest of the response identifies the responding JVM.
 NOT_LISTED = "end unlisted "
-# The order is repeated until round robin reaches that JVM. Other visitors' requests take turns too.
+# The "end" order is repeated until round robin reaches the JVM that lists the session, or until one
+# JVM has responded this often. One round isn't enough, because other visitors' requests also
+# advance the round robin.
 MOST_ANSWERS_PER_JVM = 10
 
 
 def keep_session(visitor: Visitor) -> bool:
-    """Let a test session travel like a real one; return whether the library has agreed."""
+    """Tell the library to move a test session like a real one; return whether it acknowledged."""
     return _is_acknowledged(visitor, "keep")
 
 
 def move_session_first(visitor: Visitor) -> bool:
-    """Like `keep_session`, but a swap saves the session in Redis before the cutover."""
+    """Like `keep_session`, but a change to `clustered` saves the session before the cutover."""
     return _is_acknowledged(visitor, "move-first")
 
 
 def log_out(visitor: Visitor) -> None:
-    """End the visitor's session, because an app may allow its user only one."""
+    """End the visitor's session, because an app may allow only one session per user."""
     with _best_effort():
         if not _may_have_session(visitor):
             return
@@ -58,7 +61,10 @@ def _is_acknowledged(visitor: Visitor, order: str) -> bool:
 
 @contextmanager
 def _best_effort() -> Iterator[None]:
-    """Orders also clean up after a failure, whose error they must neither replace nor delay."""
+    """Suppress all errors in the block, and limit its duration.
+
+    Orders are also sent to clean up after a failure, and must neither hide nor delay that error.
+    """
     with suppress(Exception), Timeout(SECONDS, TimeoutError()):
         yield
 
@@ -68,7 +74,7 @@ def _may_have_session(visitor: Visitor) -> bool:
 
 
 def _order(visitor: Visitor, order: str) -> str:
-    """Return the library's acknowledgement, or ""."""
+    """Send an order, and return the library's acknowledgement; "" if there is none."""
     for _ in range(ATTEMPTS):
         with suppress(httpx.ReadError, httpx.RemoteProtocolError):
             response = _send(visitor, visitor.walk.extra_request("OPTIONS"), order)
@@ -78,7 +84,7 @@ def _order(visitor: Visitor, order: str) -> str:
 
 
 def _use_logout_of_app(visitor: Visitor, login: httpx.URL) -> None:
-    """Try the last page's logout, and then the paths where Spring Security has one by default."""
+    """Log out through the last page's form or link, or else Spring Security's default paths."""
     page = visitor.walk.last_html
     if page and (path := logout_path(page)) and _post(visitor, path, hidden_fields(page, path)):
         return
@@ -90,7 +96,8 @@ def _use_logout_of_app(visitor: Visitor, login: httpx.URL) -> None:
         if confirmation := logout_path(response):
             has_worked = _post(visitor, confirmation, hidden_fields(response, confirmation))
         elif response.status_code == httpx.codes.OK or response.is_error:
-            # A single-page app answers every GET with its start page.
+            # Status 200 doesn't confirm a logout: a single-page app returns its start page for
+            # every GET.
             has_worked = _post(visitor, path, _csrf_field(visitor, login))
         else:
             has_worked = True
@@ -99,7 +106,7 @@ def _use_logout_of_app(visitor: Visitor, login: httpx.URL) -> None:
 
 
 def _csrf_field(visitor: Visitor, login: httpx.URL) -> dict[str, str]:
-    """Return the current CSRF token: a login replaces the one that it was sent with."""
+    """Fetch the current CSRF token as a form field. The token from before the login is invalid."""
     page = _send(visitor, visitor.walk.extra_request("GET", login.path))
     for each in filter(None, (page, visitor.walk.last_html)):
         if token := hidden_fields(each, "").get(CSRF_FIELD):

@@ -22,7 +22,7 @@ ERROR_WORDS = re.compile(
 
 def _read(response: httpx.Response) -> BeautifulSoup | None:
     """Parse a response; None if it isn't HTML."""
-    # Slow to import, and most runs parse no page.
+    # Imported lazily, because bs4 loads slowly and most commands parse no page.
     from bs4 import BeautifulSoup
 
     return BeautifulSoup(response.text, "html.parser") if is_html(response) else None
@@ -53,13 +53,14 @@ def _one_line(text: str) -> str:
 
 
 def is_error_page(response: httpx.Response, missing: httpx.Response) -> bool:
-    """Return whether a response is the error page that a `missing` page has got.
+    """Return whether `response` is the same error page as `missing`, a nonexistent page's response.
 
-    Only elements and headings must be the same, because the rest may name the exception. That
-    alone isn't enough: some apps answer every path with their start page.
+    Only the elements and headings must be equal, because the other text may name the exception. The
+    pages must also share an error phrase, because some apps return their start page for every path.
     """
     page, other = _read(response), _read(missing)
-    # A static file, such as that of a single-page app, may have a hidden error message.
+    # Skip static files, which have Accept-Ranges: the page of a single-page app may contain a
+    # hidden error message.
     if page is None or other is None or "accept-ranges" in response.headers:
         return False
     common = _texts(page) & _texts(other)
@@ -80,7 +81,7 @@ def _texts(page: BeautifulSoup) -> set[str]:
 def hidden_fields(response: httpx.Response, path: str) -> dict[str, str]:
     """Return the hidden fields of the form that posts to `path`, or else of the first POST form.
 
-    The CSRF token is the same in each.
+    The fallback is useful because all forms on a page have the same CSRF token.
     """
     forms = _posted_forms(response, path)
     hidden = forms[0].find_all("input", type="hidden") if forms else []
@@ -90,7 +91,7 @@ def hidden_fields(response: httpx.Response, path: str) -> dict[str, str]:
 
 
 class LoginForm(NamedTuple):
-    """The path that a login form posts to, and its field names; by default Spring Security's."""
+    """A login form's target path and field names. The default names are Spring Security's."""
 
     path: str
     user: str = "username"
@@ -98,12 +99,12 @@ class LoginForm(NamedTuple):
 
 
 def login_form(response: httpx.Response, path: str = "") -> LoginForm | None:
-    """Return the page's form for a user and a password; one that posts to `path` comes first."""
+    """Return the page's login form, preferring a form that posts to `path`."""
     for form in _posted_forms(response, path):
         fields = form.select("input[name]")
         kinds = [str(field.get("type") or "text").lower() for field in fields]
         users = [f for f, kind in zip(fields, kinds, strict=True) if kind in ("text", "email")]
-        # A form for a registration has more.
+        # Require exactly one user field and one password field, to rule out registration forms.
         if len(users) == kinds.count("password") == 1:
             password = fields[kinds.index("password")]
             return LoginForm(_action(form, response), str(users[0]["name"]), str(password["name"]))
@@ -130,6 +131,6 @@ def _posted_forms(response: httpx.Response, path: str) -> list[Tag]:
 
 
 def _action(form: Tag, response: httpx.Response) -> str:
-    # Only the path: a password never leaves the site.
+    # Use only the path of the form's action, so that a password is never sent to another site.
     action = urljoin(str(response.url), str(form.get("action") or ""))
     return f"/{urlsplit(action).path.lstrip('/')}"

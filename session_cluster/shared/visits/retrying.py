@@ -17,15 +17,17 @@ from tenacity import (
 from session_cluster.shared.visits.walk import StepFailedError
 
 RETRY_SECONDS = 0.5
-# On a small, busy host, the first request to a new JVM alone may outlast the timeout.
+# The minimum number of attempts, even after the timeout. On a small, busy host, the first request
+# to a new JVM may use up the whole timeout.
 LEAST_ATTEMPTS = 3
-# Longer, because an app may lock a user after many failed logins.
+# The retry interval while the app may still be starting. It is longer, because failed logins are
+# then retried too, and an app may lock a user after many of them.
 STARTING_RETRY_SECONDS = 3
 
 
 @dataclass
 class Tried:
-    """The result of a check: the error if it `failed`, and other lines for the user (`said`)."""
+    """A check's result: `failed` has the error message, and `said` other messages for the user."""
 
     failed: str | None = None
     said: list[str] = field(default_factory=list)
@@ -41,11 +43,11 @@ def keep_trying(
     is_starting: bool = False,
     before_retry: Callable[[], None] = lambda: None,
 ) -> Tried:
-    """Repeat a check until it passes or the time is up, as long as its error may be temporary.
+    """Retry a check until it passes or times out, as long as its error may be temporary.
 
-    The first requests after a start may be too slow: the app connects to Redis, and its code isn't
-    compiled yet. Other errors are final, unless the app may still be starting. `setting` is the
-    name of the time limit.
+    A 5xx or a missing response counts as temporary, because a new JVM still has to connect to Redis
+    and JIT-compile its code. Other errors are retried only if `is_starting` is true. `setting` is
+    the name of the timeout's setting, for the error message.
     """
     errors: list[str] = []
 
@@ -81,10 +83,10 @@ def keep_trying(
 
 
 def within(seconds: int, attempt: Callable[[], None]) -> None:
-    """Limit the duration of an attempt.
+    """Run `attempt` with an overall timeout of twice `seconds`.
 
-    httpx's own timeouts apply to each read, so a response that trickles in would never end. The
-    HTTP client reports this TimeoutError like its own.
+    httpx's timeouts apply to each read, so a response that trickles in would never time out. httpx
+    reports the TimeoutError from this function like one of its own timeouts.
     """
     with Timeout(2 * seconds, TimeoutError(f"not complete after {2 * seconds} s")):
         attempt()

@@ -1,6 +1,8 @@
 """A returning visitor: a test visitor who gets a session before a change, and uses it afterwards.
 
-The `Visits` that these functions get decide where the visitor goes: to a slot, or through nginx.
+The visitor gets the session by sending the journey, a scripted list of requests. Each function's
+`visits` argument determines whether the requests go through nginx, or directly to a slot (one of
+the two JVM instances of an app server).
 """
 
 from collections.abc import Mapping
@@ -18,7 +20,8 @@ from session_cluster.shared.visits.walk import SERVER_FAULT, StepFailedError
 
 # The names of the checks in a run's report.
 MOVED, SHARED, RETURNING = "moved session", "shared session", "returning visitor"
-# The library hands such a test session over, unlike others.
+# This header makes the kit's Java library move the test session to the new JVM. The library doesn't
+# move ordinary test sessions.
 AS_MOVING = {TEST_HEADER: "moving"}
 
 
@@ -43,7 +46,7 @@ def get_session(visits: Visits, seconds: int) -> Visitor | None:
 
 
 def shows_own_content(visitor: Visitor) -> bool:
-    """Return whether the journey's last step looks for what this very visitor has sent."""
+    """Return whether the journey's last step checks for content that is unique to this visitor."""
     last = visitor.journey[-1]
     return UNIQUE in f"{last.shows}{last.gives}"
 
@@ -53,7 +56,7 @@ def use_session(
 ) -> None:
     """Repeat the journey's last step; raises StepFailedError.
 
-    `cookies` are those that the visitor had when its session last worked.
+    `cookies` holds the visitor's cookies from the last time that its session worked.
     """
     visitor.look()
     step = visitor.journey[-1]
@@ -68,7 +71,7 @@ def _use_with_either_journey(visitor: Visitor, visits: Visits, cookies: Mapping[
     try:
         use_session(visitor, visits, cookies)
     except StepFailedError as error:
-        # The page may have another path or text in this release.
+        # The page may have a different path or text in this release, so try this release's journey.
         journey = visits.journeys[0]
         if error.is_passing or journey == visitor.journey or not visitor.walk.can_take(journey[-1]):
             raise
@@ -77,7 +80,7 @@ def _use_with_either_journey(visitor: Visitor, visits: Visits, cookies: Mapping[
 
 
 def failed_return(visitor: Visitor, visits: Visits, check: str) -> str | None:
-    """Return the step at which a visitor from another JVM fails on a slot; None if none fails."""
+    """Test a session from another JVM on a slot; return the error, or None if the session works."""
     began, seconds = monotonic(), visits.settings.session_gate_timeout
     visits.receive(visitor, seconds)
     visitor.client.headers.update(AS_MOVING)
@@ -91,7 +94,11 @@ def failed_return(visitor: Visitor, visits: Visits, check: str) -> str | None:
 
 
 def _server_error(visitor: Visitor, seconds: int) -> str | None:
-    """Repeat the other pages. They may differ now, as a login page does after the login."""
+    """Repeat the journey's earlier GET steps, and return the first 5xx error.
+
+    Other failures are ignored, because a page may rightly differ now, as a login page does after
+    the login.
+    """
     for number, step in enumerate(visitor.journey[:-1], 1):
         if step.method == "GET" and not step.login and visitor.walk.can_take(step):
             try:
@@ -103,9 +110,10 @@ def _server_error(visitor: Visitor, seconds: int) -> str | None:
 
 
 def cookies_after_loss(visitor: Visitor, visits: Visits, seconds: int) -> dict[str, str] | None:
-    """Take the last step without the visitor's cookies; return the new session cookies.
+    """Simulate a lost session: send the last step without cookies, and return new session cookies.
 
-    None means that a loss shows in any case, because the step fails or needs a token.
+    Returns None if the step fails or needs a token, because a lost session is then detectable
+    without comparing cookies.
     """
     if visitor.walk.has_token:
         return None
@@ -123,7 +131,7 @@ def cookies_after_loss(visitor: Visitor, visits: Visits, seconds: int) -> dict[s
 
 
 def is_ended_by_logins(visits: Visits, logins: int) -> bool:
-    """Find out whether a session ends when its user logs in again so many times."""
+    """Test whether the app ends a session after its user logs in `logins` more times."""
     seconds = visits.settings.session_gate_timeout
     try:
         first, *_ = (visits.attempt(Visitor.arrive, seconds) for _ in range(1 + logins))

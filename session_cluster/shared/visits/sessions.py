@@ -1,4 +1,4 @@
-"""The session that a visitor's cookies refer to."""
+"""Derives session IDs and Redis keys from a test visitor's cookies."""
 
 import re
 from base64 import b64decode
@@ -13,13 +13,14 @@ from session_cluster.shared.cluster.settings import Settings
 
 # The default names of the session cookie in Spring Session and the Servlet specification.
 SESSION_COOKIES = ("SESSION", "JSESSIONID")
-# Safe in a command, and enough for Spring's session IDs.
+# The characters accepted in a session ID. They cover Spring's IDs, and are safe in a shell command.
 SESSION = re.compile(r"[0-9A-Za-z._-]+")
-# Tomcat's session ID with a slot's. After a move into Redis, the visitor keeps this cookie. A JVM
-# that version 0.4.0 has started derives the session's new ID from it (SessionIds.derivedFrom).
+# Matches a Tomcat session ID followed by the ID of its slot (the blue or green JVM). The visitor
+# keeps this cookie after the session moves into Redis. A JVM that kit version 0.4.0 started derives
+# the session's new ID from the cookie (SessionIds.derivedFrom).
 SLOT_SESSION = re.compile(r"[0-9A-Za-z]{16,}\.[0-9a-f]{8,10}")
-# How long Redis keeps an expired session of the indexed repository, so that the app can remove it
-# from its index of users.
+# How long Redis keeps an expired session of Spring's indexed repository, so that the app can remove
+# the session from the index by user name.
 INDEX_SECONDS = 2
 
 
@@ -33,9 +34,10 @@ def session_cookies(settings: Settings, cookies: Mapping[str, str]) -> dict[str,
 
 
 def expects_session(settings: Settings, cookies: Mapping[str, str]) -> bool:
-    """Return whether a visitor with these cookies must have a session after the journey.
+    """Return whether a visitor must have a session after the journey (its scripted requests).
 
-    A start page may have none, but if it sets a session cookie, the session must be kept.
+    If the journey only requests the start page, a session is expected only if the page has set a
+    session cookie.
     """
     if isinstance(settings.journey[-1], StartPage):
         return bool(session_cookies(settings, cookies))

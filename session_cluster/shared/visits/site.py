@@ -1,4 +1,7 @@
-"""Requests the site from this machine. It avoids httpx, which would slow down every deploy."""
+"""Sends requests to the site from the control machine.
+
+This module avoids httpx, because importing httpx would slow down every deploy.
+"""
 
 import socket
 import ssl
@@ -35,7 +38,7 @@ def reason(error: Exception) -> str:
 
 
 def request_start_page(settings: Settings, address: str) -> int | OSError | HTTPException:
-    """Return the start page's status at a load balancer's address, or why there is none."""
+    """Request the start page from a load balancer; return the HTTP status, or the exception."""
     place = url_address(address)
     entrance = Entrance(
         settings.site_host or place,
@@ -48,11 +51,15 @@ def request_start_page(settings: Settings, address: str) -> int | OSError | HTTP
 
 
 def status_of(request: Request, seconds: int) -> int | OSError | HTTPException:
-    """Send a probe from this machine. Hosts use curl for that, which this machine may lack."""
+    """Send a request from the control machine; return the HTTP status, or the exception.
+
+    The hosts send such requests with curl, but the control machine may not have curl.
+    """
     entrance = request.entrance
     headers = {
         "Host": entrance.origin.partition("://")[2],
-        # Otherwise Spring Security creates a session, to continue the request after a login.
+        # Without this header, Spring Security creates a session to resume the request after a
+        # login.
         "X-Requested-With": "XMLHttpRequest",
         TEST_HEADER: PROBE,
     }
@@ -62,7 +69,8 @@ def status_of(request: Request, seconds: int) -> int | OSError | HTTPException:
         ) as client:
             client.send(PROXY_PROTOCOL if entrance.has_proxy_protocol else b"")
             if entrance.has_tls:
-                # The request has no secret, and the verification checks the certificate.
+                # Accept any certificate: the request contains no secret, and `verify` checks the
+                # certificate.
                 context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
                 context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
                 client.sock = context.wrap_socket(

@@ -1,4 +1,4 @@
-"""Test visitors who take a real visitor's path: through a load balancer's nginx to some slot."""
+"""Test visitors whose requests go through a load balancer's nginx, like real requests."""
 
 from collections.abc import Sequence
 
@@ -15,10 +15,12 @@ from session_cluster.shared.visits.visitor import Visitor
 
 
 class VisitsThroughNginx(Visits):
-    """The test visitors of a load balancer; they take the journey of a `server`'s `revision`.
+    """Runs test visitors through the load balancer `lb`.
 
-    With `slot_id`, new visitors bring that slot's affinity cookie. They all have one address, so
-    ip_hash would send them to the same server.
+    `server` and `revision` (a release plus its settings) select the journey, the requests to send.
+    With `slot_id`, new visitors send the affinity cookie of that slot (a server's blue or green
+    JVM). Without the cookie, ip_hash would send all test visitors to one server, because they share
+    an address.
     """
 
     def __init__(
@@ -39,5 +41,5 @@ class VisitsThroughNginx(Visits):
         return client
 
     def set_journey(self, visitor: Visitor, journey: Sequence[Step]) -> None:
-        """A journey has the app's paths, which nginx_site may publish under another prefix."""
+        """Set a visitor's journey, mapping the app's paths to the public paths of nginx_site."""
         visitor.journey, visitor.walk.journey = journey, self.settings.with_public_paths(journey)

@@ -1,4 +1,4 @@
-"""Checks that the site answers at the virtual address."""
+"""Checks that nginx responds at the virtual IP."""
 
 import json
 import time
@@ -10,16 +10,16 @@ from roles.engine.member import url_address
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits.site import reason, status_of
 
-# Time limits for the address to appear, and for one request, in seconds.
+# The timeouts, in seconds, for the virtual IP to become reachable and for a single request.
 PATIENCE, REQUEST_SECONDS = 12, 2
 INTERVAL = 0.3
 
 
 def unanswered(run: Run) -> str | None:
-    """Report that nginx does not answer at the virtual address; None if it does, or there is none.
+    """Return an error message if a virtual IP is configured, but nginx doesn't respond at it.
 
-    This machine may not be able to reach the address, for example from behind a bastion. Then an
-    app server sends the request, if possible one that is not a load balancer too.
+    The control machine may be unable to reach the address, for example from behind a bastion. As a
+    fallback, an app server sends the request, preferably a server that isn't also a load balancer.
     """
     settings = run.settings
     if not settings.virtual_ip:

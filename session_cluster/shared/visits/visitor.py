@@ -21,14 +21,14 @@ def cookie_jar() -> CookieJar:
 
 
 def keep_cookies(client: httpx.Client | httpx.AsyncClient, request: httpx.Request) -> None:
-    """Set a request's cookies by the rules of the client's jar, which httpx replaces by its own."""
+    """Set a request's Cookie header by the policy of the client's jar, which httpx would ignore."""
     request.headers.pop("Cookie", None)
     client.cookies.set_cookie_header(request)
 
 
 @dataclass
 class Visitor:
-    """Sends the requests of a journey; `requests` are their IDs."""
+    """Sends a journey (a scripted list of requests), and collects the request IDs in `requests`."""
 
     client: httpx.Client
     journey: Sequence[Step]
@@ -44,7 +44,7 @@ class Visitor:
         return self.walk.unique.text
 
     def arrive(self) -> None:
-        """Send all requests; raises StepFailedError."""
+        """Run all steps of the journey; raises StepFailedError."""
         self._go(self.walk.arrive())
 
     def arrive_for_sure(self) -> None:
@@ -53,7 +53,7 @@ class Visitor:
         self.rule_out_error_page()
 
     def rule_out_error_page(self) -> None:
-        """Compare the pages so far with a missing one; raises StepFailedError."""
+        """Raise StepFailedError if a step got the same error page that a nonexistent path gets."""
         self._go(self.walk.rule_out_error_page())
 
     def look(self) -> None:
@@ -71,7 +71,7 @@ class Visitor:
 
     @property
     def cookies(self) -> dict[str, str]:
-        """The site's cookies; the last one if several have the same name."""
+        """The visitor's cookies by name. If several cookies share a name, the last one wins."""
         return {cookie.name: cookie.value or "" for cookie in self.client.cookies.jar}
 
     def _go(self, steps: Steps) -> None:

@@ -1,4 +1,8 @@
-"""Runs a journey: yields its requests, and checks the responses that the caller sends back."""
+"""Runs a journey, the scripted requests of a test visitor.
+
+The generators in this module do no I/O. They yield each request, and check the response that the
+caller sends back.
+"""
 
 import re
 from collections.abc import Generator, Mapping, Sequence
@@ -39,12 +43,14 @@ from session_cluster.shared.visits.pages import (
 )
 
 SIDE = 16
-# Yields each request, and receives its response, with the body read.
+# A generator that yields each request, and receives the response with its body already read.
 Steps = Generator[httpx.Request, httpx.Response, None]
 SERVER_FAULT = 500
-# Spring's names for the CSRF token of scripts (CookieCsrfTokenRepository).
+# The cookie and header that carry the CSRF token for JavaScript clients (Spring's
+# CookieCsrfTokenRepository).
 CSRF_COOKIE, CSRF_HEADER = "XSRF-TOKEN", "X-XSRF-TOKEN"
-# A form's own token is encoded differently, and Spring would ignore it if the header were set.
+# The form field with the CSRF token. A request with this field must omit CSRF_HEADER: the form's
+# token is encoded differently, and Spring ignores the field if the header is set.
 CSRF_FIELD = "_csrf"
 NO_FORM = "no page has a login form"
 NAME_THE_LOGIN = "Give this step the login page's path, or see docs/journey.md for other logins"
@@ -70,8 +76,8 @@ class Unique:
 class StepFailedError(Exception):
     """An unexpected response to a step.
 
-    `is_passing` is true if a retry may succeed: there was no response, or a server error (5xx).
-    `status` is that of the unexpected response, if there is one.
+    `is_passing` is true if the error may be temporary: there was no response, or a server error.
+    `status` is the HTTP status of the unexpected response, or 0 if there is none.
     """
 
     def __init__(
@@ -90,7 +96,7 @@ def _refusal(number: int, step: Step, answers: Sequence[httpx.Response]) -> Step
 
 
 def _is_login(step: Step) -> bool:
-    """Return whether a step logs in, also with a form or JSON that the journey spells out."""
+    """Return whether a step logs in, either with `login` or with an explicit form or JSON POST."""
     looks_like_one = LOGIN_WORDS.search(step.path) or "password" in step.form
     return bool(step.login or (step.method == "POST" and looks_like_one))
 
@@ -107,38 +113,40 @@ def _leaves_site(answer: httpx.Response) -> bool:
 
 @dataclass
 class Walk:
-    """One visitor's journey; `secrets` are environment variables of the control machine.
+    """One visitor's progress through a journey; `secrets` has the values for {env:NAME}.
 
-    Raises StepFailedError at the first unexpected response.
+    The steps raise StepFailedError at the first unexpected response.
     """
 
     client: httpx.Client | httpx.AsyncClient
     journey: Sequence[Step]
     secrets: Mapping[str, str]
     unique: Unique = field(default_factory=Unique)
-    # Set by rule_out_error_page, if the journey proves little.
+    # A warning that `rule_out_error_page` sets if a nonexistent page would also pass the last step.
     doubt: str | None = None
-    # For the logout: where a login was sent, and the last HTML page since then.
+    # The URL that the login was sent to, and the last HTML page since then. The logout needs both.
     login_url: httpx.URL | None = None
     last_html: httpx.Response | None = None
-    # The responses with status 200 that have shown a step's text, by its number.
+    # The responses with status 200 that contained a step's `shows` text, by step number.
     _shown: dict[int, httpx.Response] = field(default_factory=dict)
     _taken: dict[str, str] = field(default_factory=dict)
     _page: httpx.Response | None = None
     _redirected: bool = False
-    # The login looks refused. That counts only if a step then fails.
+    # The error for a login that appears to have been refused. It is raised only if a step then
+    # fails.
     _refusal: StepFailedError | None = None
-    # What to add to the error of a later step, if the login may have missed its form.
+    # A note for the error of a later step, set if the login was posted without finding a login
+    # form.
     _login_doubt: str = ""
 
     def arrive(self) -> Steps:
-        """Send all requests."""
+        """Run all steps of the journey."""
         for number in range(1, len(self.journey) + 1):
             yield from self.take(number)
         self._refusal, self._login_doubt = None, ""
 
     def look(self) -> Steps:
-        """Repeat the last request, which proves that the session still exists."""
+        """Repeat the last step, to check that the session still exists."""
         yield from self.take(len(self.journey))
 
     def can_take(self, step: Step) -> bool:
@@ -146,14 +154,15 @@ class Walk:
         return all(map(self._can_fill, step.texts()))
 
     def rule_out_error_page(self) -> Steps:
-        """After the journey, request a missing page, and fail if a step has got the same one.
+        """After the journey, request a nonexistent page, and fail if a step got the same page.
 
-        An app's error page may have status 200, and the step's text in its layout.
+        An app's error page could otherwise pass a step, because it may have status 200 and contain
+        the expected text in its layout.
         """
         last = self.journey[-1]
         if not self._shown or UNIQUE in f"{last.shows}{last.gives}":
             return
-        # Next to a page of the app, so that it is inside of the context path.
+        # Build the URL relative to a page of the app, so that the URL is inside the context path.
         url = self._shown[max(self._shown)].url.join(MISSING_PAGE)
         try:
             missing = yield self.client.build_request("GET", url)
@@ -174,9 +183,10 @@ class Walk:
 
     @property
     def last_path(self) -> str:
-        """The path and query of the last page, which may contain a secret.
+        """The path and query of the journey's last page. The result may contain a secret.
 
-        A download isn't a page: an app may load the session there only in its controller.
+        Downloads (steps with `gives`) are skipped, because for a download an app may load the
+        session only in the controller.
         """
         steps = list(filter(self.can_take, self.journey))
         pages = [step for step in steps if step.method == "GET" and step.gives is None]
@@ -184,7 +194,7 @@ class Walk:
 
     @property
     def has_token(self) -> bool:
-        """Whether a header carries a value from a response, which may identify a session."""
+        """Whether a request header carries a value from a response, such as a session token."""
         headers = self._known_headers.values()
         return any(f"{{{name}}}" in value for name in self._taken for value in headers)
 
@@ -210,7 +220,7 @@ class Walk:
 
     @property
     def proof(self) -> bytes:
-        """The visitor's content in the session: its picture, or else its text."""
+        """The unique content that the visitor stores in its session: a picture, or else a text."""
         sends_picture = any(step.file for step in self.journey)
         return self.unique.picture if sends_picture else self.unique.text.encode()
 
@@ -288,7 +298,8 @@ class Walk:
         needs_token = method != "GET" and CSRF_FIELD not in form
         headers = {CSRF_HEADER: tokens[-1] or ""} if tokens and needs_token else {}
         for name, value in substitute(own, self._values).items():
-            # httpx would quote an invalid value in its error, and it may be a secret.
+            # Percent-encode invalid characters. Otherwise httpx would raise an error that shows the
+            # value, which may be a secret.
             headers[name] = quote(value.strip(), safe=f" {punctuation}")
         return headers
 
@@ -326,7 +337,7 @@ class Walk:
             raise self._refusal
         page = title(answer)
         where = f' on the page "{page}"' if page else ""
-        # Only after a redirect, because the step's own path may contain a secret.
+        # Name the path only after a redirect, because the step's own path may contain a secret.
         via = f" from {answer.request.url.path}" if self._redirected else ""
         step = self.journey[number - 1]
         status = answer.status_code

@@ -39,7 +39,7 @@ print_room() {
     }
 }
 
-# A tenth of a large disk is still plenty.
+# Warns of nearly full disks. A disk that is 90% full gets no warning about space while it still has 10 GB free.
 print_full_disks() {
     df -B1M --output=avail,pcent,ipcent,target / /opt /var /var/log "$redis_data_folder" "$app_state" 2>/dev/null | awk '
         NR == 1 || seen[$4]++ { next }
@@ -70,13 +70,13 @@ print_system() {
     print_full_disks
     # shellcheck disable=SC2086
     dpkg-query -W -f 'package ${Package} ${Status}\n' $packages 2>/dev/null
-    # Version 0.1.0 left out its own.
+    # Read the kit version from the audit log. An entry without a version was written by version 0.1.0.
     grep -sv '^{"outcome": "abandoned"' "$audit_log" | tail -n 1 |
         sed 's/.*"kit_version": "\([0-9.]*\)".*/kit_version \1/; t; s/.*/kit_version 0.1.0/'
     [ ! -e "$baseline_mark" ] || print_sum baseline "$sshd_baseline" "$kernel_baseline"
 }
 
-# print_sockets compares these with the sockets at the end of the script.
+# List the UDP sockets now, so that print_sockets can later tell long-lived sockets from short-lived ones.
 earlier=$(ss -Hlunp)
 export earlier
 print_system
@@ -105,6 +105,6 @@ print_line start_pages "$state/start-pages"
 print_line host_format "$state/format"
 print_sockets
 print_firewall
-# These probes send requests. roles/agent/health/judging.py judges their symptoms together with the other facts.
+# These health checks send requests. roles/agent/health/judging.py evaluates the results with the other facts.
 for role in $health_of; do "print_${role}_health"; done
 true
