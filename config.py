@@ -5,10 +5,12 @@ import gc
 import sys
 from functools import partial
 
-# pyinfra disables Python's bytecode cache: each run would compile the whole kit again.
+# Re-enable the bytecode cache, which pyinfra disables. Without it, every command would compile the
+# whole kit again.
 sys.dont_write_bytecode = bool(sys.flags.dont_write_bytecode)
 
-# Searching the imported modules for garbage, also at the exit, takes a tenth of a short run.
+# Collect garbage less often, and not at exit. Scanning the imported modules would take a tenth of
+# the time of a short command.
 gc.set_threshold(100_000)
 atexit.register(gc.freeze)
 

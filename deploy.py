@@ -39,14 +39,14 @@ hosts.install_packages(run, member)
 firewall.let_in(run, member)
 network.check_connections(run, member)
 
-# nginx gets its certificate and the static files (roles/lb/). Its configuration names the app's
-# JVMs, so the rollout below installs it.
+# nginx gets its certificate and the static files (roles/lb/). The nginx configuration lists the
+# app's JVMs as upstream servers, so it is installed later, by the rollout.
 if "lb" in roles:
     certificates.stop_renewing(run, member)
     certificates.make_self_signed(run, member)
     nginx.prepare(run, member)
 
-# A test visitor gets a session before any change of Redis.
+# Create a test session before Redis changes, to detect whether the change loses sessions.
 session_check.begin_before_redis(run, member)
 
 # Redis gets its configuration, and a user for the app (roles/redis/, templates/redis/).
@@ -65,7 +65,7 @@ if "app" in roles:
 hooks.run_command_before_roll(run, member)
 rollout.apply(run, member)
 
-# Finish what needs the running site, and remove what only the previous release needed.
+# Run the steps that need a running site, and remove what only the previous release needed.
 if "lb" in roles or "app" in roles:
     record_site(run, member)
 adoption.end_old_app(run, member)
@@ -81,7 +81,8 @@ firewall.shut_out(run, member)
 baseline.apply(run, member)
 monitoring.apply(run, member, hosts.metrics_script(run, member))
 
-# A test visitor confirms that its session has survived. tests/verify/ checks the rest afterwards.
+# Check that the test sessions have survived. `session-cluster verify` (tests/verify/) can check the
+# whole site afterwards.
 session_check.finish(run, member)
 locking.release(run, member)
 network.show_site_at_end(run)

@@ -10,5 +10,6 @@ def deploy_site() -> None:
 
     from session_cluster.shared.catalog import DEPLOY
 
-    # pyinfra's local.include would put the kit's whole path before each operation's name.
+    # Avoid pyinfra's local.include, which would prefix each operation's name with the script's
+    # path.
     run_path(str(DEPLOY.script))

@@ -2,7 +2,8 @@
 
 from session_cluster.shared.startup.own_modules import hide_own_modules
 
-# Crontabs from earlier versions lack -P, so Python would prefer the files of the current folder.
+# Crontab lines from previous kit versions lack Python's -P option, so the user's files in the
+# working directory could shadow installed modules.
 hide_own_modules()
 
 from session_cluster.command import main

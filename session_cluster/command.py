@@ -28,8 +28,9 @@ OPTIONS = """
 
 `session-cluster pyinfra --help` lists pyinfra's other options, which work too."""
 CHECK = "\n--check            one line, and an exit code for monitoring"
-# Warnings are for those who work on the kit. Without -c, a folder with the user's own checks could
-# make pytest read another project's configuration.
+# pytest's options for `verify`. Python warnings are hidden, as they only concern the kit's
+# developers. Without -c, a folder with the user's own checks could make pytest read another
+# project's configuration.
 PYTEST_OPTIONS = ("-q", "-W", "ignore", "-c", str(KIT / "pyproject.toml"))
 Run = Callable[[Sequence[str]], None]
 
@@ -42,7 +43,7 @@ class OrderedGroup(click.Group):
 
 
 class PassedOn(click.Command):
-    """A command that passes all its arguments on, except --help."""
+    """A click command that passes its arguments to `run` unparsed, and handles only --help."""
 
     def __init__(self, name: str, usage: str, text: str, run: Run, has_help: bool = True) -> None:
         super().__init__(
@@ -160,7 +161,7 @@ def verify(arguments: Sequence[str], data: Sequence[str]) -> None:
     """
     import pytest
 
-    # The values of pytest's options look like an inventory too.
+    # The value of a pytest option could be mistaken for the inventory, so prefer a .py file.
     words = [each for each in arguments if not each.startswith("-")]
     inventory = next((each for each in words if each.endswith(".py")), next(iter(words), None))
     if inventory is None:

@@ -1,4 +1,4 @@
-"""Starts the run of one of the kit's scripts."""
+"""Creates the `Run`, the state of one execution of a script such as deploy.py."""
 
 from functools import cache, partial
 
@@ -18,7 +18,7 @@ from session_cluster.shared.startup.invocation import refuse_unsafe_inclusion
 
 @cache
 def run_of(hosts: Inventory, command: Command) -> Run:
-    """Return the run of a pyinfra inventory; all its hosts share one."""
+    """Return the `Run` that all hosts of the inventory share, creating it on the first call."""
     stop_at_failures(hosts.state)
     run = Run(hosts, command)
     run.at_end += [partial(write_report, run), partial(after_deploy, run)]
@@ -27,7 +27,7 @@ def run_of(hosts: Inventory, command: Command) -> Run:
 
 def begin(command: Command) -> tuple[Run, Member]:
     """Return the run, and the host for which pyinfra is reading the script."""
-    # A user's own file may have included the script.
+    # These checks are needed here because a user's deploy file may have included the script.
     refuse_unsafe_inclusion()
     refuse_missing_config()
     refuse_other_connectors(host.inventory)

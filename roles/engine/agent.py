@@ -1,7 +1,8 @@
-"""Calls entry points of roles/agent/, as one program with their modules and variables.
+"""Bundles the agent (roles/agent/, the kit's Python code on the hosts) into a single program.
 
-A run sends the program with each script that needs it, so it always runs its own version. Only
-services are installed on the hosts.
+The program contains the requested entry points, the modules that they import, and their variables.
+The kit sends the program with each script that calls the agent, so the agent always has the kit's
+version. Only the agent's services are installed on the hosts.
 """
 
 import re
@@ -13,7 +14,7 @@ from typing import Any, Concatenate, NamedTuple, ParamSpec
 from roles.agent.machine.machine import Machine
 from roles.engine.templates import render
 
-# The distribution's own, isolated from the environment and from installed packages.
+# The distribution's Python, isolated from environment variables and from installed packages.
 PYTHON = "/usr/bin/python3 -I -S"
 PYTHON_PACKAGE = "python3"
 IMPORT = re.compile(r"^from (roles\.[\w.]+) import (\w*(?:, \w+)*)", re.MULTILINE)
@@ -22,7 +23,7 @@ Inputs = ParamSpec("Inputs")
 
 
 class AgentCall(NamedTuple):
-    """An entry point as a script, for the functions that run scripts."""
+    """The script name and variables with which `run_script` calls an entry point of the agent."""
 
     script: str
     variables: Mapping[str, str]
@@ -31,12 +32,15 @@ class AgentCall(NamedTuple):
 def call_of(
     main: Callable[Concatenate[Machine, Inputs], None], *inputs: Inputs.args, **named: Inputs.kwargs
 ) -> AgentCall:
-    """Return the call of an entry point. The host adds the `Machine` (roles/agent/entry.py)."""
+    """Return the `AgentCall` that runs the entry point `main` with these inputs.
+
+    On the host, roles/agent/entry.py supplies the first argument, the `Machine`.
+    """
     return AgentCall(main.__module__.rpartition(".")[2], variables_of(*inputs, *named.values()))
 
 
 def variables_of(*inputs: Any) -> dict[str, str]:
-    """Return the fields of named tuples as text."""
+    """Convert the fields of named tuples to script variables, whose values are strings."""
     return {name: _as_text(value) for each in inputs for name, value in each._asdict().items()}
 
 
@@ -58,7 +62,10 @@ def _source(name: str) -> str:
 
 @cache
 def _imported(module: str) -> list[str]:
-    """Return the kit's modules that a module imports. An import from a package must be one line."""
+    """Return the kit's modules that `module` imports.
+
+    `from package import module, ...` is only recognised if the statement is on one line.
+    """
     imported = []
     for origin, names in IMPORT.findall(_source(module)):
         if module_file(origin).exists():
@@ -74,7 +81,7 @@ def _fields(module: str) -> list[str]:
 
 
 def sources(entries: Iterable[str]) -> dict[str, str]:
-    """Return the modules that entry points such as "steps.slot" need, by their full names."""
+    """Return the source code, by module name, that entry points such as "steps.slot" need."""
     found: dict[str, str] = {}
     wanted = [f"roles.agent.{name}" for name in ("entry", *entries)]
     while wanted:
@@ -86,7 +93,10 @@ def sources(entries: Iterable[str]) -> dict[str, str]:
 
 
 def program(entries: Iterable[str], variables: Mapping[str, str]) -> str:
-    """Return a program for `PYTHON FILE ENTRY`. It has only the variables that its fields name."""
+    """Return the source of a program that is started as `PYTHON FILE ENTRY`.
+
+    A variable is only included if a class in the bundled modules has a field of the same name.
+    """
     modules = sources(entries)
     fields = {field for module in modules for field in _fields(module)}
     used = {name: variables[name] for name in sorted(fields & variables.keys())}

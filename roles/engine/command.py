@@ -1,4 +1,7 @@
-"""Describes a command that runs a script. session_cluster/shared/catalog.py lists them."""
+"""Defines the properties of a command that runs a pyinfra script, such as `deploy`.
+
+session_cluster/shared/catalog.py lists these commands.
+"""
 
 from dataclasses import dataclass
 from pathlib import Path
@@ -9,22 +12,29 @@ from roles.engine.folders import KIT
 
 @dataclass(frozen=True)
 class Command:
-    """A command, and what it needs. Its script has the same name, and explains it."""
+    """A command and its requirements. The docstring of the script `<name>.py` is the help text."""
 
     name: str
     summary: str
-    # One that only reads asks for no confirmation, and goes on without hosts that are down.
+    # False for a read-only command, which needs no confirmation and tolerates unreachable hosts.
     changes_hosts: bool = True
-    # "in step" is all hosts in a fixed order, which some of pyinfra's options would break.
-    # "retired" hosts have left their inventory, and have no settings but the app's name.
+    # The hosts that the command works on:
+    # - "in step": all hosts, with the steps in a fixed order. pyinfra options that would break the
+    #   order, such as --serial, are refused.
+    # - "all": all hosts, in any order.
+    # - "any": any selection of hosts.
+    # - "retired": hosts that were removed from their inventory. Their only setting is app_name.
     hosts: Literal["in step", "all", "any", "retired"] = "in step"
-    # The revision that it starts on the app servers: app_jar with today's settings, one that they
-    # have kept, the one that each already runs, or none.
+    # The revision (a release plus its settings) that the command starts on the app servers:
+    # - "new": app_jar with the current settings.
+    # - "earlier": a previous revision that the servers have kept.
+    # - "same": the revision that each server already runs.
+    # - "": none.
     revision: Literal["new", "earlier", "same", ""] = ""
     renews_passwords: bool = False
-    # The command forwards ports or streams files, which pyinfra's other connectors can't.
+    # Whether the command forwards ports or streams files, which requires pyinfra's SSH connector.
     needs_ssh: bool = True
-    # Its name in the lock, the audit log, reports and hooks, if that differs.
+    # The command's name in the deploy lock, audit log, reports and hooks. Defaults to `name`.
     noun: str = ""
 
     @property

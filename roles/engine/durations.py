@@ -1,4 +1,4 @@
-"""The type of all settings that are a time: 30m, 30 minutes, 1h30m, 1.5h or PT30M."""
+"""Parses settings that are a duration, such as 30m, 30 minutes, 1h30m, 1.5h or PT30M."""
 
 import re
 from fractions import Fraction
@@ -8,7 +8,7 @@ from pydantic import PlainValidator
 
 from roles.engine.spelling import NUMBER, spelled
 
-# In seconds, and from the largest to the smallest.
+# The length of each unit in seconds, ordered from the largest unit to the smallest.
 UNITS: dict[str, Fraction] = {
     "w": Fraction(604_800),
     "d": Fraction(86_400),
@@ -19,7 +19,7 @@ UNITS: dict[str, Fraction] = {
     "us": Fraction(1, 10**6),
     "ns": Fraction(1, 10**9),
 }
-# Each may end in s. The first is for messages.
+# The long names of the units, also accepted with a plural s. Messages use each unit's first name.
 WORDS = {
     "w": ("week",),
     "d": ("day",),
@@ -40,7 +40,7 @@ EXAMPLES = "such as 45s, 30min, 1h30m, 7d or PT30M"
 
 
 def _parts(value: object, plain_unit: str | None) -> list[tuple[Fraction, str]]:
-    """Return the numbers with their units; raises ValueError with what is accepted."""
+    """Parse a duration into (number, unit) pairs, or raise ValueError with the valid formats."""
     text = spelled(value)
     if re.fullmatch(f"-?{NUMBER}", text) and (plain_unit or not Fraction(text)):
         return [(Fraction(text), plain_unit or "s")]
@@ -48,7 +48,7 @@ def _parts(value: object, plain_unit: str | None) -> list[tuple[Fraction, str]]:
         text = text[1:].replace("t", "")
     parts = [(Fraction(number), UNIT_OF.get(word, "")) for number, word in PART.findall(text)]
     units = [unit for _, unit in parts]
-    # Each unit once, and the larger one first: 1m30m is a typing error.
+    # Units must be unique and in descending order, so that a typo such as 1m30m is rejected.
     if parts and not PART.sub("", text) and units == [unit for unit in UNITS if unit in units]:
         return parts
     if plain_unit:
@@ -57,9 +57,10 @@ def _parts(value: object, plain_unit: str | None) -> list[tuple[Fraction, str]]:
 
 
 def seconds_of(value: object, plain_unit: str | None = None) -> Fraction:
-    """Return a time in seconds; a number without a unit needs `plain_unit`.
+    """Parse a duration, and return it in seconds.
 
-    Raises ValueError with what is accepted.
+    `plain_unit` is the unit of a bare number. Without it, the only valid bare number is 0. Raises
+    ValueError with a description of the valid formats.
     """
     return sum((number * UNITS[unit] for number, unit in _parts(value, plain_unit)), Fraction())
 
@@ -73,19 +74,21 @@ def _whole(seconds: Fraction, unit: str, least: str, most: str) -> int:
 
 
 def duration_in(unit: str, least: str, most: str) -> PlainValidator:
-    """Read a time as a whole number of `unit`, which a plain number has too."""
+    """Return a validator that converts a duration to a whole number of `unit`, the default unit."""
     return PlainValidator(lambda value: _whole(seconds_of(value, unit), unit, least, most))
 
 
 def duration_for_spring(least: str, most: str) -> PlainValidator:
-    """Read a time as a whole number with one of the units s, m, h and d.
+    """Return a validator that converts a duration to a whole number followed by s, m, h or d.
 
-    It needs a unit: a session timeout of 30 is seconds to Spring, and minutes to Tomcat.
+    A bare number is rejected as ambiguous. A session timeout of 30 means seconds to Spring, but
+    minutes to Tomcat.
     """
 
     def read(value: object) -> str:
         seconds = _whole(seconds_of(value), "s", least, most)
-        # The unit stays if it can: 1h instead of 60m would change the app's files and restart it.
+        # Keep the user's unit if possible. Rewriting 60m as 1h would change the app's configuration
+        # files, and so restart the app.
         _, written = _parts(value, None)[-1]
         units = [written, *"dhms"] if written in tuple("dhms") else list("dhms")
         unit = next(unit for unit in units if not seconds % UNITS[unit])

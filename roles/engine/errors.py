@@ -6,14 +6,14 @@ from pyinfra.api.exceptions import PyinfraError
 
 
 class RefusedError(PyinfraError):
-    """A request that the kit refuses; the message names the cause and the fix.
+    """The kit refuses to continue. The message names the cause and the fix.
 
-    pyinfra's command line prints it and exits with 1.
+    pyinfra's command line prints the message and exits with status 1.
     """
 
     @property
     def __traceback__(self) -> TracebackType | None:
-        """None: the command line would print the file and line, as for a bug."""
+        """Hide the traceback, or pyinfra would print a file and line as if this were a bug."""
         return None
 
     @__traceback__.setter
@@ -22,4 +22,4 @@ class RefusedError(PyinfraError):
 
 
 class UnreachableError(RefusedError):
-    """A host that could not be connected; the message says what to do."""
+    """The kit could not connect to a host. The message explains what to do."""

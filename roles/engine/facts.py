@@ -1,7 +1,7 @@
-"""Reads the facts of a host: a line `name value` for each.
+"""Parses a host's facts, which the host prints as lines of the form `name value`.
 
-The facts of a role are a dataclass. Each field defines how it is read, by default from the lines
-with its own name.
+Each role declares its facts as a dataclass, with fields made by the functions in this module. By
+default, a field is parsed from the lines that start with the field's name.
 """
 
 from base64 import b64decode
@@ -25,14 +25,14 @@ def read_facts(kind: type[Facts], found: Found) -> Facts:
 
 
 def fact(read: Callable[[Sequence[str]], Any], name: str = "") -> Any:
-    """Declare a field that is read from the values of `name`, by default its own name."""
+    """Declare a field that `read` parses from the fact `name` (default: the field's name)."""
     return field(
         default=read(()), metadata={"read": lambda own, found: read(found.get(name or own, ()))}
     )
 
 
 def facts(read: Callable[[Found], Any]) -> Any:
-    """Declare a field that is read from several names."""
+    """Declare a field that `read` computes from several facts."""
     return field(default_factory=lambda: read({}), metadata={"read": lambda _, found: read(found)})
 
 
@@ -55,17 +55,17 @@ def flag(name: str = "", word: str = "yes") -> Any:
 
 
 def content(name: str = "") -> Any:
-    """Declare bytes, which the host prints in base64; None if there are none."""
+    """Declare a bytes field, which the host prints in base64. A missing fact becomes None."""
     return fact(lambda values: b64decode(values[0]) if values else None, name)
 
 
 def all_of(name: str = "", read: Callable[[str], Any] = str) -> Any:
-    """Declare a tuple of all values."""
+    """Declare a tuple with one item for each line of the fact."""
     return fact(lambda values: tuple(map(read, values)), name)
 
 
 def by_name(name: str = "", read: Callable[[str], Any] = str) -> Any:
-    """Declare a mapping; each value is a key, a space and the rest."""
+    """Declare a dictionary that is parsed from lines of the form `name key value`."""
 
     def pairs(values: Sequence[str]) -> dict[str, Any]:
         split = (value.partition(" ") for value in values)

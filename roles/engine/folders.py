@@ -1,12 +1,12 @@
-"""The folders of this machine that the kit reads."""
+"""The folders that the kit reads on the control machine."""
 
 from pathlib import Path
 
-# A checkout, or the folder of installed packages.
+# The root of the Git checkout, or site-packages if the kit is installed.
 _ROOT = Path(__file__).parents[2]
 # Contains deploy.py, templates/ and group_data/ with the defaults; see setup/wheel.py.
 KIT = _ROOT / "session_cluster_kit" if (_ROOT / "session_cluster_kit").is_dir() else _ROOT
 # The packages that have scripts/ folders.
 PACKAGES = (_ROOT / "roles", _ROOT / "session_cluster")
-# Relative paths in settings start in the folder where the command has started.
+# The working directory at startup. Relative paths in settings are resolved against it.
 BASE = Path.cwd()

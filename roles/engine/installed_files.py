@@ -1,4 +1,4 @@
-"""Files that a run writes to a host, and how `--diff` shows them without secrets."""
+"""Describes the files that the kit installs on a host, and masks their secrets for `--diff`."""
 
 import re
 from base64 import b64encode
@@ -11,7 +11,7 @@ import yaml
 MASK = "********"
 CHANGED = " (changed)"
 ASSIGNMENT = re.compile(r"^([A-Za-z_][A-Za-z0-9_]*)=.*$")
-# A value in quotes that the line doesn't close, and the part of such a value up to its quote.
+# For quoted values that span lines: `OPEN_VALUE` matches the first line, and `CLOSING` the last.
 OPEN_VALUE = re.compile(r'\w+="([^"\\]|\\.)*\\?')
 CLOSING = re.compile(r'([^"\\]|\\.)*"')
 
@@ -29,7 +29,7 @@ Mask = Callable[[str], list[Line]]
 
 @dataclass(frozen=True)
 class InstalledFile:
-    """A file that a run writes to a host, and how its secrets are masked."""
+    """A file to install on a host, with the function that masks the file's secrets."""
 
     path: str
     text: str
@@ -37,7 +37,7 @@ class InstalledFile:
 
 
 def plain(text: str) -> list[Line]:
-    """Return the lines of a file without secrets."""
+    """Return all lines unmasked. This is the mask for files that contain no secrets."""
     return [Line(line, line) for line in text.splitlines()]
 
 
@@ -46,9 +46,9 @@ def plain_files(texts: Mapping[str, str]) -> list[InstalledFile]:
 
 
 def environment(is_plain: Callable[[str], bool]) -> Mask:
-    """Return a mask for environment files that shows only the values for which `is_plain` is true.
+    """Return a mask for environment files that shows a value only if `is_plain(name)` is true.
 
-    Any other variable may be a secret, also in the previous version of the file.
+    Any other variable may be a secret, even one that only the previous version of the file has.
     """
 
     def mask(text: str) -> list[Line]:
@@ -76,7 +76,7 @@ def properties(text: str) -> list[Line]:
     except yaml.YAMLError:
         return [Line(line, MASK) for line in lines]
     shown = list(lines)
-    # From the end, so that the columns of earlier values stay valid.
+    # Mask the last value first, so that the column numbers of earlier values remain valid.
     for value in reversed(values):
         start, end = value.start_mark, value.end_mark
         for number in range(start.line, min(end.line + 1, len(lines))):
@@ -102,7 +102,7 @@ def _values(node: yaml.Node | None) -> Iterator[yaml.ScalarNode]:
 def compared(before: Sequence[Line], after: Sequence[Line]) -> tuple[list[str], list[str]]:
     """Return the masked lines of both versions of a file.
 
-    A changed secret looks the same in both, so its new line is marked as changed.
+    Masking would hide that a secret has changed, so the new line gets the suffix " (changed)".
     """
     texts = {line.text for line in before}
     shown = {line.shown for line in before}
@@ -122,5 +122,5 @@ def in_base64(text: str) -> str:
 
 
 def encoded(texts: Mapping[str, str]) -> str:
-    """Return files as lines, each a path and its text in base64."""
+    """Serialize files for a script, with one line per file: the path and the content in base64."""
     return "\n".join(f"{path} {in_base64(text)}" for path, text in texts.items())

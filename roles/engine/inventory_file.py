@@ -1,4 +1,7 @@
-"""Finds an inventory file, and reads it outside a deploy in the same way as a deploy does."""
+"""Finds and loads an inventory file, for code that doesn't run inside pyinfra.
+
+A pyinfra subprocess loads the file, so the hosts get the same data as in a deploy.
+"""
 
 import json
 import os
@@ -13,16 +16,16 @@ from roles.engine.errors import RefusedError
 from roles.engine.folders import BASE
 from roles.engine.member import InventoryHost
 
-# With -P, Python doesn't prefer the files of the current folder to its own modules.
+# -P prevents Python files in the working directory from shadowing installed modules.
 KIT_COMMAND = (sys.executable, "-P", "-m", "session_cluster")
-# How pyinfra and click begin a message.
+# The prefixes with which pyinfra and click begin a message.
 ERROR = re.compile(r"^(?:--> (?:pyinfra error: )?|Error: )", re.MULTILINE)
 
 
 def find_inventory(typed: str) -> str:
     """Return the path of an inventory; raises RefusedError if there is no such file.
 
-    A link is not followed, because its own name and folder choose the files in group_data/.
+    A symlink is not resolved, because the link's name and folder select the files in group_data/.
     """
     path = typed if "\0" in typed else expanduser(typed)
     if isfile(path):
@@ -36,7 +39,7 @@ def find_inventory(typed: str) -> str:
 def run_kit(
     arguments: Sequence[str], environment: Mapping[str, str] | None = None
 ) -> subprocess.CompletedProcess[str]:
-    """Run `session-cluster` in another process, because pyinfra runs only once in each."""
+    """Run `session-cluster` in a subprocess, because pyinfra can run only once per process."""
     return subprocess.run(
         [*KIT_COMMAND, *arguments],
         cwd=BASE,
@@ -49,7 +52,7 @@ def run_kit(
 
 
 def last_error(ended: subprocess.CompletedProcess[str]) -> str:
-    """Return the message with which a run has ended."""
+    """Return the last message that a `run_kit` subprocess printed to standard error."""
     message = ERROR.split(ended.stderr)[-1].strip()
     return message or f"session-cluster has ended with exit code {ended.returncode}, and no result."
 
@@ -57,9 +60,10 @@ def last_error(ended: subprocess.CompletedProcess[str]) -> str:
 def read_inventory(
     inventory: str, data: Sequence[str] = (), environment: Mapping[str, str] | None = None
 ) -> list[InventoryHost]:
-    """Return an inventory's hosts with `data` (KEY=VALUE) applied; connects to none of them.
+    """Return an inventory's hosts with the overrides in `data` (KEY=VALUE), without connecting.
 
-    `environment` replaces the environment of this process. Raises RefusedError with one sentence.
+    If `environment` is given, the inventory sees these variables instead of `os.environ`. Raises
+    RefusedError if the inventory can't be loaded.
     """
     path, overrides = (
         Path(find_inventory(inventory)).absolute(),

@@ -1,4 +1,4 @@
-"""The type of all settings that are a path on this machine."""
+"""Validates settings that are a path on the control machine."""
 
 import os
 from errno import ENAMETOOLONG
@@ -8,19 +8,20 @@ from typing import Annotated
 
 from pydantic import PlainValidator
 
-# In characters. Linux counts bytes, so the file system is asked too.
+# Limits in characters. Linux counts bytes, so `_is_too_long` also tests the path with lstat.
 LONGEST_NAME = 255
 LONGEST_PATH = 4095
-# Marks a file that exists already, and is looked up next to the inventory first.
+# Marks a setting that names an existing file. The kit first looks for it next to the inventory.
 IS_FILE = object()
-# Marks a folder that the kit creates.
+# Marks a setting that names a folder which the kit creates.
 IS_FOLDER = object()
 
 
 def local_path(value: object) -> str:
-    """Return a text or a pathlib path with ~ expanded; raises ValueError with what is accepted.
+    """Validate a string or pathlib path, and return it as a string with ~ expanded.
 
-    The ~ of an unknown user stays, as in a shell: only some commands need the file.
+    As in a shell, ~name is left unchanged if there is no such user. This is not an error, because
+    only some commands need the file. Raises ValueError with a description of the valid values.
     """
     if not isinstance(value, str | PurePath):
         raise ValueError("a path on this machine, as a string")
@@ -44,7 +45,7 @@ def _is_too_long(path: str) -> bool:
 
 
 def path_of_known_user(value: object) -> str:
-    """Do the same, but refuse the ~ of an unknown user instead of creating a folder named so."""
+    """Like `local_path`, but reject ~name for an unknown user, so no folder "~name" is created."""
     path = local_path(value)
     user = path.partition("/")[0]
     if user.startswith("~") and not lexists(user):

@@ -1,4 +1,4 @@
-"""A host of an inventory and of a cluster, and the address at which the others reach it."""
+"""Defines the hosts of an inventory and of a cluster, and validates their IP addresses."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -11,13 +11,13 @@ CURE = "set `address` in the inventory to the IP address at which the other host
 
 
 def url_address(address: str) -> str:
-    """Return an address or a name for URLs and nginx: IPv6 in brackets."""
+    """Format an address or hostname for URLs and nginx, which need IPv6 addresses in brackets."""
     return f"[{address}]" if ":" in address else address
 
 
 @dataclass(frozen=True)
 class Member:
-    """A host of the cluster; the others reach it at the IP `address`."""
+    """A host of the cluster. `address` is the IP address at which the other hosts reach it."""
 
     name: str
     address: str
@@ -76,7 +76,7 @@ def _unreachable_kind(address: IPv4Address | IPv6Address) -> str | None:
 
 
 def refuse_shared_addresses(addresses: Iterable[tuple[str, str]]) -> None:
-    """Refuse two hosts with the same address; takes each host's name and address."""
+    """Raise RefusedError if two of the (host name, address) pairs have the same address."""
     owners: dict[str, str] = {}
     for name, address in addresses:
         if address in owners:

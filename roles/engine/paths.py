@@ -1,6 +1,6 @@
-"""Paths on the hosts. Each role has its own.
+"""Defines the paths on the hosts that all roles share. Each role adds its paths in a subclass.
 
-Scripts use the same names: `$lock_file` is `paths.lock_file`.
+Scripts get the paths as variables of the same name, so `$lock_file` is `paths.lock_file`.
 """
 
 from dataclasses import dataclass
@@ -20,16 +20,17 @@ class AppPath:
 
 @dataclass(frozen=True)
 class EnginePaths:
-    """The files that a run itself keeps on a host."""
+    """The paths of the kit's bookkeeping on a host, such as the deploy lock and the audit log."""
 
     app_name: str
 
-    # The result of the last successful deploy, for comparison.
+    # The folder that records the last successful deploy, for later deploys to compare with.
     state = AppPath("/var/lib/session-cluster/{app}")
     lock_file = AppPath("/var/lib/session-cluster/{app}/lock")
-    # lock.sh creates it for the first lock, and it stays.
+    # lock.sh holds a flock on this file while it works. The file remains after the lock's release.
     lock_guard = AppPath("/var/lib/session-cluster/{app}/lock.guard")
-    # Marks a server that an unfinished run has switched to another revision.
+    # This marker exists from the time a command switches the server to another revision (a release
+    # plus its settings) until the command ends. An interrupted command leaves the marker behind.
     moved = AppPath("/var/lib/session-cluster/{app}/moved")
     audit_log = AppPath("/var/log/session-cluster/{app}.log")
     # The logrotate file of the audit log.

@@ -1,7 +1,7 @@
-"""The keys of a host's data that belong to pyinfra, and those of them that a deploy refuses.
+"""Lists the keys in a host's data that configure pyinfra, including the keys that the kit refuses.
 
-They are listed here so that settings can be checked without loading pyinfra; a unit test compares
-them with pyinfra's.
+The lists are copied here so that settings can be validated without importing pyinfra. A unit test
+checks that they match pyinfra's definitions.
 """
 
 from collections.abc import Mapping
@@ -16,8 +16,8 @@ _TEXTS = (
     *("_sudo_password", "_sudo_user", "_temp_dir"),
 )
 _ENVIRONMENT = "_env"
-# How to become root on a host, and what its shell may need: a proxy, another shell, or a temporary
-# folder without noexec.
+# The keys that define how to become root on a host, and that configure the shell, for example with
+# a proxy, another shell program, or a temporary folder that isn't mounted noexec.
 SHELL_KEYS = frozenset({*_FLAGS, *_TEXTS, _ENVIRONMENT})
 SSH_FILES = frozenset({"ssh_config_file", "ssh_key", "ssh_known_hosts_file"})
 SSH_NAMES = ("ssh_hostname", "ssh_user")
@@ -31,7 +31,8 @@ CONNECTION_KEYS = SHELL_KEYS | {
     *("ssh_look_for_keys", "ssh_paramiko_connect_kwargs", "ssh_port"),
     "ssh_strict_host_key_checking",
 }
-# pyinfra would apply these to every operation: run it once, skip it, ignore its errors, ...
+# The keys that the kit refuses. pyinfra would apply them to every operation, and so might skip a
+# step, run it on one host only, or ignore its errors.
 STEERING_KEYS = frozenset(
     {
         *("_chdir", "_continue_on_error", "_get_pty", "_if", "_ignore_errors", "_parallel"),
@@ -50,9 +51,9 @@ def steering_sentence(key: str) -> str:
 
 
 def shell_error(data: Mapping[str, Any]) -> str | None:
-    """Report a key of SHELL_KEYS whose value has the wrong type; None if there is none.
+    """Return an error message if a key in `SHELL_KEYS` has a value of the wrong type.
 
-    Doesn't show the value, which may be a password.
+    The message omits the value, which may be a password.
     """
     for key in sorted(SHELL_KEYS & data.keys()):
         value = data[key]

@@ -1,7 +1,7 @@
-"""All patches of pyinfra and paramiko, and the private parts of them that the kit uses.
+"""Contains all monkey patches of pyinfra and paramiko, and the uses of their private APIs.
 
-Written for pyinfra 3.10. test_pyinfra_internals.py fails if pyinfra changes them, or if another
-module patches one of the two.
+Written for pyinfra 3.10. test_pyinfra_internals.py fails if pyinfra changes these internals, or if
+another module patches either library.
 """
 
 import importlib
@@ -33,25 +33,28 @@ def _module(name: str) -> Any:
     return importlib.import_module(name)
 
 
-# pyinfra calls these methods on an instance, but declares them as static.
+# Typed as Any because pyinfra declares the callbacks as static, but calls them on an instance.
 _BaseCallbacks: Any = BaseStateCallback
 
 
 class RunCallbacks(_BaseCallbacks):  # type: ignore[misc]
-    """Callbacks for the events of a run: BaseStateCallback's methods, but with `self`."""
+    """A BaseStateCallback whose subclasses may define the callbacks as instance methods."""
 
 
 def replace_stages(state: State, replace: Callable[[Stage], Stage]) -> None:
-    """Replace the function that starts each stage of a run; `replace` gets the current one.
+    """Wrap `state.set_stage`, because pyinfra has no callback for the start of a stage.
 
-    pyinfra has no callback for stages.
+    `replace` receives the current function, and returns the new function.
     """
     replaced: Any = state
     replaced.set_stage = replace(state.set_stage)
 
 
 def before_connecting(state: State, act: Callable[[], None]) -> None:
-    """Call a function once the inventory is read; those that were added later come first."""
+    """Call `act` after pyinfra has read the inventory, and before it connects to the hosts.
+
+    The function that was registered last is called first.
+    """
 
     def begin(set_stage: Stage, stage: StateStage) -> None:
         if stage == StateStage.Connect:
@@ -62,7 +65,10 @@ def before_connecting(state: State, act: Callable[[], None]) -> None:
 
 
 def before_disconnecting(act: Callable[[], None]) -> None:
-    """Call a function however a run ends; pyinfra's callback comes after the disconnect."""
+    """Call `act` just before pyinfra disconnects, even after a failure or an interruption.
+
+    pyinfra's own callback is only called when the connection is already closed.
+    """
     command_line = _module("pyinfra_cli.cli")
     disconnect = command_line.disconnect_all
 
@@ -74,9 +80,9 @@ def before_disconnecting(act: Callable[[], None]) -> None:
 
 
 def keep_failed_hosts(state: State) -> None:
-    """Keep unreachable hosts in the run.
+    """Make pyinfra treat unreachable hosts as active instead of failed.
 
-    pyinfra would ask whether to continue, and wouldn't load the script if no host is left.
+    Otherwise pyinfra would ask whether to continue, and wouldn't load the script if all hosts fail.
     """
 
     def keep(hosts: set[Host], activated_count: int | None = None) -> None:
@@ -88,9 +94,9 @@ def keep_failed_hosts(state: State) -> None:
 
 
 def replace_failing(state: State, fail: Callable[[Callable[[], None]], None]) -> None:
-    """Wrap the call that marks hosts as failed, and raises PyinfraError to end the run.
+    """Wrap `state.fail_hosts` in `fail`, which receives the original call as a function.
 
-    That error doesn't say which hosts have failed, or why.
+    `fail_hosts` may end the run with a PyinfraError that names neither the hosts nor the cause.
     """
     replaced: Any = state
     fail_hosts = state.fail_hosts
@@ -98,37 +104,46 @@ def replace_failing(state: State, fail: Callable[[Callable[[], None]], None]) ->
 
 
 def on_failed_hosts(state: State, stop: Callable[[State], bool]) -> None:
-    """Call `stop` after a step in which hosts failed; pyinfra would ask whether to continue."""
+    """Make pyinfra call `stop` when hosts fail in a step, instead of asking whether to continue."""
     state.should_raise_failed_hosts = stop
 
 
 def limit_hosts(state: State, hosts: list[Host]) -> None:
-    """Connect and change only these hosts; pyinfra takes such a list only from --limit."""
+    """Restrict pyinfra to these hosts, which is otherwise only possible with --limit."""
     state.limit_hosts = hosts
 
 
 def skip_steps(host: Host) -> None:
-    """Skip all steps of a host; pyinfra would evaluate each again, and find later changes."""
+    """Turn all operations of a host into no-ops.
+
+    Otherwise pyinfra would evaluate each operation again, and act on changes made since the plan.
+    """
     for each in host.state.ops[host].values():
         each.command_generator = lambda: iter(())
 
 
 def commands_of(operation: Any, **arguments: Any) -> Iterable[str | PyinfraCommand]:
-    """Return an operation's commands; calling the operation would run them without the lock."""
+    """Return the commands of a pyinfra operation without queueing them.
+
+    A normal call of the operation would run the commands without checking the deploy lock.
+    """
     commands: Iterable[str | PyinfraCommand] = operation._inner(**arguments)
     return commands
 
 
 def wrap_shell_commands(connector: Any, wrap: Callable[..., Any]) -> None:
-    """Run a connector's commands through `wrap`, which first gets the connector's own method.
+    """Run a connector's commands through `wrap`, whose first argument is the original method.
 
-    pyinfra would put sudo's password into the command, where process lists show it.
+    On its own, pyinfra would put sudo's password into the command, where process lists show it.
     """
     connector.run_shell_command = partial(wrap, connector.run_shell_command)
 
 
 def replace_connector(host: Host, connector: Any) -> None:
-    """Use another connection; pyinfra can't try a new one without closing the one that works."""
+    """Switch a host to another connector that is already connected.
+
+    pyinfra itself can't try a new connection without closing the working connection first.
+    """
     host.connector = connector
 
 
@@ -140,14 +155,20 @@ def transport_of(host: Host) -> Transport:
 
 
 def send_files_by_scp(host: Host) -> None:
-    """Use scp for a host without SFTP; pyinfra chooses before the kit can ask the host."""
+    """Switch a host without SFTP to scp.
+
+    pyinfra chooses the protocol before the kit can find out whether the host supports SFTP.
+    """
     host.connector.data["ssh_file_transfer_protocol"] = "scp"
 
 
 def replace_ssh(
     connect: Callable[[Host, Mapping[str, Any]], SSHClient], alias: Callable[[str], str | None]
 ) -> None:
-    """Replace how pyinfra connects, and resolves an alias; it reads ssh's configuration itself."""
+    """Replace pyinfra's functions for opening an SSH connection and for resolving an SSH alias.
+
+    The originals parse ssh's configuration themselves, whereas the kit leaves that to OpenSSH.
+    """
 
     def connect_once(connector: Any) -> None:
         connector.client = connect(connector.host, connector.data)
@@ -157,16 +178,20 @@ def replace_ssh(
 
 
 def client_with_host_keys(keys: HostKeys, file_for_new_keys: str) -> SSHClient:
-    """paramiko only takes host keys from files, and fails on valid lines in them."""
+    """Return an SSH client that trusts `keys`.
+
+    paramiko's API loads host keys from files, and its parser fails on some valid lines.
+    """
     client = SSHClient()
     vars(client).update(_host_keys=keys, _host_keys_filename=file_for_new_keys)
     return client
 
 
 class _KeyInAgent(PKey):
-    """Offers and signs with exactly what the agent has listed.
+    """A key in the SSH agent, offered to the server exactly as the SSH agent lists it.
 
-    paramiko's AgentKey fails for a security key, and for a certificate without its plain key.
+    paramiko's AgentKey fails for a hardware security key, and for a certificate whose plain key is
+    not in the SSH agent.
     """
 
     def __init__(self, listed: AgentKey) -> None:
@@ -187,7 +212,10 @@ class _KeyInAgent(PKey):
 
 @contextmanager
 def keys_of_agent(path: str) -> Iterator[list[PKey]]:
-    """Yield the keys of the agent at a socket, if any; paramiko only knows SSH_AUTH_SOCK."""
+    """Yield the keys of the SSH agent at the socket `path`, or no keys if it is unreachable.
+
+    paramiko's own Agent class only connects to SSH_AUTH_SOCK.
+    """
     agent: Any = AgentSSH()
     with socket.socket(socket.AF_UNIX) as connection:
         with suppress(OSError, SSHException):
@@ -197,7 +225,7 @@ def keys_of_agent(path: str) -> Iterator[list[PKey]]:
 
 
 def replace_execution(execute: Callable[[Callable[[], Any], Host], Any]) -> None:
-    """Wrap each command on a host; only here its exit code is known."""
+    """Run each remote command through `execute`. pyinfra exposes the exit code nowhere else."""
     ssh = _module("pyinfra.connectors.ssh")
     with_retry = ssh.execute_command_with_sudo_retry
     ssh.execute_command_with_sudo_retry = lambda host, *others: execute(
@@ -206,9 +234,9 @@ def replace_execution(execute: Callable[[Callable[[], Any], Host], Any]) -> None
 
 
 def accept_any_text() -> None:
-    """Replace what isn't UTF-8 in a host's output, and print any value of an inventory as JSON.
+    """Tolerate invalid UTF-8 in a host's output, and inventory values that JSON can't represent.
 
-    Otherwise paramiko and pyinfra end the run with a traceback.
+    Otherwise paramiko and pyinfra crash with a traceback.
     """
     _module("paramiko.file").u = lambda line: line.decode(errors="replace")
     prints = _module("pyinfra_cli.prints")
@@ -224,7 +252,7 @@ def accept_any_text() -> None:
 
 
 def replace_password_prompt(refuse: Callable[[str], NoReturn]) -> None:
-    """Replace the question for sudo's password, which pyinfra asks even if nobody can answer."""
+    """Replace pyinfra's prompt for the sudo password, which appears even without a terminal."""
     _module("pyinfra.connectors.util").getpass = refuse
 
 
@@ -235,8 +263,8 @@ def replace_readers(
 ) -> None:
     """Replace how pyinfra reads inventories, group_data and --data.
 
-    Its own readers ignore unknown files, and turn texts into numbers. `override_data` gets the
-    items of --data as typed, and the options for the SSH login.
+    pyinfra's readers ignore unknown files, and convert strings to numbers. `override_data` receives
+    the unparsed items of --data, and the command-line options for the SSH login.
     """
     command_line, inventory = _module("pyinfra_cli.cli"), _module("pyinfra_cli.inventory")
     inventory._get_groups_from_filename, inventory._get_group_data = groups, group_data
@@ -246,7 +274,7 @@ def replace_readers(
 
 
 def after_reading_inventory(complete: Callable[[Inventory], None]) -> None:
-    """Call a function once all data is read, and before a connector gets any of it."""
+    """Call `complete` when the inventory's data is loaded, before any connector reads the data."""
     command_line = _module("pyinfra_cli.cli")
     make_inventory = command_line.make_inventory
 
@@ -260,12 +288,12 @@ def after_reading_inventory(complete: Callable[[Inventory], None]) -> None:
 
 
 def file_of(inventory: Inventory) -> Path | None:
-    """Return the file of an inventory from the command line; pyinfra doesn't keep it."""
+    """Return the inventory's path as given on the command line, which pyinfra doesn't store."""
     return _inventory_files.get(inventory)
 
 
 def add_missing_data(host: Host, defaults: Mapping[str, Any]) -> None:
-    """Add the values that a host lacks; pyinfra has no layer below the group `all`."""
+    """Add the defaults that a host's data lacks, as pyinfra has no layer below the group `all`."""
     given = host.data.dict()
     host.host_data.update((name, value) for name, value in defaults.items() if name not in given)
 
@@ -275,10 +303,10 @@ def are_readers_replaced() -> bool:
 
 
 def cache_calculations() -> None:
-    """Avoid repeated calculations, which took most of a run with many hosts.
+    """Cache or skip repeated work in pyinfra, which dominates the run time with many hosts.
 
-    To order the steps, pyinfra reads the source around each line that calls them. It also resolves
-    the types of its own arguments each time, and searches all installed packages for connectors.
+    To order the operations, pyinfra reads the source code around each call. It also repeatedly
+    resolves the types of its global arguments, and searches all installed packages for connectors.
     """
     util, arguments = _module("pyinfra.api.util"), _module("pyinfra.api.arguments")
     util.stack, util.getframeinfo = _stack, _caller

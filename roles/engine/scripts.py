@@ -1,4 +1,8 @@
-"""Runs a script on a host, in a single round trip: a shell script, or a part of the agent."""
+"""Runs a script on a host in a single round trip.
+
+A script is either a shell file in a scripts/ folder, or an entry point of the agent (the kit's
+Python code on the hosts).
+"""
 
 import re
 import shlex
@@ -18,13 +22,14 @@ from roles.engine.agent import PYTHON, module_file, program
 from roles.engine.folders import PACKAGES
 from roles.engine.without_python import answered
 
-# Scripts that run at once over a host's connection: sshd allows ten sessions, a hardened one fewer,
-# and all servers of a batch may query Redis.
+# The maximum number of concurrent scripts per SSH connection. sshd allows ten sessions by default,
+# and fewer if hardened. Without a limit, the queries to a Redis host for a whole batch of app
+# servers could exceed that number.
 SESSIONS = 5
-# A script includes another as in the shell, on its own line.
+# Matches a line `. path/file.sh`, which is replaced with that file's text before a script is sent.
 PART = re.compile(r"^\. ([\w/]+\.sh)$", re.MULTILINE)
 AGENT_CALL = re.compile(r"\b(?:call|ask)_agent ((?:steps|queries)\.\w+)")
-# The scripts around the agent's entry points, by their folders.
+# The shell wrapper that calls an entry point of the agent, for each folder of entry points.
 AROUND_ENTRY = {
     "steps": """. engine/scripts/parts/common.sh
 . engine/scripts/parts/agent.sh
@@ -32,7 +37,7 @@ wait_for_other_runs "$state" "$busy_timeout"
 call_agent steps.{}""",
     "queries": ". engine/scripts/parts/agent.sh\nask_agent queries.{}",
 }
-# The script comes through standard input, so that no process list shows its values.
+# The shell reads the script from standard input, so that process lists don't show its variables.
 SHELL = StringCommand("sh", "-s")
 
 
@@ -42,9 +47,9 @@ class SudoAsksError(EOFError):
 
 @dataclass(frozen=True)
 class ScriptResult:
-    """The success and the printed lines of a script.
+    """Whether a script succeeded, and the lines that it printed.
 
-    If it was `refused`, it did nothing, because the run doesn't hold the lock.
+    `refused` means that the script did nothing, because this process doesn't hold the deploy lock.
     """
 
     succeeded: bool
@@ -53,11 +58,11 @@ class ScriptResult:
 
 
 def script_text(script: str, variables: Mapping[str, str]) -> str:
-    """Return the text of a script with its parts, and with the variables that it uses.
+    """Return a script's text, with included files inlined and the variables it uses assigned.
 
-    The body is a function, so that the shell has read all of it before a command can consume
-    standard input. The umask gives new files the usual modes, even if root has a stricter one on a
-    hardened host.
+    The body is wrapped in a function, so that the shell has read the whole script before a command
+    can consume standard input. The umask gives new files the usual modes, even if root has a
+    stricter umask on a hardened host.
     """
     body = _body(script)
     if entries := _agent_calls(body):
@@ -77,7 +82,7 @@ def _agent_calls(body: str) -> tuple[str, ...]:
 
 @cache
 def _words(body: str) -> frozenset[str]:
-    # Shell arithmetic uses names without $.
+    # Any word may be a variable, because shell arithmetic uses names without $.
     return frozenset(re.findall(r"\w+", body))
 
 
@@ -127,8 +132,8 @@ def run_script(
 ) -> ScriptResult:
     """Run a script as root on a host.
 
-    `timeout` is in seconds, without the wait for a free session. The output is never logged: some
-    of it is secret.
+    `timeout` is in seconds, and excludes the wait for a free SSH session. The output is never
+    logged, because it may contain secrets.
     """
     result = _run_text(host, script_text(script, variables), timeout)
     try:
@@ -140,7 +145,7 @@ def run_script(
 
 def _run_text(host: Host, text: str, timeout: int | None) -> ScriptResult:
     connector_arguments = {**_connector_arguments(host), "_stdin": text}
-    # pyinfra's own time-out starts with the command, but a host may hang before that.
+    # pyinfra's timeout only starts once the command runs, but a host may hang before then.
     limit = Timeout(timeout, TimeoutError(f"no answer within {timeout} s"))
     try:
         with _sessions(host), limit:

@@ -1,4 +1,4 @@
-"""Types of settings, and reserved app names."""
+"""Defines the pydantic types and the base class for the roles' settings, and reserved app names."""
 
 from collections.abc import Mapping
 from ipaddress import ip_interface, ip_network
@@ -13,14 +13,15 @@ from pydantic import (
     StringConstraints,
 )
 
-# Users and groups of a Debian host.
+# The app's name is used for a user, units and folders, so it must not be in the next three lists.
+# Users and groups that exist on Debian hosts.
 ACCOUNTS = """
 root daemon bin sys sync games man lp mail news uucp proxy www-data backup list irc gnats nobody
 nogroup adm tty disk kmem dialout fax voice cdrom floppy tape sudo audio dip operator src shadow
 utmp video sasl plugdev staff users input sgx kvm render crontab netdev wheel messagebus polkitd
 tcpdump uuidd syslog landscape tss lxd ntp chrony admin
 """
-# systemd units, including the kit's.
+# Common systemd units, and the units that the kit installs.
 SERVICES = """
 nginx redis redis-server redis-sentinel sentinel ssh sshd cron atd dbus rsyslog networking
 network-manager networkd resolved timesyncd udev ntpsec ntpd openntpd chronyd apparmor nftables ufw
@@ -49,7 +50,7 @@ def _network(value: str) -> str:
 
 
 def _accepted_networks(value: str) -> str:
-    """Return what to write instead of an invalid network."""
+    """Return the valid values that the error message suggests for an invalid network."""
     try:
         host = ip_interface(value.strip())
     except ValueError:
@@ -62,7 +63,7 @@ def _digits_as_text(value: object) -> object:
 
 
 def keys_as_text(value: object) -> object:
-    """Accept keys that are written as numbers, such as ports and statuses."""
+    """Convert a mapping's keys to strings, so that ports and statuses may be written as numbers."""
     return {str(key): value[key] for key in value} if isinstance(value, Mapping) else value
 
 
@@ -93,10 +94,10 @@ AppName = Annotated[
 
 
 def setting(*, example: object, accepts: str | None = None, default: object = ...) -> Any:
-    """Declare a setting's field. Its default and explanation are in group_data/.
+    """Declare the pydantic field of a setting, whose default and explanation are in group_data/.
 
-    docs/settings.md shows the `example`. `accepts` says in words what a type such as a pattern
-    allows, for that page and for errors. A `default` is only for groups that may have no host.
+    docs/settings.md shows `example`. `accepts` describes the valid values in words, for that page
+    and for error messages. Pass `default` only if the setting's inventory group may be empty.
     """
     return Field(default, examples=[example], description=accepts)
 

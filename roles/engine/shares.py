@@ -1,4 +1,4 @@
-"""The type of all settings that are a share: 25%, "25 %" or 0.5%."""
+"""Parses settings that are a percentage, such as 25%, "25 %" or 0.5%."""
 
 import re
 from decimal import Decimal
@@ -13,20 +13,26 @@ SHARE = re.compile(rf"(-?{NUMBER}) ?(%?)")
 
 
 def _read(value: object) -> tuple[Fraction, str] | None:
-    """Return a number, and the share in its usual spelling if the number has a percent sign."""
+    """Parse a value into its number and its normalized percentage, or return None if invalid.
+
+    The percentage is "" if the value has no percent sign.
+    """
     found = SHARE.fullmatch(spelled(value))
     return found and (Fraction(found[1]), found[2] and f"{Decimal(found[1]):f}%")
 
 
 def part_of(amount: int | str, total: int) -> Fraction:
-    """Return a number, or a share of `total` without rounding: as floats, 29% of 100 is 28.99."""
+    """Return `amount` if it is a number, or else that percentage of `total`.
+
+    The result is an exact fraction, because with floats, 29% of 100 is slightly less than 29.
+    """
     if isinstance(amount, int):
         return Fraction(amount)
     return Fraction(amount.removesuffix("%")) * total / 100
 
 
 def number_or_share(things: str, least: int, most: int) -> PlainValidator:
-    """Read a whole number of things, or a share of them; 0% is valid if `least` is 0."""
+    """Return a validator for a count of `things` or a percentage. 0% is valid if `least` is 0."""
 
     def read(value: object) -> int | str:
         number, share = _read(value) or (Fraction(-1), "")
@@ -49,5 +55,5 @@ def _percent(value: object) -> int:
     return int(number)
 
 
-# Of a host's memory.
+# A percentage of a host's memory.
 Percent = Annotated[int, PlainValidator(_percent)]

@@ -12,24 +12,24 @@ LOGIN_IN_URL = re.compile(r"(?<=://)[^\s/]*@")
 
 
 def may_be_secret(key: str) -> bool:
-    """Return whether a typical mistake in this setting is to write a password into it."""
+    """Return whether users are likely to put a password into this setting by mistake."""
     names = ("app_secrets", "redis_address", "scratch_database_url")
     return key in names or key.endswith("_password_from")
 
 
 def shown(value: object) -> str:
-    """Return a value as it is written in Python."""
+    """Return a value's shortened repr(), with the credentials in URLs hidden."""
     return shortened(LOGIN_IN_URL.sub("…@", repr(value)))
 
 
 def shortened(text: object, most: int = LONGEST_VALUE) -> str:
-    """Return a text on one line, without its middle if it is long."""
+    """Escape unprintable characters, and cut out the middle of a text longer than `most`."""
     start = _cut(str(text), most)
     return _cut("".join(each if each.isprintable() else repr(each)[1:-1] for each in start), most)
 
 
 def _cut(text: str, most: int) -> str:
-    # A message starts with the setting, and ends with what to do.
+    # Keep both ends, because a message starts with the setting's name and ends with the fix.
     return text if len(text) <= most else f"{text[: most // 2]}…{text[-most // 2 :]}"
 
 

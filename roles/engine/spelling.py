@@ -1,9 +1,9 @@
-"""Evens out how people write numbers, lists and the paths of URLs."""
+"""Normalizes the different ways in which users write numbers, lists and URL paths in settings."""
 
 from urllib.parse import quote
 
 NUMBER = r"(?:[0-9]+(?:\.[0-9]+)?|\.[0-9]+)"
-# Far more than any time or share needs, and too few for a pattern to become slow.
+# Long enough for any duration or percentage, and short enough to keep regex matching fast.
 MOST_CHARACTERS = 80
 ASCII = "".join(map(chr, range(128)))
 

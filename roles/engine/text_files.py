@@ -9,7 +9,7 @@ from pathlib import Path
 ENCODINGS = {BOM_UTF8: "utf-8-sig", BOM_UTF16_LE: "utf-16", BOM_UTF16_BE: "utf-16"}
 # Unicode categories: control characters, line and paragraph separators, surrogates.
 NOT_IN_LINES = ("Cc", "Zl", "Zp", "Cs")
-# Called ANSI on Western Windows.
+# The encoding that Western versions of Windows call ANSI.
 ANSI = "cp1252"
 UNDECODED = re.compile(r"[\udc80-\udcff]+")
 NOT_WESTERN = re.compile(
@@ -25,14 +25,15 @@ def read_text(path: Path) -> str:
 def decoded(content: bytes) -> str:
     """Decode the content of a text file, and normalize its line ends.
 
-    Each line and each comment is decoded by itself, so that one in ANSI can't garble the others.
+    Each line and each # comment is decoded separately. Otherwise a single comment in ANSI would
+    garble the UTF-8 in the rest of the file.
     """
     parts = re.split("([\n#])", with_undecoded_bytes(content))
     return "".join(as_ansi(part) if UNDECODED.search(part) else part for part in parts)
 
 
 def with_undecoded_bytes(content: bytes) -> str:
-    """Do the same, but leave bytes that are not UTF-8 for the caller to find with UNDECODED."""
+    """Like `decoded`, but keep invalid UTF-8 bytes as surrogates, which `UNDECODED` matches."""
     marked = (name for mark, name in ENCODINGS.items() if content.startswith(mark))
     try:
         text = content.decode(next(marked, "utf-8"), errors="surrogateescape")
@@ -51,9 +52,10 @@ def is_one_line(text: str) -> bool:
 
 
 def garbled_line(content: bytes) -> int | None:
-    """Return the first line outside of comments that is neither Unicode nor Western ANSI.
+    """Return the number of the first line that is neither Unicode nor Western ANSI, or None.
 
-    Western words have single accented letters. Korean, Chinese or Cyrillic ones are runs of them.
+    Comments are ignored. The heuristic is that Western words have isolated non-ASCII bytes, whereas
+    Korean, Chinese or Cyrillic words have several in a row.
     """
     if content.startswith(tuple(ENCODINGS)) or content.decode(errors="ignore").encode() == content:
         return None

@@ -1,20 +1,20 @@
-"""Limits of a setting's value, beyond which Python can't copy, compare, show or encode it."""
+"""Detects setting values that Python would fail to copy, compare, print or encode."""
 
 import re
 from collections.abc import Mapping
 
-# Spring's own limit for YAML is 50.
+# The maximum nesting depth. For comparison, Spring allows 50 levels in YAML.
 MOST_LEVELS = 100
 MOST_VALUES = 1_000_000
 MOST_DIGITS = 1000
 TOO_LARGE = 10**MOST_DIGITS
 TOO_DEEP = f"has more than {MOST_LEVELS} levels of lists and dictionaries"
-# What Python makes of bytes that are not UTF-8.
+# Python represents bytes that are not valid UTF-8 as surrogates.
 SURROGATE = re.compile("[\ud800-\udfff]")
 
 
 def beyond_limits(value: object, allows_any_text: bool = False) -> str | None:
-    """Report what is wrong with a value, as in "has …"; None if nothing is."""
+    """Return a phrase "has …" that names the limit which a value exceeds, or None."""
     waiting, count = [(value, 0)], 0
     while waiting:
         each, level = waiting.pop()

@@ -6,13 +6,17 @@ from decimal import Decimal
 from roles.engine.errors import RefusedError
 
 VERSION = "0.5.0"
-# Of the state on the hosts. 1 had folders of releases, 2 two instances in one unit, 3 has slots.
-# In 4, a slot may have the sessions of earlier ones, which an older kit's nginx wouldn't find.
+# The version of the format in which the hosts store the kit's state:
+# 1. A folder for each release.
+# 2. Two instances of the app in one systemd unit.
+# 3. Slots (an app server's two JVM instances, blue and green).
+# 4. A slot may have taken over the sessions of earlier slots. The nginx configuration of an older
+#    kit version wouldn't route requests to these sessions.
 HOST_FORMAT = 4
 
 
 def _numbers(version: str) -> list[Decimal]:
-    # int() raises an error for thousands of digits.
+    # Use Decimal, because int() raises ValueError for a string with thousands of digits.
     return [Decimal(number) for number in re.findall(r"\d+", version)]
 
 

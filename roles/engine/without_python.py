@@ -1,7 +1,7 @@
-"""Answers the agent's queries about a host that has no Python yet.
+"""Runs the queries of the agent (the kit's Python code on the hosts) for a host without Python.
 
-Earlier versions of the kit didn't install it, and a status or a plan must not. So the query runs
-on this machine, and each file that it reads or command that it runs is a round trip.
+Previous kit versions didn't install Python, and `status` or a plan must not change the host. So the
+query runs on the control machine, with one SSH round trip for each file read and each command.
 """
 
 import shlex
@@ -14,16 +14,16 @@ from roles.agent.machine.commands import Commands, Ended
 from roles.agent.machine.files import Files, Status, as_text
 from roles.agent.machine.machine import machine_of
 
-# scripts/parts/agent.sh prints this and the query, in place of the answer.
+# On a host without Python, scripts/parts/agent.sh prints this prefix and the query's name.
 UNANSWERED = "without_python "
-# Runs a shell script on the host as root, and returns its lines.
+# A function that runs a shell script on the host as root, and returns the output lines.
 Shell = Callable[[str], Sequence[str]]
 
 
 def answered(lines: Sequence[str], variables: Mapping[str, str], shell: Shell) -> Iterator[str]:
-    """Yield a script's lines, with the answers to its unanswered queries.
+    """Yield a script's output, replacing each `UNANSWERED` line with the output of that query.
 
-    Raises ConnectionError if a query can't be answered.
+    Raises ConnectionError if a query fails.
     """
     for line in lines:
         if not line.startswith(UNANSWERED):

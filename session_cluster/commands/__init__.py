@@ -1,1 +1,1 @@
-"""The commands. A large one has a folder here, and a small one has a file."""
+"""The subcommands of `session-cluster`, each in a module or, if it is large, in a package."""

@@ -9,9 +9,9 @@ from collections.abc import Sequence
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import KIT_COMMAND
 
-# What cron searches for programs.
+# cron's default PATH.
 CRON_PATH = ("/usr/bin", "/bin")
-# In bytes. Some crons cut a longer command off without a word.
+# The limit in bytes. Some cron implementations silently truncate a longer command.
 LONGEST_LINE = 990
 OWN_LINE = re.compile(
     r"[^#]\S* .* output=\$\(cd .* -m session_cluster backup (.+) 2>&1\) \|\| echo "
@@ -21,11 +21,14 @@ VARIABLE = re.compile(r"""\s*(\w+)\s*=\s*(["']?)(.*)\2\s*""")
 
 
 def backup_line(hour: int, minute: int, folder: str, inventory: str, age: str | None) -> str:
-    """Return the line that makes a backup in a folder; `age` is the path of that program."""
+    """Return the crontab line that runs a daily backup with `folder` as its working directory.
+
+    `age` is the path of the encryption program age, if it is installed.
+    """
     command = shlex.join([*KIT_COMMAND, "backup", inventory])
     if age and os.path.dirname(age) not in CRON_PATH:
         command = f'PATH="$PATH":{shlex.quote(os.path.dirname(age))} {command}'
-    # cron mails whatever a command prints.
+    # cron mails any output, so print the output only if the backup fails.
     quiet = f'output=$(cd {shlex.quote(folder)} && {command} 2>&1) || echo "$output"'
     # cron reads % as a line break, and some versions read two backslashes as one.
     line = f"{minute} {hour} * * * " + quiet.replace("\\", "\\''").replace("%", r"\%")
@@ -55,7 +58,7 @@ def job_environment(lines: Sequence[str]) -> dict[str, str]:
 
 
 def read_crontab() -> list[str]:
-    """Return the lines, so that they can be written back unchanged, whatever their encoding."""
+    """Return the crontab's lines, decoded losslessly so that they can be written back unchanged."""
     text = os.fsdecode(_crontab("-l"))
     return text.removesuffix("\n").split("\n") if text else []
 

@@ -4,7 +4,7 @@ import click
 
 from roles.engine.folders import KIT
 
-# The names that earlier versions had for parts of a page.
+# For each page, the names that its content had in previous kit versions. `docs` accepts them too.
 OLD_NAMES = {
     "benchmarks": ("evidence",),
     "commands": ("hooks", "lock", "operations"),
@@ -20,7 +20,7 @@ OLD_NAMES = {
     "troubleshooting": ("accidents", "drill", "failures"),
     "upgrading": ("releasing",),
 }
-# The list of pages leaves these out, because they are about work on the kit itself.
+# `docs` doesn't list these pages, because they are about developing the kit.
 CONTRIBUTOR_PAGES = ("architecture", "lab")
 
 

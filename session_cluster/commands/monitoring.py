@@ -1,4 +1,4 @@
-"""`session-cluster status --check`, and the files for Prometheus."""
+"""Implements `session-cluster status --check` and `session-cluster prometheus`."""
 
 import json
 import sys
@@ -11,26 +11,26 @@ from roles.engine.folders import KIT
 from session_cluster.commands.pyinfra_runs import run_script
 from session_cluster.shared.catalog import STATUS
 
-# By exit code, as Nagios, Icinga and their relatives define them.
+# A state's index is its exit code, as defined for Nagios and Icinga plugins.
 STATES = ("ok", "warning", "critical", "unknown")
 FILES = {"rules": "session-cluster.rules.yml", "dashboard": "consoles/session-cluster.html"}
 
 
 def summary(rows: Sequence[Mapping[str, Any]]) -> tuple[str, str]:
-    """Return the worst state of a status, and its problems in one line."""
+    """Return the worst state among the status rows, and all their problems in one line."""
     worst_first = sorted(rows, key=lambda row: -STATES.index(row["state"]))
     problems = (f"{row['host']}: {each}" for row in worst_first for each in row["problems"])
     return worst_first[0]["state"], "; ".join(dict.fromkeys(problems)) or "all hosts are healthy"
 
 
 def show_status(arguments: Sequence[str]) -> None:
-    """Print the status; with --check as one line, and with its state as the exit code."""
+    """Print the status. With --check, print one line and exit with the Nagios code of the state."""
     if "--check" not in arguments:
         return run_script(STATUS, arguments)
     others = [each for each in arguments if each != "--check"]
     from roles.engine.inventory_file import last_error, run_kit
 
-    # In another process, because pyinfra exits with 1 for any error, which would mean a warning.
+    # Use a subprocess, because pyinfra exits with 1 on any error, which Nagios reads as a warning.
     ended = run_kit(["status", "--json", *others])
     try:
         state, text = summary(json.loads(ended.stdout))

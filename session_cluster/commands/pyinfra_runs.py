@@ -19,19 +19,21 @@ from session_cluster.shared.startup.refusals import showing_refusals
 
 @cache
 def load_pyinfra() -> None:
-    """Import pyinfra's command line without the work that a run doesn't need.
+    """Import pyinfra's command line, skipping slow startup work that the kit doesn't need.
 
-    It patches Python's standard library, so only commands that need it do.
+    The import monkey-patches Python's standard library, so only commands that use pyinfra call
+    this.
     """
     metadata: Any = import_module("importlib.metadata")
     entry_points = metadata.entry_points
-    # gevent reads the plug-ins of all installed packages again for each module that it patches.
+    # Cache the entry points, or gevent rescans all installed packages for each module it patches.
     installed = cache(entry_points)
     metadata.entry_points = lambda **chosen: installed().select(**chosen)
-    # paramiko imports it if it can, for one function that pyinfra then replaces by its own.
+    # Block paramiko's optional import of `invoke`, which it only needs for `Match exec`. pyinfra
+    # replaces that use of `invoke` anyway.
     modules: Any = sys.modules
     modules.setdefault("invoke", None)
-    # Imports leave hardly any garbage to search for.
+    # Imports create hardly any garbage, so garbage collection would only waste time.
     gc.disable()
     try:
         import_module("pyinfra_cli.main")
@@ -59,7 +61,7 @@ def run_script(command: Command, arguments: Sequence[str]) -> None:
 
 
 def _checked(command: str, arguments: Sequence[str], needs_inventory: bool = True) -> list[str]:
-    """Return a command's arguments, with the path of its inventory."""
+    """Validate a command's arguments, and return them with ~ expanded in the inventory's path."""
     found = _parsed(arguments)
     typed, folder = found.get("inventory"), found.get("chdir", "")
     if typed is None:
@@ -84,7 +86,7 @@ def _checked(command: str, arguments: Sequence[str], needs_inventory: bool = Tru
 
 
 def _parsed(arguments: Sequence[str]) -> Mapping[str, Any]:
-    """Return those of pyinfra's arguments and options that are given."""
+    """Parse the arguments with pyinfra's parser, and return the values that the user gave."""
     load_pyinfra()
     from pyinfra_cli.cli import cli
 
@@ -94,12 +96,12 @@ def _parsed(arguments: Sequence[str]) -> Mapping[str, Any]:
         raise click.ClickException(
             f"{error.format_message()} `session-cluster pyinfra --help` lists the options."
         ) from None
-    # click has its own marks for missing arguments.
+    # Drop the sentinel values with which click represents missing arguments.
     return {name: value for name, value in found.items() if isinstance(value, str | tuple)}
 
 
 def run_command(arguments: Sequence[str]) -> None:
-    """Run the shell command after `--`; the arguments before it are as for a script."""
+    """Run the shell command after `--` on the hosts. The inventory and options precede `--`."""
     end = arguments.index("--") if "--" in arguments else len(arguments)
     before, command = arguments[:end], arguments[end + 1 :]
     if not before or not command:
@@ -132,8 +134,12 @@ def logs(
 
 
 def journal_command(app_name: str, follows: bool, lines: int | None, since: str | None) -> str:
-    """Return the command that prints an app's last `lines`; None is 100, or all since a time."""
-    # Each line names its slot and release. Before format 3, the JVM ran in the app's own unit.
+    """Return the shell command that prints the last `lines` lines of an app's journal.
+
+    If `lines` is None, the command prints everything after `since`, or 100 lines without `since`.
+    """
+    # Each of the app's two JVM instances (slots) has a unit, and its log lines name the slot and
+    # the release. Before `HOST_FORMAT` 3, the JVM ran in <app_name>.service.
     slots = [f"{app_name}@{slot}.service" for slot in ("blue", "green")]
     matches = [
         *(f"_SYSTEMD_UNIT={unit}" for unit in slots),
@@ -148,7 +154,8 @@ def journal_command(app_name: str, follows: bool, lines: int | None, since: str 
         return f"{journal} --lines={'all' if since else 100}"
     if follows or not since:
         return f"{journal} --lines={lines}"
-    # Before systemd 254, --lines prints the first lines since a time. A pipe would hide errors.
+    # Use tail, because before systemd 254, --lines with --since prints the first lines instead of
+    # the last. The pipe hides journalctl's exit code, so a first call checks for errors.
     return f"{journal} --lines=0 --quiet && {journal} | tail -n {lines}"
 
 
@@ -158,6 +165,6 @@ def _run_shell(arguments: Sequence[str], command: Sequence[str]) -> None:
     from session_cluster.shared.output.shell_run import is_problem
     from session_cluster.shared.startup.invocation import SHELL_PROGRAM
 
-    # config.py comes too late for pyinfra's first line.
+    # Add the filter here, because pyinfra logs its first line before it loads config.py.
     logger.addFilter(is_problem)
     run_pyinfra([*arguments, "-y", "exec", "--", *command], SHELL_PROGRAM)

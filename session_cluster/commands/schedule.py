@@ -21,19 +21,22 @@ from session_cluster.shared.cluster.cluster import build_cluster
 
 
 def _path(inventory: str) -> str:
-    """Return an inventory's full path. If it is a link, its own name chooses its settings."""
+    """Return an inventory's absolute path, resolving symlinks only in its folder.
+
+    If the file itself is a symlink, the link's name selects the settings in group_data/.
+    """
     path = expanduser(inventory)
     return os.path.join(realpath(dirname(path)), basename(path))
 
 
 def _own(lines: Sequence[str], inventory: str) -> list[str]:
-    # Earlier versions followed the link.
+    # Previous kit versions wrote the target of a symlinked inventory into the crontab.
     paths = (_path(inventory), realpath(_path(inventory)))
     return [line for line in lines if inventory_in(line) in paths]
 
 
 def _replace(lines: Sequence[str], inventory: str, wanted: Sequence[str]) -> list[str]:
-    """Replace an inventory's lines in the crontab; return what it has afterwards."""
+    """Replace an inventory's crontab lines with `wanted`, and return the resulting crontab."""
     own = _own(lines, inventory)
     write_crontab([*(line for line in lines if line not in own), *wanted])
     found = read_crontab()
@@ -62,7 +65,7 @@ def start_backups(inventory: str, hour: int, minute: int) -> Iterator[str]:
 
 
 def _warnings(inventory: str, environment: Mapping[str, str]) -> Iterator[str]:
-    """Yield what works in this shell, but not with cron's environment."""
+    """Yield warnings if the backup relies on variables or an SSH agent that cron won't have."""
     advice = "Set the variable at the top of your crontab (crontab -e), or the backup will fail."
     try:
         hosts = read_inventory(inventory, environment=environment)

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Starts a script as a service, which goes on after the run has ended. It replaces the previous one.
+# Starts a script as a transient systemd service, which continues after the kit has disconnected. An earlier service of
+# the same name is stopped first.
 . engine/scripts/parts/common.sh
 
 replace_service() {
@@ -9,5 +10,5 @@ replace_service() {
 }
 
 wait_for_other_runs "$state" "$busy_timeout"
-# systemd keeps the name of a stopped service until the units that refer to it have gone.
+# Retry, because systemd reserves the name of a stopped service as long as other units refer to it.
 await 20 replace_service || { cat "$work/error" >&2 && exit 1; }

@@ -1,8 +1,8 @@
 # shellcheck shell=sh
-# Runs a pyinfra command as a step of a run; prints its output if it fails.
+# Runs a shell command under the deploy lock, and prints the command's output if it fails.
 . engine/scripts/parts/common.sh
 wait_for_other_runs "$state" "$busy_timeout"
-# Background processes that it starts must not keep the step's lock.
+# Close descriptor 9, or a background process that the command starts would inherit the flock and block later steps.
 sh -c "$command" >"$work/said" 2>&1 9>&- || {
     cat "$work/said"
     exit 1

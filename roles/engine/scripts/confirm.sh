@@ -1,15 +1,16 @@
 # shellcheck shell=sh
-# Confirms a change that is on trial; fails if the host has already reverted it.
+# Makes a change permanent that a timer would otherwise revert (see begin_trial in parts/reverting.sh). Fails if the
+# timer has already reverted the change.
 . engine/scripts/parts/common.sh
 wait_for_other_runs "$state" "$busy_timeout"
-# Either the host's timer or this script moves the folder, never both.
+# The timer renames the same folder. Only one rename can succeed, so a change is never both confirmed and reverted.
 mv -T "$trial" "$trial.over" 2>/dev/null || {
     say "the host reverted the change: it was not confirmed in time"
     exit 1
 }
 systemctl stop "session-cluster-trial-$(basename "$trial").timer" 2>/dev/null || true
 sh "$trial.over/keep.sh" >"$work/said" 2>&1 9>&- || {
-    # The timer can't revert it any more.
+    # Revert the change now, because the timer can no longer do so.
     sh "$trial.over/take-back.sh" >>"$work/said" 2>&1 9>&- || true
     say "the change could not be made permanent and was reverted: $(cat "$work/said")"
     exit 1

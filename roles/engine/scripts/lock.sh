@@ -1,11 +1,12 @@
 # shellcheck shell=sh
-# The deploy lock of a host. Its holder renews it; after lease_seconds without a renewal it is free.
-#   action=take     prints `held JSON` and exits 3 if another run holds it; prints `abandoned JSON` if it
+# Manages a host's deploy lock, which lets only one run (one execution of a kit command) change the host at a time.
+# The lock expires if its holder doesn't renew it for lease_seconds.
+#   action=take     prints `held JSON` and exits 3 if another run holds the lock; prints `abandoned JSON` if it
 #                   takes over the lock of a dead run
 #   action=renew    prints a message and exits 3 if the lock was lost
-#   action=release  releases the run's own lock and deletes the file `ended`
+#   action=release  releases the run's own lock and deletes the marker file named in `ended`
 #   action=free     releases any run's lock and prints it
-# An `entry` is added to the audit log.
+# With release and free, `entry` is appended to the audit log unless it is empty.
 set -eu
 . engine/scripts/parts/basics.sh
 mkdir -p "$(dirname "$lock_file")" "$(dirname "$audit_log")"

@@ -1,7 +1,7 @@
 #!/bin/sh
 # OpenSSH calls this as SSH_ASKPASS. It passes the prompt to the running kit (prompts.py), and prints the answer.
 if [ "${SSH_ASKPASS_PROMPT:-}" = none ]; then
-    # A notice, such as the request to touch a security key.
+    # The prompt is only a notice that needs no answer, such as the request to touch a security key.
     echo "$1" >/dev/tty
     exit
 fi

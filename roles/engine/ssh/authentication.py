@@ -1,6 +1,7 @@
 """Authenticates a paramiko connection with the keys, certificates and prompts that ssh would use.
 
-paramiko alone asks for no passphrase, reads no PKCS#8 keys, and pyinfra gives it only one key file.
+By itself, paramiko neither prompts for passphrases nor reads PKCS#8 keys, and pyinfra passes it
+only one key file.
 """
 
 import os
@@ -79,16 +80,16 @@ def _fingerprint(file: str) -> str:
 
 
 def inventory_key(data: Mapping[str, Any]) -> str:
-    """Return the path of a host's ssh_key; nothing if it has none."""
+    """Return the absolute path of a host's ssh_key, or "" if the setting is unset."""
     return str(BASE / expanduser(data["ssh_key"])) if data.get("ssh_key") else ""
 
 
 class Authentication:
-    """paramiko's `auth_strategy` for one connection; `data` are those of pyinfra's connector."""
+    """paramiko's `auth_strategy` for one connection. `data` holds pyinfra's ssh_* settings."""
 
     def __init__(self, route: Route, data: Mapping[str, Any]) -> None:
         self._route, self._data = route, data
-        # The encrypted key files for which there was no passphrase.
+        # The encrypted key files whose passphrase was missing or wrong.
         self.locked_files: list[str] = []
         self._encrypted_files: list[str] = []
         self._default_files: list[str] = []
@@ -103,7 +104,7 @@ class Authentication:
             self._default_files = files if lists_defaults else list(map(expanduser, DEFAULT_KEYS))
 
     def authenticate(self, transport: Transport) -> None:
-        """Raises AuthenticationException if the server accepts nothing."""
+        """Try each login method in turn, and raise AuthenticationException if none succeeds."""
         allowed: Sequence[str] = ("publickey", "password", "keyboard-interactive")
         with keys_of_agent(self._agent_socket()) as agent_keys:
             for method, attempts in self._attempts(transport, agent_keys):
@@ -111,7 +112,7 @@ class Authentication:
                     if (attempt := next(attempts, None)) is None:
                         break
                     try:
-                        # After a first factor, the server names the methods for the second.
+                        # With two-factor login, the server returns the methods for the next factor.
                         allowed = attempt()
                     except BadAuthenticationType as error:
                         allowed = error.allowed_types
@@ -123,7 +124,7 @@ class Authentication:
     def _attempts(
         self, transport: Transport, agent_keys: Sequence[PKey]
     ) -> Iterator[tuple[str, Iterator[Callable[[], Sequence[str]]]]]:
-        """Yield each method with its attempts. An attempt prompts only when its turn comes."""
+        """Yield each login method with its attempts, which are lazy to avoid needless prompts."""
         user = self._route.user
 
         def offers(keys: Iterator[PKey]) -> Iterator[Callable[[], Sequence[str]]]:
@@ -132,7 +133,8 @@ class Authentication:
                     yield partial(transport.auth_publickey, user, each)
 
         yield "publickey", offers(self._first_keys(agent_keys))
-        # The server either names its methods, so that no prompt is in vain, or lets the user in.
+        # `auth_none` either logs the user in, or makes the server list its methods. The list avoids
+        # prompts for a method that the server doesn't accept.
         yield "password", iter([partial(transport.auth_none, user)])
         if password := self._data["ssh_password"]:
             # paramiko also sends the password to a server that only offers keyboard-interactive.
@@ -151,7 +153,10 @@ class Authentication:
         return os.environ.get(path, "") if path == "SSH_AUTH_SOCK" else path
 
     def _first_keys(self, agent_keys: Sequence[PKey]) -> Iterator[PKey]:
-        """The configured keys come first, because sshd disconnects after six wrong ones."""
+        """Yield the keys to try before any password.
+
+        Configured keys come first, because sshd disconnects after six rejected keys by default.
+        """
         yield from self._unencrypted_keys(self._named_files)
         named = {_fingerprint(file) for file in self._named_files if agent_keys}
         yield from (key for key in agent_keys if key.fingerprint in named)

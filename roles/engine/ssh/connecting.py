@@ -1,4 +1,8 @@
-"""Connects pyinfra to a host: OpenSSH provides the route, and paramiko runs the SSH session."""
+"""Opens pyinfra's SSH connection to a host, and explains connection failures to the user.
+
+OpenSSH resolves the host's configuration and connects through jump hosts. paramiko runs the SSH
+session.
+"""
 
 import shlex
 import socket
@@ -28,7 +32,8 @@ from roles.engine.ssh.prompts import PROMPTS
 from roles.engine.ssh.route import SSH_PORT, Route, read_route, unsupported_connector
 from roles.engine.ssh.transport import ProxyError, open_socket
 
-# Keys in a host's connector data: the advice on an unreachable host, and on its last attempt.
+# Keys in `host.connector_data`. `LAST_ADVICE` holds the error message of the latest failed attempt.
+# `ADVICE` is only set after the final attempt, and so marks the host as unreachable.
 ADVICE, LAST_ADVICE = "session_cluster_connection_advice", "session_cluster_last_advice"
 # The entries of ssh_paramiko_connect_kwargs that override one of pyinfra's settings.
 SETTING_OF_OPTION = {
@@ -39,15 +44,16 @@ SETTING_OF_OPTION = {
     "allow_agent": "ssh_allow_agent",
     "look_for_keys": "ssh_look_for_keys",
 }
-# With one of these entries, paramiko authenticates by itself.
+# If ssh_paramiko_connect_kwargs has one of these entries, paramiko's own authentication is used.
 OWN_CREDENTIALS = ("pkey", "key_filename", "gss_auth", "gss_kex")
 ADDRESS_SETTINGS = "ssh_hostname and ssh_port in the inventory"
 
 
 def connect(host: Host, data: Mapping[str, Any]) -> SSHClient:
-    """Return a client that is logged in. `data` are those of pyinfra's connector.
+    """Return an SSH client that is logged in to the host. `data` holds pyinfra's ssh_* settings.
 
-    For a ConnectError, pyinfra makes no further attempt; for other errors, ssh_connect_retries.
+    pyinfra doesn't retry after a ConnectError. After other errors, it retries up to
+    ssh_connect_retries times.
     """
     own = data["ssh_paramiko_connect_kwargs"] or {}
     data = {**data, **{name: own[key] for key, name in SETTING_OF_OPTION.items() if key in own}}
@@ -55,7 +61,8 @@ def connect(host: Host, data: Mapping[str, Any]) -> SSHClient:
     try:
         return _connect(host, route, data)
     except (ConnectError, SSHException, EOFError):
-        # A prompt blocks all connections of this process, so their time limits may have passed.
+        # Retry once if the user was prompted meanwhile. A prompt blocks all connections of this
+        # process, so the attempt may have timed out while the user was typing.
         if PROMPTS.times_asked == times_asked:
             raise
     return _connect(host, route, data)
@@ -74,7 +81,7 @@ def _connect(host: Host, route: Route, data: Mapping[str, Any]) -> SSHClient:
     if not any(map(options.get, OWN_CREDENTIALS)):
         options.setdefault("auth_strategy", authentication)
     if route.option("hostkeyalias") and keys.lookup(route.known_name):
-        # Given a socket, paramiko uses these only to find the host key.
+        # paramiko gets an open socket, so it uses the hostname and port only to find the host key.
         options |= {"hostname": route.known_name, "port": SSH_PORT}
     try:
         policy = get_missing_host_key_policy(data["ssh_strict_host_key_checking"])
@@ -132,7 +139,7 @@ def _advice(name: str, route: Route, error: Exception, authentication: Authentic
             f"{name} does not answer at {address}, port {port}: check that it runs, that "
             f"{ADDRESS_SETTINGS} are right, and that no firewall blocks this machine."
         )
-    # This is paramiko's message if the host sends nothing.
+    # paramiko reports "No existing session" if the host sends nothing.
     reason = str(error).replace("No existing session", "no answer within the time-out")
     return (
         f"{name} starts no SSH session at {address}, port {port} ({reason or 'it hangs up'}): "

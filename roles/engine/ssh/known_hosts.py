@@ -1,4 +1,7 @@
-"""Reads known_hosts as ssh does: pyinfra stops at an unreadable line, and supports no patterns."""
+"""Parses known_hosts files as OpenSSH does.
+
+pyinfra's parser stops at the first line that it can't read, and doesn't support host patterns.
+"""
 
 import re
 from collections.abc import Iterator, Sequence
@@ -11,8 +14,8 @@ from paramiko.hostkeys import HostKeyEntry, InvalidHostKey
 from roles.engine.text_files import read_text
 
 SYSTEMS = ("/etc/ssh/ssh_known_hosts", "/etc/ssh/ssh_known_hosts2")
-# How servers sign with an RSA key. paramiko would request SHA-1, get a key of another type and
-# treat the host as unknown.
+# The signature algorithm to request for an RSA host key. paramiko would request ssh-rsa (SHA-1),
+# receive a key of another type instead, and treat the host as unknown.
 SIGNATURES = {"ssh-rsa": "rsa-sha2-512"}
 
 
@@ -20,7 +23,7 @@ class KeysOfHost(dict[str, PKey]):
     """The keys of a host by their type."""
 
     def keys(self) -> list[str]:  # type: ignore[override]
-        """Return the types to request from a server."""
+        """Return the host key algorithms that paramiko should request from the server."""
         return [SIGNATURES.get(name, name) for name in self]
 
 
@@ -38,7 +41,7 @@ class KnownHosts(HostKeys):
 
 
 def _is_for(hostname: str, patterns: Sequence[str]) -> bool:
-    """Return whether a line is for a host: * and ? are wildcards, and ! excludes."""
+    """Return whether a line's patterns match the host. * and ? are wildcards, and ! negates."""
     matching = [pattern for pattern in patterns if _matches(hostname, pattern.removeprefix("!"))]
     return bool(matching) and not any(pattern.startswith("!") for pattern in matching)
 
@@ -51,10 +54,10 @@ def _matches(hostname: str, pattern: str) -> bool:
 
 
 def known_hosts(files: Sequence[str]) -> KnownHosts:
-    """Read the given files and the system's."""
+    """Parse the given known_hosts files and the system-wide files, omitting revoked keys."""
     lines = [line.split() for file in (*files, *SYSTEMS) for line in _lines(file)]
     revoked = {line[3] for line in lines if line[0] == "@revoked" and len(line) > 3}
-    # Other marked lines are for CAs, which pyinfra doesn't support.
+    # The only marker besides @revoked is @cert-authority, which pyinfra doesn't support.
     named = [line for line in lines if not line[0].startswith("@") and revoked.isdisjoint(line)]
     return KnownHosts([entry for line in named for entry in _entry(line)])
 

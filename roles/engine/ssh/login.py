@@ -26,7 +26,7 @@ from roles.engine.ssh.prompts import (
 from roles.engine.ssh.route import Route, read_route, unsupported_connector
 from roles.engine.ssh.sudo import ASKING
 
-# pyinfra's settings, and OpenSSH's options for them.
+# Maps pyinfra's settings to the equivalent OpenSSH options.
 SSH_OPTIONS = {
     "ssh_port": "Port",
     "ssh_user": "User",
@@ -34,14 +34,17 @@ SSH_OPTIONS = {
     "ssh_known_hosts_file": "UserKnownHostsFile",
     "ssh_strict_host_key_checking": "StrictHostKeyChecking",
 }
-# More than the time-outs of the connections to the host and to a jump host.
+# The timeout for an ssh process. It exceeds the connection timeouts for the host and a jump host.
 LIMIT_SECONDS = 30
-# What ssh reads as a quote, an escape, a token, a variable or a pattern in a path.
+# The characters in a path that ssh interprets as a quote, escape, token, variable or pattern.
 SPECIAL = re.compile(r'["\\%$*?\[\n]')
 
 
 def write_login(host: InventoryHost, config: Path, sudo_password: str | None = None) -> "SshLogin":
-    """Write OpenSSH's configuration for a host into a private folder; raises RefusedError."""
+    """Write a host's OpenSSH configuration to `config`, and return the login that uses it.
+
+    `config` must be in a private folder. Raises RefusedError if the SSH settings are unusable.
+    """
     route, data, folder = read_route(host.name, host.data), host.data, config.parent
     if route.name.startswith("@"):
         raise unsupported_connector(host.name)
@@ -56,23 +59,23 @@ def write_login(host: InventoryHost, config: Path, sudo_password: str | None = N
 
 
 def _render_config(host: InventoryHost, route: Route, folder: Path) -> str:
-    """Return a configuration with a shared connection, whose socket is in `folder`."""
+    """Return an ssh_config that multiplexes one connection, with its control socket in `folder`."""
     lines = [
-        # The name that pyinfra looks up, so that the same blocks of the configuration apply.
+        # Use the same name as pyinfra, so that the same Host blocks of the user's file apply.
         f'Host "{route.name}"',
         *_options(host.data, folder),
-        # Not for jump hosts: one host would be reached over the connection of another, which may
-        # end first.
+        # Multiplex only this host's connection. If the connection to a jump host were shared, one
+        # host's tunnel would depend on the ssh process of another host, which may exit first.
         "    ControlMaster auto",
         f"    ControlPath {folder}/%C",
-        # These options are meant for the user's interactive logins.
+        # Override options that the user may have configured for interactive logins.
         "    RemoteCommand none",
         "    RequestTTY no",
         "    ClearAllForwardings yes",
         "Host *",
         *([] if can_prompt() or PROMPTS.answers else ["    BatchMode yes"]),
         "    LogLevel ERROR",
-        # Behind a jump host, this limit would include the time for that host's login and prompts.
+        # Behind a jump host, ConnectTimeout would also count the jump host's login and prompts.
         *([] if route.proxy_command else ["    ConnectTimeout 5"]),
         f'    Include "{_in_plain_folder(route.configuration, folder)}"',
         *([] if host.data.get("ssh_config_file") else ["    Include /etc/ssh/ssh_config"]),
@@ -96,7 +99,10 @@ def _value(key: str, value: Any, folder: Path) -> str:
 
 
 def _in_plain_folder(file: Path, folder: Path) -> str:
-    """Return a file's path, through a link if its folder's name has what ssh can't escape."""
+    """Return a path to `file` that is safe to write into ssh's configuration.
+
+    If the file's directory has characters that ssh can't escape, the path uses a link in `folder`.
+    """
     if not SPECIAL.search(str(file.parent)):
         return str(file)
     link = folder / sha256(bytes(file.parent)).hexdigest()[:16]
@@ -107,12 +113,12 @@ def _in_plain_folder(file: Path, folder: Path) -> str:
 
 @dataclass(frozen=True)
 class SshLogin:
-    """The login for a host: route, user, configuration file and sudo's password."""
+    """Runs OpenSSH for one host, with the configuration file that `write_login` has written."""
 
     route: Route
     user: str | None
     config: Path
-    # Hidden in the output of failed checks.
+    # Excluded from repr(), so that the output of a failed check doesn't show the password.
     sudo_password: str | None = field(default=None, repr=False)
 
     def command(self, *options: str) -> list[str]:
@@ -140,7 +146,7 @@ class SshLogin:
 
     def run(self, *options: str) -> str | None:
         """Run ssh; return its output in one line if it failed."""
-        # Not a pipe, which the ssh process for a jump host would keep open.
+        # Use a file, because the ssh process for a jump host would keep a pipe open.
         with TemporaryFile("w+", encoding="utf-8", errors="replace") as output:
             try:
                 process = subprocess.Popen(
@@ -155,13 +161,16 @@ class SshLogin:
             if not _ends_in_time(process):
                 return f"ssh did not finish within {LIMIT_SECONDS} s"
             output.seek(0)
-            # It says nothing if a ProxyCommand has closed the pipe before ssh writes to it.
+            # ssh prints nothing if a ProxyCommand has closed the pipe before ssh writes to it.
             said = " ".join(output.read().split()) or f"ssh ended with status {process.returncode}"
             return said if process.returncode else None
 
 
 def _ends_in_time(process: "subprocess.Popen[bytes]") -> bool:
-    """Wait for ssh, or kill it. The time in which the user answers a prompt doesn't count."""
+    """Return whether ssh exits within `LIMIT_SECONDS`, and kill it otherwise.
+
+    The time that the user takes to answer a prompt doesn't count.
+    """
     for _ in range(LIMIT_SECONDS):
         with suppress(subprocess.TimeoutExpired):
             process.wait(1)

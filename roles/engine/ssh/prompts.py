@@ -20,13 +20,13 @@ from threading import Lock, Thread
 
 from roles.engine.ssh.route import Route
 
-# OpenSSH's prompts whose answer stays valid, unlike a one-time code.
+# Matches the OpenSSH prompts whose answer can be reused, unlike a one-time code.
 REUSABLE = re.compile(r"Enter passphrase for key .*|\S+@\S+ [Pp]assword: ")
 HOST_KEY_QUESTION = "(yes/no"
 
 
 class Prompts:
-    """The answers so far, by their prompts."""
+    """Shows one prompt at a time, and caches the answers that can be reused."""
 
     def __init__(self) -> None:
         self.answers: dict[str, str] = {}
@@ -35,7 +35,11 @@ class Prompts:
         self._answered = set[tuple[object, str]]()
 
     def ask(self, login: object, prompt: str) -> str:
-        """Return the answer, or "". If the same `login` asks again, the first answer was wrong."""
+        """Return the cached answer or prompt the user. Return "" if neither is possible.
+
+        `login` identifies the connection. If the same connection repeats a prompt, the cached
+        answer was wrong and isn't used again.
+        """
         with self._lock:
             if prompt in self.answers and (login, prompt) not in self._answered:
                 answer = self.answers[prompt]
@@ -50,7 +54,7 @@ class Prompts:
             return answer
 
     def wait_for_user(self) -> None:
-        """Return when no prompt is open."""
+        """Block until the user has answered the current prompt, if there is one."""
         with self._lock:
             pass
 
@@ -59,7 +63,10 @@ PROMPTS = Prompts()
 
 
 def passphrase_prompt(key_file: str) -> str:
-    """Return OpenSSH's own prompt, which shortens the path, so that both share the answer."""
+    """Return OpenSSH's exact passphrase prompt, including its truncation of the path.
+
+    Answers are cached by prompt, so the identical text lets paramiko and ssh share one answer.
+    """
     return f"Enter passphrase for key '{key_file[:100]}': "
 
 
@@ -80,7 +87,7 @@ def _has_terminal() -> bool:
 
 
 def _own_askpass() -> str:
-    """Return the user's SSH_ASKPASS program if ssh would use it (ssh(1)), or else nothing."""
+    """Return the user's SSH_ASKPASS program if ssh would use it (ssh(1)), or else ""."""
     required = os.environ.get("SSH_ASKPASS_REQUIRE")
     is_preferred = required == "prefer" or (required != "never" and not _has_terminal())
     is_used = required == "force" or (is_preferred and "DISPLAY" in os.environ)
@@ -99,13 +106,17 @@ def _ask_user(prompt: str) -> str:
 def ssh_folder() -> "TemporaryDirectory[str]":
     """Return a private folder for ssh's files.
 
-    The path of a socket may have about 100 characters, and macOS's TMPDIR takes half of them.
+    /tmp is preferred, because a socket's path is limited to about 100 characters, and macOS's
+    TMPDIR takes up half of that.
     """
     return TemporaryDirectory(prefix="ssh-", dir="/tmp" if os.access("/tmp", os.W_OK) else None)
 
 
 def ssh_environment() -> dict[str, str]:
-    """Return the environment in which ssh sends its prompts here, if there can be an answer."""
+    """Return the environment that makes ssh send its prompts to this process.
+
+    The environment is unchanged if the user can't be prompted and no answer is cached.
+    """
     if not (can_prompt() or PROMPTS.answers):
         return dict(os.environ)
     return {
@@ -120,20 +131,20 @@ def ssh_environment() -> dict[str, str]:
 class _PromptHandler(StreamRequestHandler):
     def handle(self) -> None:
         process, _, prompt = os.fsdecode(self.rfile.read()).partition(" ")
-        # Host keys must be known in advance, also those of jump hosts.
+        # Never accept an unknown host key at a prompt, not even the key of a jump host.
         answer = "no" if HOST_KEY_QUESTION in prompt else PROMPTS.ask(process, prompt)
         with suppress(OSError):
             self.wfile.write(os.fsencode(f"{answer}\n"))
 
 
 class _PromptServer(UnixStreamServer):
-    # All hosts may be waiting for the same prompt.
+    # The ssh processes of all hosts may queue up while the user answers one prompt.
     request_queue_size = 128
 
 
 @cache
 def _serve_prompts() -> str:
-    """Start answering askpass.py; return the path of the socket, which only this user can reach."""
+    """Start the server for askpass.py, and return its socket path, which is private to the user."""
     folder = ssh_folder()
     atexit.register(folder.cleanup)
     path = f"{folder.name}/prompts"

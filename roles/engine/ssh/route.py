@@ -1,4 +1,7 @@
-"""Asks OpenSSH (`ssh -G`) how it would reach a host. The host's inventory data take precedence."""
+"""Resolves a host's route (address, port, user, jump hosts and other options) with `ssh -G`.
+
+The host's settings in the inventory take precedence over ssh's configuration.
+"""
 
 import re
 import shlex
@@ -122,7 +125,7 @@ def _options(name: str, file: str, user: str, port: str) -> Found:
     flags = {"-F": file, "-l": user, "-p": port}
     given = [word for flag, value in flags.items() if value for word in (flag, value)]
     try:
-        # No time limit, as in ssh itself: a `Match exec` may wait for the user to sign in.
+        # No timeout, as in ssh itself, because a `Match exec` may wait for the user to sign in.
         ended = subprocess.run(
             ["ssh", "-G", *given, "--", name],
             stdin=subprocess.DEVNULL,
@@ -142,7 +145,7 @@ def _options(name: str, file: str, user: str, port: str) -> Found:
 
 
 def _refuse_jump_cycle(route: Route) -> None:
-    """If two hosts are each other's jump host, ssh starts further ssh processes without end."""
+    """Raise RefusedError for a ProxyJump cycle, in which ssh would spawn processes endlessly."""
     file, seen = route.config_file, {(route.name, "", "")}
     while jump := JUMP_HOST.fullmatch(route.option("proxyjump").partition(",")[0]):
         name, user, port = jump["name"], jump["user"] or "", jump["port"] or ""
@@ -157,7 +160,7 @@ def _refuse_jump_cycle(route: Route) -> None:
 
 
 def ssh_alias(name: str) -> str | None:
-    """Return the address of a name that is an alias in ssh's configuration."""
+    """Return the HostName of an alias in ssh's configuration, or None if `name` is not an alias."""
     address = read_route(name, {}).address
     return None if address.lower() == name.lower() else address
 

@@ -1,4 +1,4 @@
-"""Runs a script whose input or output is too large for this machine's memory."""
+"""Runs a script on a host and streams its input and output, which may not fit into memory."""
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -14,15 +14,16 @@ from roles.engine.pyinfra_internals import transport_of
 from roles.engine.scripts import script_text
 from roles.engine.ssh.sudo import CONTROL, as_root, sudo_password
 
-# How long a host may be silent, in seconds, for example while it writes a snapshot.
+# The channel's idle timeout in seconds. A host may send nothing while it writes a snapshot.
 SILENCE = 2 * BUSY_TIMEOUT
-# The script comes through standard input; it reads the rest of that from file descriptor 3.
+# Reads the script from the start of standard input, and runs it. The script can then read the
+# remaining input from file descriptor 3.
 READER = 'text=$(head -c %d) && exec 3<&0 && eval "$text"'
 
 
 @contextmanager
 def streaming_script(host: Host, script: str, variables: Mapping[str, str]) -> Iterator[Channel]:
-    """Run a subject's script as root; the channel has its input and output."""
+    """Start a script as root, and yield the SSH channel that carries its input and output."""
     found: dict[str, Any] = dict(pop_global_arguments(host.state, host, {})[0])
     shell_arguments = set(CONNECTOR_ARGUMENT_KEYS) - CONTROL - {"_sudo_password"}
     arguments = {key: found[key] for key in found.keys() & shell_arguments}
@@ -41,6 +42,6 @@ def streaming_script(host: Host, script: str, variables: Mapping[str, str]) -> I
 
 
 def complaint(channel: Channel) -> str:
-    """Return the last errors of a script that ended without the expected output."""
+    """Return the last lines of standard error, to explain why a script's output is missing."""
     errors = channel.makefile_stderr("rb").read().decode(errors="replace").splitlines()
     return " / ".join(errors[-3:]) or "the connection was closed"

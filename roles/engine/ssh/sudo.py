@@ -1,6 +1,6 @@
 """Passes sudo's password through a command's standard input.
 
-So the password is in no process list, file or log on the host.
+This keeps the password out of the host's process list, files and logs.
 """
 
 import os
@@ -18,21 +18,25 @@ from roles.engine.pyinfra_internals import RunCallbacks, replace_connector, wrap
 from roles.engine.scripts import SudoAsksError
 from roles.engine.text_files import is_one_line
 
-# The setting that names this machine's variable with the password, and the variable on the host.
+# The setting `SETTING` names the environment variable that holds the password on the control
+# machine. The shell variable `VARIABLE` holds the password on the host.
 SETTING = "sudo_password_from"
 VARIABLE = "SESSION_CLUSTER_SUDO"
 SUDO_ADVICE = (
     "Check that its SSH user may use sudo, that `_sudo` is True in the inventory, and that "
     f"{SETTING} is set if sudo needs a password."
 )
-# sudo gets the password from the program in SUDO_ASKPASS, which it calls with its prompt. printenv
-# is on every host and prints the variable of that name: no file is needed, and /tmp may be noexec.
-# The rest of standard input is the command's, whether or not sudo has asked.
+# sudo gets the password by calling the SUDO_ASKPASS program with the prompt as its argument. With
+# printenv as the program and the variable's name as the prompt, no helper script is needed in /tmp,
+# which may be mounted noexec. The command receives the rest of standard input, whether or not sudo
+# needed the password.
 WITH_ASKPASS = (
     f'export {VARIABLE}; SUDO_ASKPASS=/usr/bin/printenv exec sudo -H -A -k -p {VARIABLE} "$@"'
 )
-# sudo-rs changes the prompt, and with -S it may read the command's input too. So a first call only
-# authenticates. It counts for children of the same shell, which `exit` keeps from being replaced.
+# sudo-rs alters the prompt, so printenv doesn't work, and with -S it may consume the command's
+# input. So a first sudo call only authenticates, and a second call runs the command. The cached
+# credentials are only valid for children of the same shell. The final `exit` prevents the shell
+# from replacing itself with the second sudo.
 WITH_TIMESTAMP = (
     f'printf "%s\\n" "${VARIABLE}" | sudo -S -v 2>/dev/null || '
     '{ echo "sudo refuses this user or its password" >&2; exit 1; }; sudo -H -n "$@"; exit'
@@ -41,11 +45,12 @@ ASKING = (
     f"sh -c 'IFS= read -r {VARIABLE}; case $(sudo -V 2>&1) in "
     f"sudo-rs*) {WITH_TIMESTAMP};; *) {WITH_ASKPASS};; esac' sh"
 )
-# The start of pyinfra's commands for a sudo without a password.
+# The prefix that pyinfra gives a command when it uses sudo without a password.
 WITHOUT_PASSWORD = ("sudo", "-H", "-n")
 # Arguments for pyinfra's connector, not for the shell.
 CONTROL = {"_stdin", "_timeout", "_get_pty", "_success_exit_codes"}
-# Keeps a host's earlier connections open, because forwarded ports may still use them.
+# The key in `host.connector_data` for the connections that `reconnect` has replaced. They are kept
+# open, because forwarded ports may still use them.
 BEFORE = "session_cluster_connections_before"
 
 
@@ -74,7 +79,7 @@ def sudo_password(
 
 
 def as_root(command: StringCommand, **arguments: Any) -> StringCommand:
-    """Return a command for root that reads the password from the first line of its input."""
+    """Wrap a command in a sudo call that reads the password from the first line of input."""
     made = make_unix_command(command, **arguments)
     assert tuple(made.bits[:3]) == WITHOUT_PASSWORD
     return StringCommand(ASKING, *made.bits[3:])
@@ -83,7 +88,7 @@ def as_root(command: StringCommand, **arguments: Any) -> StringCommand:
 class SudoPasswords(RunCallbacks):
     """Passes sudo's password to each command.
 
-    pyinfra itself would put it into the command, and a program that prints it into /tmp.
+    pyinfra itself would put the password on the command line, and write an askpass script to /tmp.
     """
 
     def __init__(self, passwords: Mapping[str, str | None]) -> None:
@@ -106,7 +111,7 @@ def _run(
     **arguments: Unpack[ConnectorArguments],
 ) -> tuple[bool, CommandOutput]:
     options: dict[str, Any] = dict(arguments)
-    # Set if pyinfra's own command line asked for it.
+    # `_sudo_password` is set if pyinfra's command line has prompted for the password.
     own = options.pop("_sudo_password", None)
     password = configured or own
     if password and options.get("_sudo"):
@@ -129,7 +134,7 @@ def refuse_prompt(prompt: str) -> NoReturn:
 
 
 def reconnect(host: Host) -> str | None:
-    """Switch a host to a new connection; return the error, and keep the old one, if that fails."""
+    """Switch a host to a new connection. On failure, keep the old one and return the error."""
     before: Any = host.connector
     connector = type(before)(host.state, host)
     try:

@@ -1,4 +1,4 @@
-"""Opens the byte stream to a host's sshd: a TCP connection, or the route's proxy command."""
+"""Opens the byte stream to a host's sshd, over TCP or through a ProxyJump or ProxyCommand."""
 
 import atexit
 import os
@@ -13,12 +13,13 @@ from paramiko import Transport
 from roles.engine.ssh.prompts import ssh_environment
 from roles.engine.ssh.route import Route
 
-# Ctrl-C reaches the whole process group, but the run needs its connections to release the lock.
+# The proxy command must ignore signals. Ctrl-C reaches the whole process group, but the kit still
+# needs its connections afterwards to release the deploy lock.
 IGNORING_SIGNALS = ("sh", "-c", 'trap "" INT TERM HUP; exec "$@"', "sh")
 
 
 class ProxyError(OSError):
-    """The proxy command has not reached the host; the message is the command's own."""
+    """The proxy command could not reach the host. The message is the command's error output."""
 
 
 def open_socket(route: Route, seconds: float) -> socket.socket:
@@ -39,7 +40,8 @@ def open_socket(route: Route, seconds: float) -> socket.socket:
         )
         atexit.register(process.kill)
         other_end.close()
-        # Each jump host gets the time too. A prompt blocks this process, and counts as one second.
+        # Allow `seconds` for the host and for each jump host. Polling in steps of one second means
+        # that a prompt, which blocks this process, uses up only one second of the timeout.
         hosts = 2 + route.option("proxyjump").count(",")
         is_ready = any(
             select.select([connection], [], [], 1)[0] for _ in range(int(hosts * seconds))

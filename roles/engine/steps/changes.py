@@ -1,6 +1,7 @@
-"""Runs steps that change a host, as long as the run holds the deploy lock there.
+"""Runs the steps that change a host, but only while this process holds the host's deploy lock.
 
-A change that could lock everyone out is on trial: the host reverts it unless it is confirmed.
+A change that could lock the operators out is made "on trial". The host reverts such a change unless
+the kit confirms it over a new SSH connection.
 """
 
 from collections.abc import Callable, Generator, Iterable, Mapping
@@ -21,10 +22,11 @@ from roles.engine.ssh.sudo import reconnect
 from roles.engine.steps.lock import LOST
 from roles.engine.steps.run import LockedRun
 
-# Seconds until a host reverts an unconfirmed change: the time-outs of two new connections, because
-# the first may find the host still busy with the change, and a margin.
+# Seconds until a host reverts an unconfirmed change. This covers the timeouts of two connection
+# attempts plus a margin, because the first attempt may find the host still busy with the change.
 TRIAL_SECONDS = 45
-# A script may wait for a step of its own app, and for another app's step and trial.
+# The timeout for a script that starts a trial. The script may first have to wait for a step of the
+# same app, and then for another app's step and trial.
 TRIAL_TIMEOUT = 2 * BUSY_TIMEOUT + 2 * TRIAL_SECONDS
 
 Commands = Generator[PyinfraCommand, None, None]
@@ -36,7 +38,7 @@ def step_variables(run: LockedRun) -> dict[str, str]:
 
 
 def lost_lock(host: str) -> str:
-    """Report that a run has lost its lock on a host, and what to do."""
+    """Return the error message for a deploy lock that was lost on `host`."""
     return (
         f"The deploy lock on {host} was lost (no connection for too long, or `session-cluster "
         "unlock`): the run changes nothing more. Check `session-cluster status`, then run it again."
@@ -52,8 +54,8 @@ def change(
 ) -> ScriptResult:
     """Run a script that changes a host; if the lock is lost, the script changes nothing.
 
-    The host checks the lock itself: this machine may have slept, or not know yet that someone has
-    released the lock.
+    The script checks the lock on the host, because the control machine may have been suspended, or
+    may not know yet that someone has released the lock.
     """
     if run.lease.lost_on is None:
         result = run_script(host, script, {**step_variables(run), **variables}, timeout)
@@ -82,7 +84,7 @@ def command(run: LockedRun, member: Member, text: str) -> None:
 
 
 def refuse(state: State, host: Host, reason: str) -> bool:
-    """Fail a host with a message; the run stops before anything is changed."""
+    """Log `reason` as an error and return False, so that pyinfra fails the host and stops."""
     host.log_styled(reason, fg="red", log_func=logger.error)
     return False
 
@@ -117,10 +119,10 @@ def script_step(
 def steps(
     run: LockedRun, commands: Iterable[str | PyinfraCommand], around: Callable[[str], str] = str
 ) -> Commands:
-    """Yield the commands of a pyinfra operation as steps of the run.
+    """Convert the commands of a pyinfra operation to steps that check the deploy lock.
 
-    `around` wraps each shell command. Other commands, such as uploads, can't check the lock: an
-    empty step right before them does.
+    `around` wraps each shell command. Other commands, such as uploads, can't check the lock, so
+    each is preceded by a no-op step that does.
     """
     for each in commands:
         text = each.get_raw_value() if isinstance(each, StringCommand) else each
@@ -131,7 +133,7 @@ def steps(
 
 
 def step(name: str) -> Callable[[Callable[P, Commands]], Callable[P, None]]:
-    """Make an operation with a fixed name."""
+    """Return a decorator that turns a generator of commands into the pyinfra operation `name`."""
 
     def make(work: Callable[P, Commands]) -> Callable[P, None]:
         run_operation: Any = operation()(work)
@@ -140,7 +142,7 @@ def step(name: str) -> Callable[[Callable[P, Commands]], Callable[P, None]]:
         def call(*arguments: P.args, **named: P.kwargs) -> None:
             run_operation(*arguments, **named, name=name)
 
-        # For tests, as in pyinfra's own operations.
+        # Tests reach the undecorated function through `_inner`, as with pyinfra's own operations.
         call.__dict__["_inner"] = work
         return call
 
@@ -151,24 +153,24 @@ def step(name: str) -> Callable[[Callable[P, Commands]], Callable[P, None]]:
 def under_lock(
     run: LockedRun, is_due: Callable[[], bool], prepare: Any, **arguments: Any
 ) -> Commands:
-    """Run a pyinfra operation under the lock, if `is_due` returns true.
+    """Run the pyinfra operation `prepare` under the deploy lock, if `is_due` returns true.
 
-    pyinfra's own checks would take more round trips, and its `_if` is evaluated only during the
-    run.
+    `is_due` saves the round trips of the operation's own checks. pyinfra's `_if` can't replace it,
+    because `_if` is evaluated only during execution, not for the plan.
     """
     if is_due():
         yield from steps(run, commands_of(prepare, **arguments))
 
 
 def trial_place(change_name: str) -> str:
-    """Return the folder of a change on trial (parts/reverting.sh)."""
+    """Return the host's folder for the scripts that confirm or revert a change on trial."""
     return str(PurePosixPath("/run/session-cluster") / change_name)
 
 
 def confirm(
     run: LockedRun, host: Host, trial: str, find_error: Callable[[], str | None] = lambda: None
 ) -> ScriptResult:
-    """Keep a change on trial if a new connection works and `find_error` returns None.
+    """Make a change on trial permanent if a new connection works and `find_error` returns None.
 
     Otherwise the change isn't confirmed, and the host reverts it by itself.
     """

@@ -1,4 +1,4 @@
-"""Messages for unreachable hosts and failed runs."""
+"""Handles unreachable and failed hosts: whether pyinfra stops, and which error the user sees."""
 
 import logging
 import sys
@@ -25,7 +25,7 @@ from roles.engine.ssh.connecting import (
 )
 from roles.engine.ssh.sudo import SudoPasswords, refuse_prompt, sudo_password
 
-# Raises RefusedError for an inventory that can't be deployed.
+# A function that raises RefusedError if the inventory can't be deployed.
 Validate = Callable[[Inventory], object]
 
 
@@ -34,7 +34,7 @@ class NoHostReached(BaseStateCallback):
 
     @staticmethod
     def host_connect_error(state: State, host: Host, error: Exception) -> None:
-        """Print the advice after the last host."""
+        """Print the advice for all hosts once the last of them has failed to connect."""
         hosts = [host for host in state.inventory if state.is_host_in_limit(host)]
         if hosts == _unreached(hosts):
             logger.error(_advice(hosts))
@@ -59,9 +59,9 @@ def _sudo_passwords(state: State) -> dict[str, str | None]:
 
 
 def disable_retries(state: State) -> None:
-    """Disable --retry: a failed step has already restored its servers.
+    """Disable pyinfra's --retry, because a failed step has already rolled its servers back.
 
-    A second try would take them back by one more release.
+    A retry would roll the servers back by one more release.
     """
     if state.config.RETRY:
         state.config.RETRY = 0
@@ -74,9 +74,10 @@ def _watch_connections(
     def prepare() -> None:
         # Otherwise paramiko logs a traceback for each of its exceptions.
         logging.getLogger("paramiko").addHandler(logging.NullHandler())
-        # Only runs without the kit's scripts may ask questions, and only on a terminal.
+        # Let pyinfra prompt only if it has a terminal and runs none of the kit's scripts.
         if validate or not can_ask():
-            # Without -y, pyinfra has replaced it by a question since config.py ran.
+            # Set the handler again. Without -y, pyinfra overwrites it with a confirmation prompt
+            # after config.py has run.
             on_failed_hosts(state, stop_run)
             replace_password_prompt(refuse_prompt)
         passwords = SudoPasswords(_sudo_passwords(state))
@@ -91,7 +92,7 @@ def _watch_connections(
 
 
 def stop_run(state: State) -> bool:
-    """Stop a run in which hosts failed; raises RefusedError."""
+    """Stop the run by raising a RefusedError that names the failed or unreachable hosts."""
     failed = sorted(state.failed_hosts, key=lambda host: str(host.name))
     if unreached := _unreached(failed):
         names = ",".join(host.name for host in unreached)
@@ -107,7 +108,7 @@ def _stopped(state: State) -> RefusedError:
 
 
 def _name_last_hosts(state: State, fail_hosts: Callable[[], None]) -> None:
-    """If all hosts have failed, pyinfra says only "No hosts remaining!"."""
+    """Call `fail_hosts`, and replace "No hosts remaining!" with an error that names the hosts."""
     try:
         fail_hosts()
     except PyinfraError:
@@ -131,7 +132,7 @@ def stop_at_failures(state: State, validate: Validate | None = None) -> None:
 
 
 def keep_unreached_hosts(state: State, validate: Validate) -> None:
-    """Keep unreachable hosts in the run, which reports on each of them.
+    """Keep unreachable hosts in the run, so that a read-only command can report on them.
 
     `validate` checks the inventory before any host is connected.
     """

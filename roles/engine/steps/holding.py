@@ -1,4 +1,7 @@
-"""Holds a run's lock on every host, renews it while the run works, and releases it at the end."""
+"""Takes, renews and releases the deploy lock on each host, and writes the audit log.
+
+The lock belongs to a run, which is one execution of a command.
+"""
 
 import json
 from collections.abc import Callable
@@ -58,8 +61,8 @@ def lock_script(
 ) -> ScriptResult:
     """Run lock.sh on a host.
 
-    `entry` is a line for the audit log, `abandoned` the ID of a dead run's lock, `ended` the marker
-    file of a rollout that has ended.
+    `entry` is a line for the audit log. `abandoned` is the ID of a dead run's lock, which may be
+    taken over. `ended` is the path of a marker file to delete when the lock is released.
     """
     variables = {
         "action": action,
@@ -75,7 +78,7 @@ def lock_script(
 
 
 class Holding:
-    """The locks that a run holds; none before `take`."""
+    """The deploy locks that one run has taken, each of which is renewed in the background."""
 
     def __init__(self, run: LockedRun) -> None:
         self.run = run
@@ -85,7 +88,7 @@ class Holding:
         self._releasing: list[gevent.Greenlet[..., ScriptResult]] = []
 
     def take(self, member: Member, abandoned: str) -> ScriptResult:
-        """Take a host's lock, even if the dead run `abandoned` still has it."""
+        """Take a host's lock. `abandoned` is the ID of a dead run's lock that may be replaced."""
         result = self._script(member, LockAction.TAKE, abandoned=abandoned)
         if result.succeeded:
             self._taken.append(member)
@@ -102,7 +105,8 @@ class Holding:
             return
         self._released = True
         entry = self._entry(failure) if failure or _changed(state) else ""
-        # A run that failed before its rollout keeps the markers of an interrupted one.
+        # The `moved` markers show which servers an unfinished rollout has updated. If this run
+        # failed before its own rollout, keep any markers that an interrupted run has left.
         rollout_ended = failure is None or self.run.failure is not None
         ended = self.run.paths.moved if rollout_ended and self.run.command.changes_revision else ""
         self._release_all(entry, ended)
@@ -111,9 +115,10 @@ class Holding:
                 handle(Outcome(self.lock, failure, has_worked=bool(entry)))
 
     def give_up(self) -> None:
-        """Release an interrupted run's locks: the hosts then end a restart without waiting for it.
+        """Release the locks after an interruption such as Ctrl-C.
 
-        The markers of updated servers stay, for the next run.
+        The hosts can then finish a pending restart without waiting for the locks to expire. The
+        `moved` markers are kept, so that the next run knows which servers were updated.
         """
         if self._taken and not self._released:
             self._released = True
@@ -165,10 +170,11 @@ def _changed(state: State) -> bool:
 def under_own_lock(
     host: Host, paths: EnginePaths, what: str, work: Callable[[Lock], ScriptResult]
 ) -> ScriptResult:
-    """Work on a host that is in no run, under its lock, and write the audit log.
+    """Take one host's deploy lock, call `work`, release the lock, and write the audit log.
 
-    The lock isn't renewed: other runs wait until the current step has ended. If another run holds
-    the lock, nothing is done.
+    This is for commands without a `LockedRun`. The lock isn't renewed, because even after it
+    expires, other runs wait for the step in progress. If another run holds the lock, `work` is not
+    called.
     """
     lock = new_lock(f"{what} of {paths.app_name}")
     taken = lock_script(host, paths, lock, LockAction.TAKE, abandoned=_abandoned(host, paths))

@@ -1,4 +1,4 @@
-"""Ends a run in order after Ctrl-C, a cancelled job or a closed terminal."""
+"""Cleans up and exits after Ctrl-C, a cancelled CI job or a closed terminal."""
 
 import os
 import signal
@@ -13,15 +13,16 @@ from roles.engine.pyinfra_internals import before_disconnecting
 from roles.engine.steps.joining import join_within
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-# The failure in the audit log.
+# The failure reason that the audit log records.
 INTERRUPTED = "interrupted"
-# Pipelines and container engines kill a process about ten seconds after they have asked it to end.
+# The timeout for all cleanups. CI systems and container engines kill a process about ten seconds
+# after the first signal.
 CLEANUP_SECONDS = 5
 _cleanups: list[Callable[[], object]] = []
 
 
 def at_interruption(clean_up: Callable[[], object]) -> None:
-    """Call a function after a signal, while the hosts are still connected."""
+    """Register a function to call after a signal, while the hosts are still connected."""
     _cleanups.append(clean_up)
 
 
@@ -40,27 +41,32 @@ def _say(text: str) -> None:
 
 
 def handle_interruptions(state: State, advice: str = "") -> None:
-    """Clean up after a signal, and exit as a shell reports it; pyinfra's handler exits with 0."""
+    """Install signal handlers that clean up and exit with 128 plus the signal's number.
+
+    pyinfra's own handler exits with 0. `advice` is printed if the steps have begun to execute.
+    """
     received: list[int] = []
 
     def interrupted(number: int, frame: FrameType | None) -> None:
-        # A signal often comes twice: from a parent process, and to the whole process group.
+        # Ignore a repeated signal, except Ctrl-C. A signal often arrives twice, once from the
+        # parent process and once through the process group.
         if received and number != signal.SIGINT:
             return
         received.append(number)
         begun = state.initialised and state.current_stage == StateStage.Execute
         _say(f"\nInterrupted. {advice if begun else ''}".rstrip(" "))
         if state.initialised:
-            # pyinfra disconnects in this pool, whose greenlets may all be waiting.
+            # Free the pool. pyinfra needs it to disconnect, and all its greenlets may be blocked.
             state.pool.kill(block=False)
         hub, end = gevent.get_hub(), SystemExit(128 + number)
         if hub.parent is None or gevent.getcurrent() in (hub, hub.parent):
             raise end
-        # An exception in a host's own greenlet is lost if its cleanup waits for something.
+        # Raise SystemExit in the main greenlet. In a host's greenlet, the exception would be lost
+        # if that greenlet blocks during its cleanup.
         hub.loop.run_callback(hub.parent.throw, end)
 
     before_disconnecting(lambda: _clean_up() if received else None)
     for number in SIGNALS:
-        # As under nohup.
+        # Leave an ignored signal ignored, such as SIGHUP under nohup.
         if signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, interrupted)

@@ -1,4 +1,4 @@
-"""Waits for greenlets, with a time limit."""
+"""Waits for greenlets, with a timeout."""
 
 from collections.abc import Sequence
 from contextlib import suppress
@@ -8,9 +8,9 @@ from gevent import Greenlet, Timeout, joinall
 
 
 def join_within(jobs: Sequence["Greenlet[..., Any]"], seconds: float) -> bool:
-    """Wait for the jobs for at most that long; return whether all have ended."""
-    # joinall's own limit counts from the event loop's last pass, so it may already be over after
-    # blocking code, such as a prompt or output to a pager. Timeout counts from now.
+    """Wait for the jobs for at most `seconds`; return whether all have ended."""
+    # joinall's `timeout` counts from the event loop's last iteration, so it may expire at once
+    # after blocking code, such as a prompt or output to a pager. `Timeout` counts from now.
     with suppress(TimeoutError), Timeout(seconds, TimeoutError):
         joinall(jobs)
     return all(job.ready() for job in jobs)

@@ -1,4 +1,7 @@
-"""The deploy lock: one run at a time, held on every host and freed when its holder is dead."""
+"""Defines the deploy lock, which lets only one run (one execution of a command) change a site.
+
+A run holds the lock on every host. Another run may take the lock over if the holder has died.
+"""
 
 import json
 import os
@@ -16,7 +19,8 @@ from uuid import getnode
 
 from roles.agent.limits import LEASE_SECONDS
 
-# lock.sh prints a lock after these: another run's, a dead run's, one freed by hand.
+# The prefixes with which lock.sh prints a lock that another run holds, that a dead run has left, or
+# that `unlock` has freed.
 HELD, ABANDONED, FREED = "held ", "abandoned ", "freed "
 # Printed by every script that finds the lock missing or held by another run.
 LOST = "lost the deploy lock"
@@ -33,9 +37,9 @@ class LockAction(StrEnum):
 
 @dataclass(frozen=True)
 class Lock:
-    """The holder of a lock, with the start and the purpose of its run.
+    """The content of a lock file: who holds the lock, since when, and for which command.
 
-    `machine` and `process` tell whether that run still exists.
+    `machine` and `process` identify the holder's process, to check whether it is still alive.
     """
 
     id: str
@@ -79,7 +83,8 @@ def read_lock(text: str | None) -> Lock | None:
 def is_abandoned(lock: Lock, age: int) -> bool:
     """Return whether a lock's holder is dead; `age` is the seconds since the last renewal.
 
-    On this machine the process decides; for other machines only the age is known.
+    If the lock was taken from this machine, check whether its process still runs. A holder on
+    another machine counts as dead once the lease has expired.
     """
     if lock.machine == _machine():
         return not _is_running(lock.process)
@@ -120,9 +125,9 @@ def refusal(lock: Lock, waited: int = 0) -> str:
 
 
 def _machine() -> str:
-    """Return an identifier of this boot and container, in which process IDs are unique.
+    """Return an identifier of this boot and PID namespace, within which process IDs are unique.
 
-    Machines made from one image may share a machine-id, so it isn't used.
+    /etc/machine-id isn't used, because machines cloned from one image may share it.
     """
     try:
         boot = Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
@@ -132,19 +137,19 @@ def _machine() -> str:
 
 
 def _is_running(process: int) -> bool:
-    # Another program may have got the process ID since.
+    # Check the command line too, because another program may have reused the process ID.
     command = ["ps", "-o", "args=", "-p", str(process)]
     found = subprocess.run(command, capture_output=True, text=True, check=False).stdout
     return any(name in found for name in ("pyinfra", "session-cluster", "session_cluster"))
 
 
 class Lease:
-    """One run's lock on all its hosts: its ID, and whether every host still has it."""
+    """The ID of a run's lock, and a record of whether the lock is still valid on every host."""
 
     def __init__(self) -> None:
         self.id = new_id()
-        # By the monotonic clock, which stops while this machine sleeps: after that, the hosts
-        # decide.
+        # The time of the last renewal, by host. The monotonic clock stops while this machine is
+        # suspended, so only the check on the host detects a lock that was lost during that time.
         self._renewed: dict[str, float] = {}
         self._lost: list[str] = []
 
@@ -157,7 +162,7 @@ class Lease:
 
     @property
     def lost_on(self) -> str | None:
-        """A host whose lock was lost, or not renewed for too long; None if all hosts have it."""
+        """The name of a host on which the lock was lost or has expired, or None."""
         limit = time.monotonic() - LEASE_SECONDS
         expired = [host for host, when in self._renewed.items() if when <= limit]
         return next(iter([*self._lost, *expired]), None)

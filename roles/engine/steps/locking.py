@@ -1,4 +1,7 @@
-"""The steps that take and release the deploy lock; every host calls them."""
+"""The pyinfra steps that take and release the deploy lock for a run (one execution of a command).
+
+A script such as deploy.py calls `take` first and `release` last, once for each host.
+"""
 
 from functools import cache
 
@@ -20,11 +23,12 @@ from roles.engine.steps.waiting import Taking, Waiting, wait_until_free
 
 
 class DueSteps:
-    """Finds out whether a run has anything to do: if not, it takes no lock and runs no step."""
+    """Detects a run that has nothing to change, so that it can skip the lock and all steps."""
 
     def __init__(self, run: LockedRun) -> None:
         self.run = run
-        # The hosts may change while the user decides: they are read again under the lock.
+        # Without -y, always assume that there is work. The hosts may change while the confirmation
+        # prompt is open, so they must be read again under the lock.
         self._any_due = run.inventory.state.should_check_for_changes()
         self._checked = set[str]()
 
@@ -34,7 +38,7 @@ class DueSteps:
         return not self._any_due and len(self._checked) == len(self.run.members)
 
     def check(self, member: Member) -> None:
-        """Check a host whose steps are all known."""
+        """Record whether a host needs any step. Call this after all its steps are queued."""
         if not self._any_due and self._is_due(member):
             self._any_due = True
         self._checked.add(member.name)
@@ -47,14 +51,15 @@ class DueSteps:
         try:
             return any(step.operation_meta.will_change for step in steps)
         except RefusedError:
-            # The step itself refuses the run later.
+            # Count the step as due, so that it raises the error again when it is executed.
             return True
 
 
 class ReleaseOnFailure(RunCallbacks):
     """Releases the lock of a run that fails.
 
-    pyinfra calls `stop` after a step in which a host failed, unless no host is left.
+    pyinfra calls `stop` after a step in which a host failed, but not if all hosts have failed.
+    `operation_host_error` covers that case.
     """
 
     def __init__(self, holding: Holding) -> None:
@@ -82,7 +87,8 @@ class ReleaseOnFailure(RunCallbacks):
         self.holding.release(state, reason)
 
 
-# Every host calls the following functions, and gets the same object as the others of its run.
+# The following functions are called once per host. Caching gives all hosts of a run the same
+# object.
 
 
 @cache
@@ -114,7 +120,7 @@ def _wait_before_plan(run: LockedRun) -> None:
 @cache
 def _taking_of(run: LockedRun) -> Taking:
     holding = _holding_of(run)
-    # After a wait, the plan that the user has confirmed could be outdated.
+    # Don't wait for the lock if the user has confirmed a plan, which another run could invalidate.
     asked = run.inventory.state.should_check_for_changes()
     return Taking(run, holding, Waiting(0) if asked else _waiting_of(run), _abandoned_locks(run))
 
@@ -140,7 +146,7 @@ def take_lock(run: LockedRun, member: Member) -> Commands:
         return
     result = _taking_of(run).take(member)
     if result is None:
-        # The first host reports why.
+        # The lock on the first host couldn't be taken, and that host's step reports the error.
         return
     for line in result.lines:
         lock = read_lock(line.removeprefix(ABANDONED).removeprefix(HELD))
@@ -164,9 +170,9 @@ def release_lock(run: LockedRun, member: Member) -> Commands:
 
 
 def take(run: LockedRun, member: Member) -> None:
-    """Take the deploy lock; every host calls this first.
+    """Queue the step that takes the deploy lock. Call this before a host's other steps.
 
-    Raises RefusedError if another run still holds it after `lock_wait` seconds.
+    Raises RefusedError if another run still holds the lock after `lock_wait` seconds.
     """
     run.found_lock(member)
     if run.lock_wait:
@@ -180,6 +186,6 @@ def take(run: LockedRun, member: Member) -> None:
 
 
 def release(run: LockedRun, member: Member) -> None:
-    """Release the deploy lock; every host calls this last."""
+    """Queue the step that releases the deploy lock. Call this after a host's other steps."""
     release_lock(run, member)
     _due_steps_of(run).check(member)

@@ -1,4 +1,4 @@
-"""Work that all hosts of a run need, and that must run only once."""
+"""Runs a function only once, even if the greenlets of several hosts need its result."""
 
 from collections.abc import Callable
 from functools import cache, partial
@@ -13,10 +13,10 @@ Owner = TypeVar("Owner")
 
 
 class Once(Generic[Result]):
-    """Work that runs once, in the background, for all who need its result."""
+    """Starts a function in a greenlet, and gives its result to every caller of `get`."""
 
     def __init__(self, work: Callable[[], Result]) -> None:
-        # Returns the error, because gevent prints a traceback if a greenlet raises it.
+        # `_try` returns a RefusedError, because gevent prints a traceback if a greenlet raises.
         self._job: Greenlet[..., Result | RefusedError] = spawn(_try, work)
 
     def get(self) -> Result:

@@ -1,4 +1,8 @@
-"""A run as the engine sees it, and as a role does."""
+"""The base classes of a run, which is one execution of a command.
+
+The engine works with `LockedRun`, and each role with `RoleRun`. session_cluster/shared/run/run.py
+has the implementation.
+"""
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
@@ -15,10 +19,10 @@ from roles.engine.scripts import ScriptResult, run_script
 from roles.engine.setting_types import RoleSettings
 from roles.engine.steps.lock import FoundLock, Lease, Lock
 
-# The attributes of log records with a sentence of the plan, and with what a run has measured.
+# Attributes that mark a log record as a line of the plan, or as the run's measurements.
 PLAN, MEASURED = "plan", "measured"
-# The attribute of log records from within a long step: the title of the phase that begins, "" if
-# the current one continues, or FAILED.
+# The attribute `PHASE` marks a log record as progress within a long step. Its value is the title of
+# a new phase, "" if the current phase continues, or `FAILED`.
 PHASE, FAILED = "phase", "failed"
 
 
@@ -59,7 +63,7 @@ class Failure:
 
 @dataclass(frozen=True)
 class Outcome:
-    """How a run has ended. It `has_worked` if it has changed something, or failed."""
+    """How a run ended. `has_worked` is true if the run changed something or failed."""
 
     lock: Lock
     failure: str | None
@@ -69,7 +73,7 @@ class Outcome:
 class LockedRun(Hosts, ABC):
     """A run that changes hosts while it holds their deploy locks.
 
-    `lock_wait` is how long it waits for another run, in seconds.
+    `lock_wait` is how long to wait for a lock that another run holds, in seconds.
     """
 
     command: Command
@@ -84,7 +88,7 @@ class LockedRun(Hosts, ABC):
     @property
     @abstractmethod
     def description(self) -> str:
-        """Describe the run for others that wait for its lock."""
+        """The description in the lock file, which users see when they wait for this run."""
 
     @abstractmethod
     def found_lock(self, member: Member) -> FoundLock:
@@ -96,7 +100,7 @@ class LockedRun(Hosts, ABC):
 
     @abstractmethod
     def forget(self, member: Member) -> None:
-        """Read a host again the next time it is needed."""
+        """Discard a host's cached facts, so that they are read again on the next use."""
 
     @abstractmethod
     def audit(self) -> Mapping[str, object]:
@@ -108,7 +112,10 @@ Facts = TypeVar("Facts", covariant=True)
 
 
 class RoleRun(LockedRun, Generic[Settings, Facts]):
-    """A run with one role's settings and facts. The role gets all else as arguments."""
+    """A role's view of a run, limited to that role's settings and facts.
+
+    The role's functions receive any information about other roles as arguments.
+    """
 
     settings: Settings
 

@@ -15,15 +15,15 @@ from roles.engine.steps.run import LockedRun
 
 
 def upload(run: LockedRun, file: Path, incoming: str, uploads: str) -> Commands:
-    """Upload a file to a path that no other user can read.
+    """Upload `file` to the host's path `incoming`, without exposing it to other users.
 
-    An SSH user's upload goes through a private folder with the prefix `uploads`, because /tmp may
-    be too small. root uploads directly.
+    A non-root SSH user uploads to a private temporary folder whose path starts with `uploads`,
+    because /tmp may be too small. root uploads directly.
     """
     folder = f"{uploads}-{run.lease.id}"
     make = f'install -d -m 0700 -o "${{SUDO_UID:-0}}" {folder}'
     put = FileUploadCommand(str(file), incoming, remote_temp_filename=f"{folder}/file")
-    # Includes the folders of interrupted runs.
+    # The wildcard also removes the folders that interrupted uploads have left.
     remove = f"rm -rf {uploads}-*"
     yield from steps(run, [f"{remove} && {make}", put, remove])
 

@@ -1,4 +1,4 @@
-"""Frees the deploy lock by hand."""
+"""The step of `session-cluster unlock`, which frees the deploy lock whoever holds it."""
 
 from pyinfra.api import FunctionCommand, Host, State
 
@@ -19,5 +19,5 @@ def _free(state: State, host: Host, paths: EnginePaths) -> bool:
 
 @step("Free the deploy lock, whoever holds it")
 def apply(app_name: str) -> Commands:
-    """Free a host's deploy lock; the run that held it changes nothing more."""
+    """Free a host's deploy lock. The previous holder can then no longer change the host."""
     yield FunctionCommand(_free, (EnginePaths(app_name),), {})

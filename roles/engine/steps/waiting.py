@@ -1,4 +1,4 @@
-"""Waits for the deploy lock and takes it, on the first host first."""
+"""Waits until no other run (execution of a command) holds the deploy lock, and takes the lock."""
 
 import time
 from collections.abc import Callable, Iterable, Mapping
@@ -20,17 +20,17 @@ LOOK_SECONDS = 1
 
 
 class Waiting:
-    """The time that a run waits for others, shared by all its hosts and both of its stages."""
+    """The timeout for waiting for the lock, shared by all hosts and by planning and execution."""
 
     def __init__(self, seconds: int) -> None:
         self.seconds = seconds
-        # 0 until the time is over.
+        # The timeout in seconds once it has expired, and 0 before then.
         self.timed_out_after = 0
         self._until: float | None = None
         self._logged = set[str]()
 
     def wait(self, lock: Lock) -> bool:
-        """Wait a moment, and log each holder once; return False when the time is over."""
+        """Sleep for one polling interval, or return False on timeout. Logs each holder once."""
         now = time.monotonic()
         if self._until is None:
             self._until = now + self.seconds
@@ -56,9 +56,9 @@ def _found_holder(run: LockedRun, member: Member) -> Lock | None:
 
 
 def current_holder(run: LockedRun, member: Member) -> Lock | None:
-    """Query a host's lock, which is cheaper than all its facts every second.
+    """Return the lock that a live run holds on a host. This is cheaper than polling all facts.
 
-    Also None if the host doesn't respond: reading its facts reports why.
+    Also returns None if the host doesn't respond. The next read of its facts reports that error.
     """
     return read_holder(run.ask(member, "lock_holder", timeout=SCRIPT_TIMEOUT).lines).holder
 
@@ -71,7 +71,7 @@ def _holders(
 
 
 def wait_until_free(run: LockedRun, waiting: Waiting) -> None:
-    """Wait while another run holds a host's lock, then have the hosts read again."""
+    """Wait until all locks are free or the timeout expires. After a wait, discard cached facts."""
     while held := _holders(run, run.members, _found_holder):
         while held and waiting.wait(next(iter(held.values()))):
             held = _holders(run, held, current_holder)
@@ -91,15 +91,15 @@ class Taking:
         self, run: LockedRun, holding: Holding, waiting: Waiting, abandoned: Mapping[str, str]
     ) -> None:
         self.run, self.holding, self.waiting, self.abandoned = run, holding, waiting, abandoned
-        # Whether another run had the lock meanwhile: the plan may be outdated.
+        # Whether this run had to wait for another run, in which case its plan may be outdated.
         self.waited = False
         self._first: Greenlet[..., ScriptResult] | None = None
 
     def take(self, member: Member) -> ScriptResult | None:
-        """Take a host's lock; return None if the first host's couldn't be taken."""
+        """Take a host's lock. For the other hosts, return None if locking the first host failed."""
         first = self.run.members[0]
         if self._first is None:
-            # In its own greenlet, which waits for none of pyinfra's.
+            # Use a separate greenlet, so that this doesn't wait for a greenlet of pyinfra's pool.
             self._first = spawn(self._take, first)
         result = self._first.get()
         if member == first:

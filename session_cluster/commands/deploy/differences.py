@@ -1,4 +1,4 @@
-"""Shows the changes in files for `--diff`."""
+"""Implements `--diff`, which shows how a command would change the files on each host."""
 
 from base64 import b64decode
 from collections.abc import Collection, Mapping
@@ -24,7 +24,7 @@ from session_cluster.shared.comparison.reading import plain_variables
 from session_cluster.shared.run.run import Run
 
 READING_TIMEOUT = 30
-# files.sh prints nginx's future main file under this name.
+# files.sh prints nginx.conf with the planned worker limits under this name instead of a path.
 SIZED = "sized"
 
 
@@ -68,7 +68,7 @@ def _installed_files(run: Run, member: Member, routing: lb.Routing) -> list[Inst
     files = [InstalledFile(run.paths.rotation_file, render_rotation(run.paths), plain)]
     if member in run.cluster.lb:
         files += lb.installed_files(run, member, routing)
-    # A rollback restores the files that the host has kept.
+    # Only `deploy` renders the remaining files. A rollback restores copies that the host has kept.
     if not run.command.installs_jar:
         return files
     files += baseline.installed_files(run)

@@ -1,4 +1,7 @@
-"""The firewall's steps, with the connections of each host's roles."""
+"""Calls the firewall role with the connections that each host's roles need.
+
+`let_in` allows new connections before the rollout, and `shut_out` blocks all others afterwards.
+"""
 
 from contextlib import suppress
 from dataclasses import replace
@@ -18,10 +21,11 @@ def announced_firewall(run: Run) -> list[str]:
 
 def let_in(run: Run, member: Member) -> None:
     cluster = run.cluster
-    # The preflight checks report a rollback that has no target.
+    # Ignore the error of a rollback without a target, because the preflight checks report it.
     with suppress(RefusedError):
         if run.command.goes_back and run.decision.profile.in_redis:
-            # The settings may say `sticky`, and the swap to it has closed Redis's port.
+            # The rollback's target needs Redis, so use the target's session profile. The settings
+            # may specify `sticky`, and the change to that profile has closed Redis's port.
             restored = cluster.settings.model_copy(update={"session_profile": run.decision.profile})
             cluster = replace(cluster, settings=restored)
     firewall.let_in(run, member, services(cluster, member))
@@ -35,7 +39,7 @@ def shut_out(run: Run, member: Member) -> None:
 
 
 def _still_needs_second_port(run: Run, member: Member) -> bool:
-    """Return whether a server that restarts in place has two slots, because one still drains."""
+    """Return whether a server still runs a second, draining JVM despite restarts = "in_place"."""
 
     def is_draining() -> bool:
         return run.facts(member).slot("draining").state == "draining"
@@ -43,15 +47,15 @@ def _still_needs_second_port(run: Run, member: Member) -> bool:
     if run.settings.restarts != "in_place" or not is_draining():
         return False
     if run.stage == StateStage.Execute:
-        # The rollout may have ended it.
+        # Refresh the facts, because the rollout may have stopped the draining JVM.
         run.refresh(member)
     return is_draining()
 
 
 def _draining_slot_needs_redis(run: Run, member: Member) -> bool:
-    """Return whether only a previous release, which keeps its visitors, needs a host's Redis.
+    """Return whether a draining JVM still needs this host's Redis, though the settings don't.
 
-    The host may have left the group redis, and still have another role.
+    The host may have been removed from the group `redis`, and still have another role.
     """
 
     def has_such_slot(server: Member) -> bool:
@@ -61,7 +65,7 @@ def _draining_slot_needs_redis(run: Run, member: Member) -> bool:
     if run.settings.session_profile.in_redis or run.cluster.redis_group.deploys(member):
         return False
     if run.stage == StateStage.Execute:
-        # The rollout may have ended them.
+        # Refresh the facts, because the rollout may have stopped the draining JVMs.
         for server in filter(has_such_slot, run.cluster.app):
             run.refresh(server)
     return any(map(has_such_slot, run.cluster.app))

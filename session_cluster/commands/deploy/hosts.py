@@ -1,4 +1,4 @@
-"""What every host gets: the preflight checks, its roles' packages, and the script for metrics."""
+"""The steps for hosts of every role: preflight checks, packages, and the metrics script."""
 
 import re
 
@@ -41,7 +41,10 @@ from session_cluster.shared.run.run import Run
 
 @once
 def _forwarding_error(server: tuple[Run, Member]) -> str | None:
-    """Ask a server's sshd only once: paramiko mixes up the errors of two channels at a time."""
+    """Return an error message if an app server's sshd refuses port forwarding.
+
+    The test runs only once per server, because paramiko mixes up the errors of concurrent channels.
+    """
     # Imported here because the HTTP client loads slowly, and most runs restart no server.
     from session_cluster.shared.visits.forwarding import forwarding_refusal
 
@@ -55,7 +58,8 @@ def _obstacles(run: Run, member: Member) -> list[str]:
     if member == run.members[0] and (error := destruction_error(run)):
         return [error]
     if not run.command.revision:
-        # They install nothing new, but write the files of the slots and of nginx again.
+        # Commands that start no release install nothing new, but they do rewrite the app's and
+        # nginx's files. So check only that the kit may overwrite these files.
         return [*ownership_errors(cluster, member, facts), *adoption_errors(run, member)]
     upload = None if run.decision.release in facts.whole else run.decision.artifact
     reasons = [*preflight_errors(cluster, member, facts, upload), _java_error(run, member)]
@@ -67,7 +71,7 @@ def _obstacles(run: Run, member: Member) -> list[str]:
         reasons.append(redis_move_error(cluster, member, run.facts))
         reasons.append(lockout_error(run.settings, services(cluster, member), facts))
         reasons.append(run.redis.replication_error(member))
-        # A load balancer that the run leaves out may have the address.
+        # Skip this check if a load balancer is excluded, because it may hold the virtual IP.
         if member in cluster.lb and cluster.lb == cluster.every_lb:
             reasons.append(address_in_use(run.settings.virtual_ip, map(run.facts, cluster.lb)))
     else:
@@ -78,7 +82,11 @@ def _obstacles(run: Run, member: Member) -> list[str]:
 
 @once
 def preflight_refusal(run: Run) -> str:
-    """Return the obstacles on all hosts, because the first refusal ends a run that is planning."""
+    """Return the preflight errors of all hosts as one message, or "" if there are none.
+
+    The first RefusedError ends the planning, so the user would otherwise see only one host's
+    errors.
+    """
     lines = (f"{each.name}: {reason}" for each in run.members for reason in _obstacles(run, each))
     return "\n".join(lines)
 
@@ -109,7 +117,7 @@ def _read_facts_again(state: State, host: Host, run: Run, member: Member) -> boo
 
 
 def check(run: Run, member: Member) -> None:
-    """Refuse a host that can't take its role; every host calls this."""
+    """Run the preflight checks for a host, and log warnings about its system and address."""
     if destruction := destruction_error(run):
         raise RefusedError(destruction)
     if untested(facts := run.facts(member)):
@@ -135,25 +143,29 @@ def install_packages(run: Run, member: Member) -> Commands:
         yield from system.install(
             run, missing, ("nginx", paths.redis_server, paths.sentinel_service)
         )
-        # Later steps depend on installed versions, such as nginx's, and Java may only be known now.
+        # Later steps need the installed versions, such as the version of nginx. The Java version
+        # may also have been unknown until now.
         yield FunctionCommand(_read_facts_again, (run, member), {})
 
 
 @step("Install Python")
 def install_python(run: Run, member: Member) -> Commands:
-    """For commands that install no other package: hosts of earlier kits may lack it."""
+    """Install Python, which hosts that a previous kit version deployed may lack.
+
+    This step is for commands that don't call `install_packages`.
+    """
     if PYTHON_PACKAGE in packages(run.cluster, member, run.facts(member).packages):
         yield from system.install(run, [PYTHON_PACKAGE], ())
 
 
 def inventory_name(run: Run) -> str:
-    """Return the name of the inventory's file, which pyinfra makes a group of all hosts."""
+    """Return the inventory's name, taken from the group that pyinfra names after the file."""
     shared = set.intersection(*(set(each.groups) for each in run.inventory)) - {"all", *GROUPS}
     return re.sub(r"[^\w.-]", "_", "+".join(sorted(shared)))
 
 
 def metrics_script(run: Run, member: Member) -> str:
-    """Return a host's script; "" if there are no metrics."""
+    """Return the script that writes a host's Prometheus metrics, or "" if metrics are disabled."""
     cluster, settings, paths = run.cluster, run.settings, run.paths
     if not settings.metrics_folder:
         return ""

@@ -1,4 +1,4 @@
-"""Checks the network: between the hosts before a deploy, and from this machine after it."""
+"""Checks connectivity between the hosts before a rollout, and to the site after the deploy."""
 
 from collections.abc import Mapping
 from functools import cache, partial
@@ -51,7 +51,10 @@ def check_connections(run: Run, member: Member) -> Commands:
 
 
 def closed_to_this_machine(run: Run, lb: Member) -> str | None:
-    """Report that this machine can't connect to a load balancer, unless that is to be expected."""
+    """Return an error message if the control machine can't reach a load balancer's site port.
+
+    The check is skipped behind an SSH proxy or with trusted_proxies, where a closed port is normal.
+    """
     settings, route = run.settings, _route(run, lb)
     if route.proxy_command or settings.trusted_proxies:
         return None
@@ -92,7 +95,7 @@ def _show_site(run: Run) -> None:
 
 @cache
 def show_site_at_end(run: Run) -> None:
-    """End a successful run with the site's URL, even if it had nothing to change."""
+    """Request the site and print its URL after a successful deploy, even if nothing changed."""
 
     def begin(set_stage: Stage, stage: StateStage) -> None:
         has_run = run.stage == StateStage.Execute

@@ -22,10 +22,10 @@ def _try(state: State, host: Host, role: lb.LbRun, member: Member, routing: lb.R
 
 @step("Have nginx test nginx_site")
 def try_own_site(run: Run, member: Member) -> Commands:
-    """Find mistakes before a hook migrates the database, or a server changes."""
+    """Test the operator's nginx_site before a hook migrates the database or a server changes."""
     if not run.settings.nginx_site:
         return
-    # The operator's file doesn't depend on the real backends.
+    # A placeholder backend is enough, as the operator's file doesn't depend on the real backends.
     address = f"{run.cluster.app[0].url_address}:{run.settings.app_port}"
     backends = [Backend("0", address, run.decision.profile)]
     app = Router(run).proxied_app(is_final=True)

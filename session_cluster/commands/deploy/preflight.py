@@ -1,4 +1,4 @@
-"""Preflight checks: can a host take its roles?"""
+"""Preflight checks, which verify before any change that a host is fit for its roles."""
 
 from collections.abc import Iterator
 from datetime import UTC, datetime
@@ -19,13 +19,15 @@ from roles.virtual_ip.plan import virtual_address_error
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.facts import HostFacts
 
-# Redis before 6.2 has no ACLs for channels, nginx before 1.19.4 no ssl_reject_handshake.
+# The distribution whose Redis and nginx are too old for some features. ACLs for channels need Redis
+# 6.2, and ssl_reject_handshake needs nginx 1.19.4.
 OUTDATED = ("ubuntu", "22.04")
-# All sites of an nginx can share these.
+# The settings whose ports several sites in one nginx can share.
 SHARED_PORTS = {"http_port", "https_port"}
 REDIS_PORTS = {"redis_port", "redis_tls_port"}
 REDIS_COMMANDS = {"redis-server", "valkey-server"}
-# A release needs space for the upload, its layers, and a copy of them or the class archive.
+# The disk space for a release, as a multiple of the JAR's size. It covers the upload, the unpacked
+# layers, and either a copy of the layers or the JVM's class archive.
 RELEASE_FACTOR = 3
 RELEASE_FREE_MB = 150
 PortErrors = Iterator[tuple[int, str]]
@@ -36,10 +38,10 @@ def preflight_errors(
 ) -> list[str]:
     """Return all reasons why a host can't take its roles, each with a way to fix it.
 
-    No advice may stop or change what already runs there. `artifact` is the JAR to upload to an app
-    server; None if there is none.
+    A message must never advise stopping or changing software that already runs on the host.
+    `artifact` is the JAR to upload to an app server, or None if no upload is needed.
     """
-    # The other facts of such a host mean nothing.
+    # On an unsupported system, or without root, the host's other facts are unreliable.
     if reason := wrong_system(facts) or not_root(facts):
         return [reason]
     release_mb = 0
@@ -59,7 +61,7 @@ def preflight_errors(
 
 
 def ownership_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[str]:
-    """Yield what the host's roles would take from someone else, and what to do."""
+    """Yield errors if the deploy would overwrite anything that the kit didn't create."""
     paths, entries = cluster.settings.paths, facts.entries
     foreign = [
         *(foreign_to_app(paths, facts) if member in cluster.app else ()),
@@ -81,16 +83,17 @@ def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[s
     yield from nginx_clashes(cluster.settings, facts)
     own = cluster.settings.own_site
     for listener in facts.listeners:
-        # nginx's own test accepts a port that is in use.
+        # `nginx -t` doesn't detect that another process listens on a port.
         if (
             own
             and listener.unit != "nginx.service"
             and listener.port in {e.port for e in own.listens}
         ):
             yield _port_in_use(listener, "http_port", f"choose another one in {own.path}")
-    # An adopted site keeps the certificate that it shows, whatever that is worth.
+    # Skip the certificate check for an adopted site (a hand-made site that the kit takes over).
+    # Such a site keeps the certificate that it already serves, even if the certificate is invalid.
     is_adopted = facts.adoption or adopted_files(cluster.settings, facts)
-    # A host without Python can't tell which certificate nginx shows.
+    # Without Python on the host, the kit can't find out which certificate nginx serves.
     may_be_shown = is_shown(facts) or (facts.certificate and PYTHON_PACKAGE not in facts.packages)
     if not (own and is_adopted and may_be_shown):
         yield certificate_on_host_error(cluster.settings, facts, datetime.now(UTC))
@@ -98,7 +101,11 @@ def _lb_errors(cluster: Cluster, member: Member, facts: HostFacts) -> Iterator[s
 
 
 def needs_own_address(cluster: Cluster, member: Member, facts: HostFacts) -> bool:
-    """nginx doesn't bind to `address`, so a running load balancer may keep a translated one."""
+    """Return whether the host's `address` must be on one of its network interfaces.
+
+    nginx doesn't bind to `address`, so a host that is only a load balancer and is already deployed
+    may keep a NAT address.
+    """
     return any(role != "lb" or facts.lb_installed is None for role in cluster.roles(member))
 
 
@@ -118,16 +125,16 @@ def _outdated_package(cluster: Cluster, member: Member, facts: HostFacts) -> str
 
 
 def _needed_ports(cluster: Cluster, member: Member) -> dict[int, str]:
-    """Return the settings of the ports that a host can't do without."""
+    """Return the ports that a host requires, each mapped to the name of its setting."""
     ports = {port: setting for setting, port in cluster.ports(member).items()}
     if cluster.settings.restarts == "auto":
-        # If it isn't free, the app server restarts in place.
+        # second_port is optional. If that port is in use, the app server restarts in place.
         ports.pop(cluster.settings.second_port, None)
     return ports
 
 
 def _taken_ports(cluster: Cluster, member: Member, facts: HostFacts) -> dict[int, str]:
-    """Return one error for each port; another app's name says more than that of its process."""
+    """Return one error per conflicting port, naming the other app rather than its process."""
     in_use = _ports_in_use(cluster, member, facts)
     return dict(in_use) | dict(_ports_of_other_apps(cluster, member, facts))
 
@@ -138,7 +145,7 @@ def _ports_of_other_apps(cluster: Cluster, member: Member, facts: HostFacts) -> 
     for neighbour in facts.neighbours:
         setting = owners.get(neighbour.port)
         can_share = {setting, neighbour.setting} <= SHARED_PORTS
-        # Sites with server_names can share a port, and join one without.
+        # This site can share the port if it has server_names, or is already the default server.
         was_first = any(neighbour.port in site.default_at for site in own)
         if setting and not (can_share and (cluster.settings.server_names or was_first)):
             error = (
@@ -164,7 +171,7 @@ def _ports_in_use(cluster: Cluster, member: Member, facts: HostFacts) -> PortErr
     owners = _needed_ports(cluster, member)
     is_foreign = has_foreign_unit(paths, facts.entries)
     if (own := cluster.settings.own_site) and member in cluster.lb:
-        # _lb_errors checks these, and names the file.
+        # `_lb_errors` checks the ports in nginx_site, with a message that names that file.
         for listen in own.listens:
             owners.pop(listen.port, None)
     for listener in facts.listeners:
@@ -175,7 +182,11 @@ def _ports_in_use(cluster: Cluster, member: Member, facts: HostFacts) -> PortErr
 
 
 def _port_in_use(listener: Listener, setting: str, advice: str) -> str:
-    """Another port is the wrong advice if the user's own site has this one."""
+    """Return the error message for a port that another process listens on.
+
+    If that process may be the site's existing Redis or container, "choose another port" would be
+    misleading, so the message first explains how to keep or migrate that service.
+    """
     holder = CONTAINER if listener.is_container else f"{listener.command} ({listener.unit})"
     problem = f"port {listener.port} is in use by {holder}"
     if setting in REDIS_PORTS and (listener.is_container or listener.command in REDIS_COMMANDS):

@@ -1,4 +1,8 @@
-"""Finds changes that would end sessions, because their Redis or their namespace changes."""
+"""Detects a deploy or rollback that would lose sessions by changing their Redis or key namespace.
+
+The checks compare the new configuration with the session store of each running slot (one of an app
+server's two JVM instances).
+"""
 
 from collections.abc import Mapping
 
@@ -23,7 +27,7 @@ KEEP_BY_REPLICATION = (
 
 
 def redis_move_error(cluster: Cluster, member: Member, facts: FactsOf) -> str | None:
-    """Report that the settings would cut a server's slot off from its sessions; None if not."""
+    """Return an error message if the new settings would cut a slot off from its sessions."""
     slot = _slot_to_protect(cluster, member, facts)
     if slot is None or slot.session_store is None:
         return None
@@ -47,10 +51,10 @@ def redis_move_error(cluster: Cluster, member: Member, facts: FactsOf) -> str | 
 def rollback_move_error(
     cluster: Cluster, member: Member, facts: FactsOf, target: Revision
 ) -> str | None:
-    """Report that a rollback's target would not find a slot's sessions; None if it would."""
+    """Return an error message if the rollback's target would not find a slot's sessions."""
     slot = _slot_to_protect(cluster, member, facts)
     servers = map(facts, cluster.app)
-    # A server that has kept the target revision.
+    # Find a server that has kept the target revision (the release plus its settings).
     source = next((each for each in servers if target.name in each.session_store_of), None)
     if slot is None or slot.session_store is None or source is None:
         return None
@@ -72,9 +76,9 @@ def rollback_move_error(
 
 
 def replaced_at_once(cluster: Cluster, all_facts: Mapping[Member, HostFacts]) -> list[str]:
-    """Warn that a site gets only new app servers, which won't find its sessions in Redis.
+    """Return a warning if all app servers are new, and won't find the existing sessions in Redis.
 
-    That is not refused, because the old hosts may be lost.
+    This is not an error, because the old hosts may no longer exist.
     """
     settings = cluster.settings
     was_clustered = any(all_facts[lb].balancing == "round_robin" for lb in cluster.lb)
@@ -100,7 +104,8 @@ def replaced_at_once(cluster: Cluster, all_facts: Mapping[Member, HostFacts]) ->
 def _slot_to_protect(cluster: Cluster, member: Member, facts: FactsOf) -> SlotFacts | None:
     """Return a server's slot that may have sessions in Redis, or may get new ones."""
     slot = slot_with_redis_sessions(facts(member)) if member in cluster.app else None
-    # A draining slot gets `until` after the cutover. Before that, nginx may send it new visitors.
+    # A draining slot's deadline, `until`, is set after the cutover. While there is no deadline,
+    # nginx may still send new visitors to the slot.
     if slot is None or slot.state == "active" or not slot.until:
         return slot
     gets_new_sessions = any(facts(each).slot("active").session_store for each in cluster.app)
@@ -119,14 +124,14 @@ def _can_drain(cluster: Cluster, store: SessionStore) -> bool:
     """Return whether a slot can still reach its sessions after this run, without a restart."""
     if not _reconfigures(cluster, store):
         return True
-    # The run ends by closing the unused protocol, and by stopping an unused Sentinel.
+    # At its end, the deploy closes Redis's unused port (plain or TLS) and stops an unused Sentinel.
     keeps_protocol = store.uses_tls == cluster.settings.redis_tls
     keeps_sentinel = cluster.redis_group.replicates or not store.uses_sentinel
     return _is_configured_store(cluster, store) and keeps_protocol and keeps_sentinel
 
 
 def _reconfigures(cluster: Cluster, store: SessionStore) -> bool:
-    """Return whether this run sets the port and the app's rights on a host of that Redis."""
+    """Return whether this deploy configures the port and the app's ACL on a host of `store`."""
     group = cluster.redis_group
     return any(group.deploys(each) and each.url_address in store.hosts for each in cluster.redis)
 
@@ -156,7 +161,7 @@ def _steps_to_drain(cluster: Cluster, facts: HostFacts, store: SessionStore) -> 
     if has_left_redis:
         steps = [drain, "Repeat this run."]
     elif cluster.settings.redis_key_prefixes and _reconfigures(cluster, store):
-        # With key prefixes, a deploy configures Redis in every profile.
+        # With redis_key_prefixes, even a `sticky` deploy would apply the new Redis settings.
         steps = [
             f"Undo the change of Redis's settings, and run {deploy}.",
             drain,

@@ -1,4 +1,8 @@
-"""The rollout as pyinfra operations; every host calls them."""
+"""Prints the plan, and runs the rollout (session_cluster/rollout/) as a pyinfra operation.
+
+The rollout updates the app servers and nginx. pyinfra calls the steps in this module once per host,
+but all hosts share a single rollout.
+"""
 
 from collections.abc import Iterable, Sequence
 from contextlib import nullcontext
@@ -86,7 +90,7 @@ def _other_losses(run: Run) -> list[str]:
 
 @cache
 def _planned(run: Run, stage: StateStage) -> Once[tuple[Runner, list[Member]]]:
-    """Return the runner of a stage, and the hosts that it will change."""
+    """Plan the rollout once per pyinfra stage. The result is the runner and the hosts to change."""
 
     def plan() -> tuple[Runner, list[Member]]:
         runner = runner_of(run, goal_of(run))
@@ -127,7 +131,8 @@ def print_new_plan(run: Run, member: Member) -> Commands:
     if not has_waited(run) and not preflight_refusal(run):
         return
     try:
-        # Not with `run`: it decides once, and must do so after its packages are installed.
+        # Plan with a temporary Run. `run` caches its decision on what to deploy, and must not make
+        # that decision before the packages are installed.
         replanned = Run(run.inventory, run.command)
         if not preflight_refusal(replanned):
             logger.info("    The lock is free now, but the hosts may have changed. The new plan:")
@@ -161,7 +166,7 @@ def _log_of(run: Run, error: StepError) -> str:
 
 
 def _roll_out(run: Run, runner: Runner) -> None:
-    """Raise RefusedError after a failure."""
+    """Execute the rollout. If a step fails, try to recover the site, then raise RefusedError."""
     if runner.plan.refusal:
         raise RefusedError(runner.plan.refusal)
     announced, _ = _planned(run, StateStage.Prepare).get()
@@ -178,7 +183,7 @@ def _roll_out(run: Run, runner: Runner) -> None:
         reason = f"health check failed: {first.reason}" if is_check else first.reason
         details = [reason, *first.lines]
         state = "\n".join(_recover(run, runner, error))
-        # The last line says whether the test sessions have survived the recovery.
+        # Check the test sessions, so that the final output shows if they survived the recovery.
         runner.checks.returning.finish()
         advice = f"{state} Read the log: {_log_of(run, error)} on {first.host}."
         raise RefusedError(
@@ -200,7 +205,7 @@ def _join(state: State, host: Host, run: Run) -> bool:
     try:
         _rollout_of(run, runner).get()
     except RefusedError as error:
-        # One host reports it.
+        # Every host's step receives the error. Report it only once, preferably on the failed host.
         failed = [each for each in changed if run.failure and each.name == run.failure.host]
         return host.name != (failed or changed)[0].name or refuse(state, host, str(error))
     return True

@@ -1,6 +1,8 @@
-"""The steps that begin and end the returning visitors' stay; every host calls them.
+"""The steps that create test sessions before a change, and check afterwards that they survived.
 
-In between, the rollout calls the visitors itself (session_cluster/rollout/returning/).
+Each session belongs to a "returning visitor", a test client that repeats its requests through
+nginx. Between these steps, the rollout checks the sessions too
+(session_cluster/rollout/returning/).
 """
 
 from typing import TYPE_CHECKING
@@ -24,19 +26,19 @@ SESSION_LOST = "A returning visitor has lost its session."
 
 
 def _visitors_of(run: Run) -> "ReturningVisitors":
-    # A run with nothing to do needs no HTTP client, which takes long to import.
+    # Imported here because the HTTP client loads slowly, and a no-op deploy doesn't need it.
     from session_cluster.rollout.returning.visitors import returning_visitors_of
 
     return returning_visitors_of(run)
 
 
 def get_sessions(run: Run) -> None:
-    """Let the visitors arrive before a change that is no part of a rollout."""
+    """Create the test sessions before a change that happens outside a rollout."""
     _visitors_of(run).arrive(Observer(run).site(), Plan())
 
 
 def require_sessions(run: Run) -> None:
-    """Let the visitors return and leave; raises RefusedError if a promised session is lost."""
+    """Check the test sessions a last time, and raise RefusedError if one was unexpectedly lost."""
     if losses := _visitors_of(run).finish():
         run.failure = Failure(losses[0].host, SESSION_LOST, losses[0].reason)
         advice = (
@@ -53,7 +55,7 @@ def _acts_for_all(run: Run, member: Member) -> bool:
 @step("Get a test session before Redis changes")
 def begin_before_redis(run: Run, member: Member) -> Commands:
     if _acts_for_all(run, member):
-        # Not only a restart: other rights of the app's Redis user can end sessions too.
+        # Any change to Redis counts, because a changed ACL can end sessions even without a restart.
         changes = planned_changes(run.redis) if run.command.installs_jar else []
         if changes or run.command.renews_passwords:
             get_sessions(run)

@@ -1,4 +1,4 @@
-"""Checks and announces what an app gets that runs as an existing user (app_user)."""
+"""Preflight checks and plan messages for an app that runs as an existing user (app_user)."""
 
 from collections.abc import Iterator
 
@@ -12,7 +12,11 @@ from session_cluster.shared.run.run import Run
 
 @once
 def surroundings_error(server: tuple[Run, Member]) -> str | None:
-    """Report what an app server lacks. An empty user or folder would hide that data is missing."""
+    """Return an error message if a server lacks the app's user, group, directory or Java.
+
+    The kit doesn't create the user or directory, because that would hide that the app's data is
+    missing.
+    """
     run, member = server
     settings = run.settings
     if not settings.app_user or member not in run.cluster.app:
@@ -40,7 +44,10 @@ def surroundings_error(server: tuple[Run, Member]) -> str | None:
 
 
 def announced_surroundings(run: Run) -> Iterator[str]:
-    """Describe them while they are new to a server. An app that runs as root is always named."""
+    """Yield the plan's lines about the app's user and directory, if a server's user changes.
+
+    An app that runs as root gets a warning in every deploy.
+    """
     settings = run.settings
     if not run.command.installs_jar:
         return

@@ -1,4 +1,4 @@
-"""The plan's warnings: likely problems of an app, and what has happened on the hosts."""
+"""Builds the plan's warnings about likely problems with the app, the settings and the hosts."""
 
 import json
 from collections.abc import Iterator
@@ -41,14 +41,15 @@ from session_cluster.shared.cluster.validation import smoke_journey
 from session_cluster.shared.output.plan import ToDo
 from session_cluster.shared.run.run import Run
 
-# The last page of the default journey, which only the sample app has.
+# The last page of the sample app's journey (the scripted requests of a test visitor).
 SAMPLE_PAGE = "/image/raw"
 
 
 def announced_doubts(run: Run) -> list[str]:
-    """Return warnings; raises RefusedError if a new app or a swap would fail.
+    """Return the warnings about the JAR and the settings.
 
-    An app that already runs has passed its health checks.
+    Raises RefusedError if a first deploy or a swap (a change of session profile) would fail. The
+    checks for a first deploy don't block a running app, which has already passed its health checks.
     """
     artifact, settings = run.decision.artifact, run.settings
     if artifact is None:
@@ -62,7 +63,8 @@ def announced_doubts(run: Run) -> list[str]:
         raise RefusedError("\n".join(bypasses))
     runs_clustered = any(facts.profile.in_redis for facts in all_facts)
     forced = forced_redis_sessions(artifact, settings)
-    # Only a swap is refused: a site may always have run in sticky with its sessions in a Redis.
+    # Refuse only a swap from `clustered`. An existing `sticky` site may always have kept its
+    # sessions in Redis, and must remain deployable.
     if forced and runs_clustered:
         raise RefusedError("\n".join(forced))
     is_changing = any(map(run.needs_update, run.cluster.app))
@@ -222,7 +224,7 @@ def _unrouted_steps(settings: Settings) -> list[str]:
 
 
 def announced_edits(run: Run) -> list[str]:
-    """Warn of changes by hand in nginx's files, which the run replaces."""
+    """Warn of manual edits to nginx's files, which the command will overwrite."""
     return [
         ToDo(
             f"On {lb.name}, {path} was edited by hand. The run replaces it, and keeps a copy in "
@@ -274,7 +276,7 @@ def _apps_at_same_name(settings: Settings, lb: HostFacts) -> Iterator[str]:
 
 
 def announced_old_revision(cluster: Cluster, facts: FactsOf, revision: str) -> Iterator[str]:
-    """Say where the target of a rollback no longer fits the hosts."""
+    """Warn if a rollback's target needs a Java that is gone, or has older passwords or URLs."""
     for server in cluster.app:
         if java := facts(server).missing_java.get(revision):
             yield f"{server.name} no longer has that revision's {java}, so it gets today's Java."

@@ -1,11 +1,13 @@
 # shellcheck shell=sh disable=SC2154
-# Calls the agent (roles/agent/). Python puts each entry point that a script names into agent_program.
+# Functions that call the agent (roles/agent/, the kit's Python code on the hosts). roles/engine/scripts.py finds the
+# entry points that a script calls, and bundles their code into agent_program.
 
-# python3-minimal has the command, but lacks pydoc and much of the library.
+# Test for pydoc3, because python3-minimal provides python3 but lacks pydoc and much of the standard library.
 has_python() { [ -x /usr/bin/pydoc3 ]; }
 
-# Through standard input, so that no process list shows the variables.
+# Python reads the program from standard input, so that process lists don't show the variables.
 call_agent() { printf '%s' "$agent_program" | $agent_python - "$1"; }
 
-# Without Python, the control machine answers the query (without_python.py).
+# Runs a read-only query. If the host lacks Python, prints a marker that makes the control machine run the query instead
+# (roles/engine/without_python.py).
 ask_agent() { if has_python; then call_agent "$1"; else echo "without_python $1"; fi; }

@@ -1,20 +1,20 @@
 # shellcheck shell=sh disable=SC2154
 # Shared by all scripts, including those that don't change a host.
 
-is_marked() { grep -qs 'Made by the deploy' "$@"; } # is_marked FILE...: the kit has made one of them
+is_marked() { grep -qs 'Made by the deploy' "$@"; } # is_marked FILE...: true if the kit wrote any of the files
 
-is_packaged() { # is_packaged PACKAGE FILE: the configuration file is as the package has installed it
+is_packaged() { # is_packaged PACKAGE FILE: true if the package's configuration file is unmodified
     sum=$(md5sum <"$2" | cut -d' ' -f1)
     dpkg-query -W -f '${Conffiles}\n' "$1" 2>/dev/null | grep -qF " $2 $sum"
 }
 
-# The deploy lock of a host: reads the file that lock.sh writes.
+# The next three functions read the host's deploy lock, which lock.sh writes.
 
 holds() { grep -qsF "\"id\": \"$1\"" "$lock_file"; }
 
-print_holder() { # and how many seconds ago it was renewed; prints nothing if the lock is free
+print_holder() { # prints the lock and the seconds since its last renewal, or nothing if the lock is free
     [ -e "$lock_file" ] || return 0
-    # It may be released in between.
+    # The lock may be released, and its file deleted, while this function runs.
     renewed=$(stat -c %Y "$lock_file" 2>/dev/null) || return 0
     held=$(cat "$lock_file" 2>/dev/null) || return 0
     echo "lock_age $(($(date +%s) - renewed))"
@@ -28,12 +28,13 @@ refuse_without_lock() { # refuse_without_lock ID
     }
 }
 
-# Between two checks, a waiting script sleeps for `interval` seconds, plus three times as long as a slow check
-# took: on a slow host, the checks would take CPU time from what the script waits for.
+# A polling loop calls `rest` between two checks, which sleeps for `interval` seconds. If the last check took 0.1 s or
+# more, `rest` also sleeps for three times that duration. Otherwise, on a slow host, the checks would take CPU time from
+# the process that the loop is waiting for.
 
 interval=0.2
 
-clock() { # sets centiseconds, without starting a process
+clock() { # sets centiseconds to the host's uptime, without starting a process
     read -r centiseconds _ </proc/uptime
     centiseconds=${centiseconds%.*}${centiseconds#*.}
 }

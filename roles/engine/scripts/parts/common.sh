@@ -11,7 +11,7 @@ say() { printf '%s\n' "$*" 2>/dev/null || true; }
 
 now() { date +%s; }
 
-await() { # await SECONDS COMMAND...: repeats it until it succeeds
+await() { # await SECONDS COMMAND...: retries COMMAND until it succeeds, and fails after SECONDS
     limit=$(($(now) + $1))
     shift
     until "$@"; do
@@ -20,15 +20,15 @@ await() { # await SECONDS COMMAND...: repeats it until it succeeds
     done
 }
 
-# Before systemd 254, journalctl's own -n prints the first lines since a time, not the last. Stack frames
-# are left out, since they would displace the exception's message.
-last_lines() { # last_lines UNIT SINCE: the end of its log; SINCE is a Unix time
+# This uses tail because, before systemd 254, `journalctl --since ... -n` prints the first lines instead of the last.
+# Stack frames are omitted, since they would displace the exception's message.
+last_lines() { # last_lines UNIT SINCE: prints the end of the unit's log; SINCE is a Unix time
     journalctl -q -u "$1" --since "@$2" -o cat | grep -v '^[[:space:]]*at ' | tail -n 12
 }
 
-# A step of a run whose control machine died may still be running here, so the next step waits for it.
-# Only then does it check the deploy lock: a run that takes the lock from now on waits until this step
-# has ended.
+# Waits until no other step is running on this host, then exits unless the caller holds the deploy lock. A step of an
+# earlier deploy may still be running after its control machine has died. The flock is held until this script ends, so
+# anyone who takes over the deploy lock after the check must wait for this step too.
 wait_for_other_runs() { # wait_for_other_runs STATE_FOLDER SECONDS
     mkdir -p "$1"
     [ -e "$1/step" ] || : >"$1/step"
@@ -40,21 +40,21 @@ wait_for_other_runs() { # wait_for_other_runs STATE_FOLDER SECONDS
     refuse_without_lock "$lock_id"
 }
 
-place() { # place FILE MODE TEXT: replaces it atomically
+place() { # place FILE MODE TEXT: replaces FILE atomically
     printf '%s' "$3" | place_input "$1" "$2"
 }
 
-place_decoded() { # place_decoded FILE MODE TEXT: the same with a base64-encoded text
+place_decoded() { # place_decoded FILE MODE TEXT: like place, but TEXT is base64-encoded
     printf '%s' "$3" | base64 -d | place_input "$1" "$2"
 }
 
-place_input() { # place_input FILE MODE: the same with standard input
+place_input() { # place_input FILE MODE: like place, but reads from standard input
     (
         umask 077
         mkdir -p "$(dirname "$1")"
         cat >"$1.new"
         chmod "$2" "$1.new"
-        # An unchanged file keeps its time: systemd uses it to decide if units need a daemon-reload.
+        # Keep the mtime of an unchanged file, because systemd uses it to decide if units need a daemon-reload.
         ! cmp -s "$1.new" "$1" || touch -r "$1" "$1.new"
         # Without sync, a power cut could leave an empty file.
         sync "$1.new"

@@ -1,7 +1,8 @@
 # shellcheck shell=sh disable=SC2154
-# Restoring files after a failure, and changes that the host reverts by itself.
+# Functions that restore files after a failure, and that make the host revert an unconfirmed change.
 
-# Copies files and links before a change, to restore them if it fails; also records which ones are missing.
+# Backs up files and links before a change, so that put_back can restore them. If a path doesn't exist yet, put_back
+# will delete it.
 keep() { # keep PATH...
     for path in "$@"; do
         printf '%s\n' "$path" >>"$work/kept.paths"
@@ -13,7 +14,7 @@ keep() { # keep PATH...
 
 put_back() {
     while read -r path; do
-        # nginx reads every file in sites-enabled except hidden ones.
+        # The temporary copy is a hidden file, because nginx would load any other file in sites-enabled.
         sibling=${path%/*}/.${path##*/}.kept
         if [ -e "$work/kept$path" ] || [ -L "$work/kept$path" ]; then
             cp -pP "$work/kept$path" "$sibling" && mv -T "$sibling" "$path"
@@ -23,16 +24,16 @@ put_back() {
     done <"$work/kept.paths"
 }
 
-# A change that could lock out the operators is on trial: the host reverts it unless it is confirmed through
-# a new connection in time. Routers call that "commit confirmed". The trial's files are in /run only, so
-# a host that reboots meanwhile comes up as before.
+# A change that could lock out the operators is made as a trial, like "commit confirmed" on a router. A timer reverts
+# the change unless confirm.sh runs in time, over a new connection. The trial's files are only in /run, so a host that
+# reboots during the trial comes up without the change.
 
 begin_trial() { # begin_trial FOLDER SECONDS REVERT KEEP: call before the change
-    # REVERT and KEEP are shell scripts.
+    # REVERT is the shell code that undoes the change, and KEEP is the shell code that makes it permanent.
     trial=$1
     unit_on_trial=session-cluster-trial-$(basename "$trial")
     systemctl stop "$unit_on_trial.timer" 2>/dev/null || true
-    # Otherwise the previous revert could undo the next change.
+    # Wait if an earlier trial is still being reverted, because that could undo the new change.
     while systemctl is-active --quiet "$unit_on_trial.service"; do sleep 0.1; done
     rm -rf "$trial" "$trial.over"
     place "$trial/take-back.sh" 0700 "$3"

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Prints files of this host, one per line: the path and the base64-encoded content. If `connections` is
-# set, also prints nginx's main file with its workers sized for them. Changes nothing.
+# Prints the files in `paths` for --diff, one per line: the path and the base64-encoded content. If `connections` is
+# set, also prints nginx.conf as it would be with the new worker limits. Changes nothing.
 set -eu
 . lb/scripts/parts/nginx.sh
 
