@@ -1,15 +1,16 @@
--- Makes, examines and deletes copies of sessions inside Redis. Arguments: the namespace, an action, and the
--- action's own. Each call does little work, because Redis serves no visitor meanwhile.
+-- Makes, examines and deletes copies of sessions inside Redis. The arguments are the namespace, an action, and that
+-- action's arguments. Each call does little work, because a running script blocks all other Redis clients.
 local namespace = ARGV[1]
 local sessions = namespace .. ':sessions:'
--- The indexed repository has such a key for each session, and tells the app when it is deleted or expires.
+-- Spring Session's indexed repository has an "expires" key for each session, and notifies the app when that key is
+-- deleted or expires.
 local expires = sessions .. 'expires:'
--- Marks a copy, even if the app gives it another ID. Spring deserializes every field, so the value is that of
--- ACCESSED when the copy was made.
+-- The field MARK identifies a copy, even if the app changes the copy's ID. Spring deserializes every field, so MARK
+-- needs a valid value: it holds the value that ACCESSED had when the copy was made.
 local MARK, ACCESSED = 'rehearsal', 'lastAccessedTime'
--- Spring Security logs such a session out at its next request.
+-- Spring Security logs a session with this attribute out at the session's next request.
 local ENDED = 'sessionAttr:org.springframework.session.security.SpringSessionBackedSessionInformation.EXPIRED'
--- As in refreshToken and OAuth2RefreshToken. Plain texts are much faster to find than patterns.
+-- Substrings of names such as refreshToken and OAuth2RefreshToken. A plain search is much faster than a pattern.
 local REFRESH_TOKEN = { 'efreshToken', 'efresh_token', 'efresh-token', 'EFRESH_TOKEN' }
 local actions = {}
 
@@ -57,7 +58,8 @@ local function names_refresh_token(text)
   end
 end
 
--- Leaves out attributes with a refresh token: if the app used it, the visitor would keep a spent one.
+-- Copies a session to the IDs `trial` and `control`. Attributes with a refresh token are omitted: if the app used the
+-- token from a copy, the real visitor's token would become invalid.
 function actions.copy(seconds, id, trial, control)
   local accessed = redis.call('HGET', sessions .. id, ACCESSED)
   if not accessed then return 'ended' end
@@ -95,7 +97,7 @@ function actions.delete(cursor)
     redis.call('UNLINK', key)
     local is_indexed = redis.call('EXISTS', expires .. id) == 1
     if is_indexed then
-      -- The app ignores the deletion of a key with another name.
+      -- Rename the key first, so that the app doesn't treat its deletion as the end of a session.
       redis.call('RENAME', expires .. id, key)
       redis.call('UNLINK', key)
     end
