@@ -33,7 +33,7 @@ final class AppState {
 
     static final AppState UNKNOWN = new AppState(null);
 
-    private static final int MOST_OBJECTS = 100_000;
+    private static final int MAX_SCANNED_OBJECTS = 100_000;
     private static final int FREE_BYTES_PER_OBJECT = 256;
 
     private final AppCode code;
@@ -49,7 +49,7 @@ final class AppState {
 
     static AppState of(Slot slot) {
         AppState state = new AppState(slot.code);
-        state.limit = Math.min(MOST_OBJECTS, Heap.free() / FREE_BYTES_PER_OBJECT);
+        state.limit = Math.min(MAX_SCANNED_OBJECTS, Heap.free() / FREE_BYTES_PER_OBJECT);
         Predicate<Object> isServletContext = isA("javax.servlet.ServletContext").or(isA("jakarta.servlet.ServletContext"));
         for (Object singleton : slot.singletons.all()) {
             Tasks.attempt("look at the app's beans", () -> {

@@ -29,7 +29,7 @@ final class Forwarding {
     // A request has this note once its response has turned out to be a stream of server-sent events.
     static final String EVENT_STREAM_NOTE = "session-cluster.event-stream";
 
-    private static final Set<String> OF_THE_CONNECTION = Set.of("connection", "keep-alive", "transfer-encoding", "expect");
+    private static final Set<String> HOP_BY_HOP_HEADERS = Set.of("connection", "keep-alive", "transfer-encoding", "expect");
     private static final int SWITCHING_PROTOCOLS = 101;
     private static final int BAD_GATEWAY = 502;
     private static final long UNTIL_THE_END = Long.MAX_VALUE;
@@ -205,7 +205,7 @@ final class Forwarding {
     }
 
     private static boolean isPassedOn(String header) {
-        return !OF_THE_CONNECTION.contains(header.toLowerCase(Locale.ROOT));
+        return !HOP_BY_HOP_HEADERS.contains(header.toLowerCase(Locale.ROOT));
     }
 
     private void writeLine(String line) throws IOException {

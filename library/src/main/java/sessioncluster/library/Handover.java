@@ -20,7 +20,7 @@ import org.apache.catalina.session.StandardManager;
  */
 final class Handover {
 
-    private static final Duration LOOK = Duration.ofMillis(100);
+    private static final Duration ORDER_POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration SWEEP = Duration.ofSeconds(1);
 
     private final StandardManager manager;
@@ -46,7 +46,7 @@ final class Handover {
                 Tasks.attempt("leave the handover", this::leave);
             }
         });
-        Tasks.every(Tasks.IDLE_LOOK, "follow the handover", this::followToTheEnd);
+        Tasks.every(Tasks.IDLE_POLL_INTERVAL, "follow the handover", this::pollUntilHandoverEnds);
     }
 
     /** Returns the sessions of the current handover, or null if there is no handover. Called for every request. */
@@ -69,10 +69,10 @@ final class Handover {
         }
     }
 
-    private void followToTheEnd() throws IOException, InterruptedException {
+    private void pollUntilHandoverEnds() throws IOException, InterruptedException {
         follow();
         while (sharing != null) {
-            Thread.sleep(LOOK.toMillis());
+            Thread.sleep(ORDER_POLL_INTERVAL.toMillis());
             follow();
         }
     }
@@ -89,11 +89,11 @@ final class Handover {
             answer(order, carryOut(order));
             answered = order;
         } else if (sharing != null) {
-            goOn(order);
+            continuePhase(order);
         }
     }
 
-    private void goOn(List<String> order) throws IOException {
+    private void continuePhase(List<String> order) throws IOException {
         slot.requests.endFinished();
         if (System.nanoTime() - lastSweep > SWEEP.toNanos()) {
             sharing.sweep();
@@ -126,7 +126,7 @@ final class Handover {
                     return isReceiver(order) ? sharing.rehearse().map(Handover::stays).orElse("") : "";
                 case "leave":
                     if (isReceiver(order)) {
-                        sharing.awaitAll();
+                        sharing.listAwaitedSessions();
                     } else {
                         sharing.beginToLeave();
                     }
@@ -148,10 +148,10 @@ final class Handover {
 
     private String staying(List<String> order) throws IOException {
         if (isReceiver(order)) {
-            return sharing.stillThere();
+            return sharing.reportSessionsAwaited();
         }
         streams.inspect(true);
-        return sharing.stillHere();
+        return sharing.reportSessionsHeld();
     }
 
     private boolean isReceiver(List<String> order) {

@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
 final class Heap {
 
     // How long to wait before forcing another garbage collection, if the last collection freed too little.
-    private static final Duration REST = Duration.ofSeconds(10);
+    private static final Duration GC_BACKOFF = Duration.ofSeconds(10);
 
     private final LongSupplier freeBytes;
     private long nextCollection = System.nanoTime();
@@ -36,7 +36,7 @@ final class Heap {
         if (freeBytes.getAsLong() < bytes && System.nanoTime() - nextCollection >= 0) {
             System.gc();
             if (freeBytes.getAsLong() < bytes) {
-                nextCollection = System.nanoTime() + REST.toNanos();
+                nextCollection = System.nanoTime() + GC_BACKOFF.toNanos();
             }
         }
         return freeBytes.getAsLong() >= bytes;

@@ -58,13 +58,13 @@ final class Inspection {
 
     private boolean inspectIfIdle(StandardSession session) {
         try {
-            return slot.requests.runIfIdle(session, deadline, () -> judge(session, Packing.ofIdle(slot, appState, session, shape -> hasTime())));
+            return slot.requests.runIfIdle(session, deadline, () -> recordResult(session, Packing.ofIdle(slot, appState, session, shape -> hasTime())));
         } catch (Packing.PostponedException later) {
             return false;
         }
     }
 
-    private void judge(StandardSession session, Packing packing) {
+    private void recordResult(StandardSession session, Packing packing) {
         shared.add(session, packing);
         if (redis != null && packing.obstacle().isEmpty()) {
             redis.add(session, packing);

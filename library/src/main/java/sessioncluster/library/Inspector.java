@@ -26,7 +26,7 @@ final class Inspector {
     void start() throws IOException {
         // Ignore a request that already exists, because it was meant for the previous JVM.
         answered = question();
-        Tasks.every(Tasks.IDLE_LOOK, "inspect the sessions", () -> {
+        Tasks.every(Tasks.IDLE_POLL_INTERVAL, "inspect the sessions", () -> {
             // This thread also polls for Swap, because a second polling thread would double the cost for an idle app.
             if (slot.swap != null) {
                 slot.swap.wakeIfOrdered();

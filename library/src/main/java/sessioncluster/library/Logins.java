@@ -57,7 +57,7 @@ final class Logins {
 
     /** Returns whether Spring Security will log the session out at its next request. */
     boolean isExpired(String id) {
-        return registries.stream().anyMatch(registry -> saysExpired(entry(registry, id)));
+        return registries.stream().anyMatch(registry -> isEntryExpired(entry(registry, id)));
     }
 
     List<String> expiredOfSameUser(String id) {
@@ -65,7 +65,7 @@ final class Logins {
         for (Object registry : registries) {
             Object user = call(entry(registry, id), "getPrincipal");
             List<?> entries = user == null ? List.of() : (List<?>) call(registry, "getAllSessions", user, true);
-            entries.stream().filter(Logins::saysExpired).forEach(each -> ids.add((String) call(each, "getSessionId")));
+            entries.stream().filter(Logins::isEntryExpired).forEach(each -> ids.add((String) call(each, "getSessionId")));
         }
         return ids;
     }
@@ -74,7 +74,7 @@ final class Logins {
         return call(registry, "getSessionInformation", id);
     }
 
-    private static boolean saysExpired(Object entry) {
+    private static boolean isEntryExpired(Object entry) {
         return Boolean.TRUE.equals(call(entry, "isExpired"));
     }
 }

@@ -33,7 +33,7 @@ final class MoveGiver {
     // The delay before retrying sessions that could not move.
     private static final Duration RETRY = Duration.ofSeconds(30);
     // The time limit for moving test sessions. Anybody can create them, and could otherwise stall the move.
-    private static final Duration FOR_TESTS = Duration.ofSeconds(3);
+    private static final Duration TEST_MOVE_TIMEOUT = Duration.ofSeconds(3);
     private final StandardManager manager;
     private final Slot slot;
     private final OtherSlot receiver;
@@ -81,7 +81,7 @@ final class MoveGiver {
             moved = 0;
             retryAt = System.nanoTime();
         }
-        settleDoubt(current);
+        undoUnconfirmedSave(current);
         if (current.phase.equals("try") && isNew) {
             String reason = offerAll(current, Question.TRY);
             if (reason.isEmpty()) {
@@ -98,7 +98,7 @@ final class MoveGiver {
         }
     }
 
-    private void settleDoubt(MoveOrder current) {
+    private void undoUnconfirmedSave(MoveOrder current) {
         if (inDoubt != null
                 && receiver.ask(current, Question.DELETE, inDoubt.getIdInternal().getBytes(StandardCharsets.UTF_8)).equals(DONE)) {
             inDoubt = null;
@@ -120,7 +120,7 @@ final class MoveGiver {
         String obstacle = "";
         int count = question == Question.TRY ? Math.min(sessions.size(), SAMPLE) : sessions.size();
         for (StandardSession session : sessions.subList(0, count)) {
-            if (!current.isStillGiven(slot)) {
+            if (!current.isStillCurrent(slot)) {
                 return MoveOrder.WITHDRAWN;
             }
             answer = offerIfIdle(current, question, session, appState);
@@ -141,8 +141,8 @@ final class MoveGiver {
             return;
         }
         AppState appState = AppState.of(slot);
-        long deadline = System.nanoTime() + FOR_TESTS.toNanos();
-        while (!waiting.isEmpty() && System.nanoTime() - deadline < 0 && current.isStillGiven(slot)) {
+        long deadline = System.nanoTime() + TEST_MOVE_TIMEOUT.toNanos();
+        while (!waiting.isEmpty() && System.nanoTime() - deadline < 0 && current.isStillCurrent(slot)) {
             StandardSession session = waiting.remove();
             String answer = offerIfIdle(current, Question.SAVE, session, appState);
             if (inDoubt != null) {
@@ -208,7 +208,7 @@ final class MoveGiver {
             release(session);
         }
         if (OtherSlot.isFailure(answer)) {
-            settleDoubt(current);
+            undoUnconfirmedSave(current);
         } else {
             inDoubt = null;
         }

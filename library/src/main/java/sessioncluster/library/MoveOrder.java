@@ -55,7 +55,7 @@ final class MoveOrder {
         return isTestById;
     }
 
-    boolean isStillGiven(Slot slot) throws IOException {
+    boolean isStillCurrent(Slot slot) throws IOException {
         MoveOrder latest = read(slot);
         return latest != null && latest.slotId.equals(slotId) && latest.phase.equals(phase);
     }

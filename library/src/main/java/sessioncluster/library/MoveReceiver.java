@@ -67,7 +67,7 @@ final class MoveReceiver {
         slot.description.addFlag("takes");
         slot.description.addFlag("exports");
         if (Files.exists(slot.savedForRedis())) {
-            Tasks.every(Tasks.IDLE_LOOK, "move the saved sessions into Redis", this::followOrder);
+            Tasks.every(Tasks.IDLE_POLL_INTERVAL, "move the saved sessions into Redis", this::followOrder);
         }
     }
 

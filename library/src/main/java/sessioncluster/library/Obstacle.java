@@ -18,7 +18,7 @@ final class Obstacle extends IOException {
     }
 
     static final String FOR_JAVA = "Make it Serializable, or keep it out of the session";
-    private static final String FOR_PROXY = "Move the methods with @Transactional, @Cacheable or a similar annotation to a singleton bean";
+    private static final String PROXY_REMEDY = "Move the methods with @Transactional, @Cacheable or a similar annotation to a singleton bean";
     private static final long serialVersionUID = 1;
 
     final Kind kind;
@@ -48,7 +48,7 @@ final class Obstacle extends IOException {
 
     static Obstacle proxyWithoutAdvice(String type, String place) {
         return new Obstacle(Kind.INCOMPLETE, "Spring's proxy for " + type + " in " + place + " would not work after it is read from Redis",
-                FOR_PROXY);
+                PROXY_REMEDY);
     }
 
     static Obstacle transientValue(Field field) {
@@ -88,7 +88,7 @@ final class Obstacle extends IOException {
 
     static Obstacle unreadable(String type) {
         return new Obstacle(Kind.INCOMPLETE, "the release cannot load the class " + type,
-                type.contains("CGLIB$$") ? "Spring has generated it as a proxy. " + FOR_PROXY : "Keep the name and the fields' types of a class that is in sessions");
+                type.contains("CGLIB$$") ? "Spring has generated it as a proxy. " + PROXY_REMEDY : "Keep the name and the fields' types of a class that is in sessions");
     }
 
     static Obstacle otherVersion(String type, long stored) {

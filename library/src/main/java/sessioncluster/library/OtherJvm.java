@@ -76,7 +76,7 @@ final class OtherJvm {
     }
 
     boolean isRunning() {
-        return !id.isEmpty() && turns.isTheOthers(fileOf(id));
+        return !id.isEmpty() && turns.isHeldByOtherJvm(fileOf(id));
     }
 
     /** Forwards a request to the other JVM. Returns false, having sent nothing, if connecting fails. */

@@ -43,7 +43,7 @@ final class OtherSlot {
     static final String NO_ANSWER = "the slot that uses Redis does not answer. Deploy again when it does";
     static final Duration PATIENCE = Duration.ofSeconds(15);
     // How long to wait for the other slot to restart. By default, nginx delays requests equally long in a restart.
-    private static final Duration RESTART = Duration.ofMinutes(2);
+    private static final Duration RESTART_WAIT_TIMEOUT = Duration.ofMinutes(2);
     private static final String END_OF_HEAD = "\r\n\r\n";
     private static final Pattern ANSWER = Pattern.compile("(?im)^" + MoveOrder.HEADER + ": (.*)");
     private static final Pattern LENGTH = Pattern.compile("(?im)^Content-Length: (\\d+)");
@@ -75,7 +75,7 @@ final class OtherSlot {
         if (cookies.isEmpty()) {
             return NO;
         }
-        long end = System.nanoTime() + RESTART.toNanos();
+        long end = System.nanoTime() + RESTART_WAIT_TIMEOUT.toNanos();
         ExtraThread extra = ExtraThread.addFor(request);
         try {
             while (true) {
@@ -83,7 +83,7 @@ final class OtherSlot {
                 if (!answer.equals(NO_ANSWER) || !mayWait.getAsBoolean() || System.nanoTime() - end >= 0) {
                     return answer;
                 }
-                LockSupport.parkNanos(Tasks.IDLE_LOOK.toNanos());
+                LockSupport.parkNanos(Tasks.IDLE_POLL_INTERVAL.toNanos());
             }
         } finally {
             extra.remove();
@@ -101,12 +101,12 @@ final class OtherSlot {
     }
 
     private boolean forwardWhenListening(Request request, MoveOrder order) throws IOException {
-        for (long end = System.nanoTime() + RESTART.toNanos(); System.nanoTime() - end < 0;) {
+        for (long end = System.nanoTime() + RESTART_WAIT_TIMEOUT.toNanos(); System.nanoTime() - end < 0;) {
             try {
                 forwardOnce(request, order);
                 return true;
             } catch (ConnectException closed) {
-                LockSupport.parkNanos(Tasks.IDLE_LOOK.toNanos());
+                LockSupport.parkNanos(Tasks.IDLE_POLL_INTERVAL.toNanos());
             }
         }
         return false;

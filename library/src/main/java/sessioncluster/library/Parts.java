@@ -29,7 +29,7 @@ final class Parts {
         this.environment = environment;
     }
 
-    void meetServer(Object server) {
+    void recordServerName(Object server) {
         for (Class<?> type = server.getClass(); type != null; type = type.getSuperclass()) {
             SERVERS.stream().filter(type.getSimpleName()::startsWith).findAny().ifPresent(description::setServer);
         }

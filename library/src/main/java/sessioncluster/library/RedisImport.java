@@ -31,7 +31,7 @@ import sessioncluster.library.Visitors.Travel;
 final class RedisImport {
     // How long a session's new requests are blocked so that its open requests can finish. Without this pause, a
     // constantly busy session would never move.
-    private static final Duration FOR_OPEN_REQUESTS = Duration.ofMillis(100);
+    private static final Duration OPEN_REQUESTS_TIMEOUT = Duration.ofMillis(100);
     private static final Duration PAUSE = Duration.ofMillis(1);
     // The delay before the next attempt after an obstacle or a failure.
     private static final Duration RETRY = Duration.ofSeconds(30);
@@ -104,7 +104,7 @@ final class RedisImport {
      * even after the phase `take`.
      */
     void follow(MoveOrder order, boolean isNewAttempt) throws IOException {
-        settleDoubt(order);
+        retryUnconfirmedDeletion(order);
         if (!order.phase.equals("take")) {
             return;
         }
@@ -131,7 +131,7 @@ final class RedisImport {
         slot.singletons.update();
         String obstacle = "";
         for (String id : List.copyOf(pending.keySet())) {
-            if (!order.isStillGiven(slot)) {
+            if (!order.isStillCurrent(slot)) {
                 return MoveOrder.WITHDRAWN;
             }
             String answer = takeIfIdle(order, id);
@@ -150,7 +150,7 @@ final class RedisImport {
     private String takeIfIdle(MoveOrder order, String id) throws IOException {
         reserved = id;
         try {
-            long deadline = System.nanoTime() + FOR_OPEN_REQUESTS.toNanos();
+            long deadline = System.nanoTime() + OPEN_REQUESTS_TIMEOUT.toNanos();
             while (visits.stream().anyMatch(visit -> visit.ids.contains(id) && !visit.isEventStream())) {
                 if (System.nanoTime() - deadline >= 0) {
                     return BUSY;
@@ -188,7 +188,7 @@ final class RedisImport {
         return answer;
     }
 
-    private synchronized void settleDoubt(MoveOrder order) {
+    private synchronized void retryUnconfirmedDeletion(MoveOrder order) {
         // The reply NO (no such key) is a success too, because the first attempt may have deleted the key.
         if (inDoubt != null && !hasStopped && !OtherSlot.isFailure(release(order, inDoubt.id))) {
             add(inDoubt);

@@ -71,7 +71,7 @@ final class Replica {
             next.parts.add(new Part(part.names, part.bytes, isSame ? stamps.get(part.names) : next.version));
         }
         file.write(next);
-        agreeWith(next, current);
+        markInSyncWith(next, current);
         return true;
     }
 
@@ -105,7 +105,7 @@ final class Replica {
             throw incomplete;
         }
         session.setMaxInactiveInterval(stored.timeout);
-        agreeWith(stored, agreed);
+        markInSyncWith(stored, agreed);
         hasArrived = true;
         return isComplete;
     }
@@ -129,7 +129,7 @@ final class Replica {
             if (!salvages) {
                 throw obstacle;
             }
-            Tasks.sayOnce("a session is damaged, because " + obstacle.getMessage());
+            Tasks.logOnce("a session is damaged, because " + obstacle.getMessage());
             return false;
         }
     }
@@ -161,7 +161,7 @@ final class Replica {
         return before;
     }
 
-    private void agreeWith(Snapshot snapshot, Map<List<String>, Long> agreed) {
+    private void markInSyncWith(Snapshot snapshot, Map<List<String>, Long> agreed) {
         version = snapshot.version;
         timeout = snapshot.timeout;
         writtenObstacle = snapshot.obstacle;

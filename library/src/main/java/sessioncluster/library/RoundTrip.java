@@ -87,7 +87,7 @@ final class RoundTrip {
         if (original == null || !(isPlain || seen.add(original))) {
             return;
         }
-        if (!hasSameType(original, copy) || sizeOf(original) != sizeOf(copy) || (isPlain && isOther(original, copy))) {
+        if (!hasSameType(original, copy) || sizeOf(original) != sizeOf(copy) || (isPlain && differsAsText(original, copy))) {
             throw Obstacle.changedByRedis(original.getClass().getName(), place, remedy);
         }
         if (copy instanceof Advised) {
@@ -160,7 +160,7 @@ final class RoundTrip {
                 || !(AppCode.isJdk(original.getClass()) || AppCode.isJdk(copy.getClass())));
     }
 
-    private static boolean isOther(Object original, Object copy) {
+    private static boolean differsAsText(Object original, Object copy) {
         return !original.toString().equals(copy.toString());
     }
 

@@ -154,7 +154,7 @@ final class SavedSessions {
             SessionInput.requireRestored(skipped);
             loaded++;
         } catch (Obstacle incomplete) {
-            Tasks.sayOnce(NOT_LOADED + incomplete.getMessage());
+            Tasks.logOnce(NOT_LOADED + incomplete.getMessage());
         }
     }
 
@@ -175,7 +175,7 @@ final class SavedSessions {
         sessions.removeIf(slot.visitors::isTest);
         tests.removeIf(test -> !dropIncompleteAttributes(List.of(test), appState).isEmpty());
         Map<StandardSession, Obstacle> damaged = dropIncompleteAttributes(sessions, appState);
-        damaged.values().forEach(obstacle -> Tasks.sayOnce("a session is saved with damage, because " + obstacle.getMessage()));
+        damaged.values().forEach(obstacle -> Tasks.logOnce("a session is saved with damage, because " + obstacle.getMessage()));
         if (!sessions.isEmpty() || !tests.isEmpty()) {
             write(folder.resolve(FILE), slot, sessions, tests);
         }

@@ -35,7 +35,7 @@ final class SessionFolder {
     private static final int LONGEST_ID = 160;
     private static final String ENDED = ".ended";
     private static final String OUTDATED = ".outdated";
-    private static final Duration MARKS_STAY = Duration.ofMinutes(10);
+    private static final Duration END_MARKER_LIFETIME = Duration.ofMinutes(10);
     // The disk space to leave free, because the database may be on the same disk.
     private static final long RESERVE_BYTES = 100L << 20;
 
@@ -47,7 +47,7 @@ final class SessionFolder {
         this.writer = writer;
     }
 
-    static boolean isPossible(String id) {
+    static boolean isUsableId(String id) {
         return id != null && !id.isEmpty() && id.length() <= LONGEST_ID;
     }
 
@@ -80,7 +80,7 @@ final class SessionFolder {
             throw new IOException("cannot list " + folder);
         }
         Set<String> ids = new HashSet<>();
-        long oldest = System.currentTimeMillis() - MARKS_STAY.toMillis();
+        long oldest = System.currentTimeMillis() - END_MARKER_LIFETIME.toMillis();
         for (String name : names) {
             if (name.indexOf('.') < 0) {
                 ids.add(new String(Base64.getUrlDecoder().decode(name), StandardCharsets.UTF_8));

@@ -120,7 +120,7 @@ final class SessionInput extends ConfigurableObjectInputStream {
         }
         for (Field field : Shape.declaredFields(type)) {
             boolean isNew = !known.contains(field.getName()) && !Modifier.isStatic(field.getModifiers());
-            if (isNew && isAlwaysSet(field) && !type.isEnum() && !readsItself(type)) {
+            if (isNew && isAlwaysSet(field) && !type.isEnum() && !hasCustomDeserialization(type)) {
                 throw Obstacle.newField(field);
             }
         }
@@ -131,7 +131,7 @@ final class SessionInput extends ConfigurableObjectInputStream {
                 || Arrays.stream(field.getAnnotations()).anyMatch(each -> INJECTS.contains(each.annotationType().getSimpleName()));
     }
 
-    private static boolean readsItself(Class<?> type) {
+    private static boolean hasCustomDeserialization(Class<?> type) {
         return ReflectionUtils.findMethod(type, "readObject", ObjectInputStream.class) != null
                 || ReflectionUtils.findMethod(type, "readResolve") != null;
     }

@@ -49,7 +49,7 @@ final class Shape {
             own |= isApps;
             mutable |= addFieldsOf(each, isApps);
             wicket |= each.getName().equals("org.apache.wicket.Session");
-            locks |= writesItself(each);
+            locks |= hasCustomSerialization(each);
         }
         isOwn = own;
         isMutable = mutable && !Enum.class.isAssignableFrom(type);
@@ -116,7 +116,7 @@ final class Shape {
         return mutable;
     }
 
-    private static boolean writesItself(Class<?> type) {
+    private static boolean hasCustomSerialization(Class<?> type) {
         try {
             return Externalizable.class.isAssignableFrom(type) || type.getDeclaredMethod("writeObject", ObjectOutputStream.class) != null;
         } catch (NoSuchMethodException | LinkageError absent) {

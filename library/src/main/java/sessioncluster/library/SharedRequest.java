@@ -29,7 +29,7 @@ final class SharedRequest {
      * turn, or the other JVM doesn't know the ID yet.
      */
     synchronized void hold(String id) {
-        if (!hasEnded && SessionFolder.isPossible(id) && !turns.contains(id) && sessions.turns.tryToBegin(id)) {
+        if (!hasEnded && SessionFolder.isUsableId(id) && !turns.contains(id) && sessions.turns.tryToBegin(id)) {
             turns.add(id);
         }
     }

@@ -44,7 +44,7 @@ final class SharedSessions {
     // the release that nginx has chosen.
     private static final Duration BEFORE_FORWARDING = Duration.ofMillis(100);
     // How many times a request may be forwarded. The turn may pass to the other JVM while the request is in transit.
-    private static final int MOST_HOPS = 3;
+    private static final int MAX_FORWARDING_HOPS = 3;
     // How long a request waits at most while its session is being written or loaded.
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
     private static final Duration PAUSE = Duration.ofMillis(1);
@@ -87,9 +87,9 @@ final class SharedSessions {
     OpenRequests.Open admit(Request request, int hops) throws IOException {
         String id = request.getRequestedSessionId();
         boolean hasTurn = false;
-        boolean mayForward = hops < MOST_HOPS && request.getHeader("Upgrade") == null;
+        boolean mayForward = hops < MAX_FORWARDING_HOPS && request.getHeader("Upgrade") == null;
         long forwardAt = System.nanoTime() + BEFORE_FORWARDING.toNanos();
-        while (SessionFolder.isPossible(id) && !isClosed && !(hasTurn = tryToTake(id, hops >= MOST_HOPS))) {
+        while (SessionFolder.isUsableId(id) && !isClosed && !(hasTurn = tryToTake(id, hops >= MAX_FORWARDING_HOPS))) {
             if (refused.containsKey(id) || System.nanoTime() - forwardAt > 0) {
                 if (mayForward && takesOthers && other.answers(request, hops)) {
                     return null;

@@ -27,7 +27,7 @@ final class Sharing {
     private static final String COOKIES = "cookies.txt";
     // How long `copy` waits for sessions with an open request. A session that is busy for longer stays in this JVM, and
     // is checked and written when its request ends.
-    private static final Duration FOR_BUSY_SESSIONS = Duration.ofMillis(500);
+    private static final Duration BUSY_SESSIONS_TIMEOUT = Duration.ofMillis(500);
 
     final Path path;
     final SharedSessions sessions;
@@ -60,7 +60,7 @@ final class Sharing {
     Optional<String> copy(boolean isReceiver) throws IOException {
         Files.writeString(path.resolve(COOKIES), cookie() + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         writeAll(!isReceiver);
-        long deadline = System.nanoTime() + FOR_BUSY_SESSIONS.toNanos();
+        long deadline = System.nanoTime() + BUSY_SESSIONS_TIMEOUT.toNanos();
         while (sessions.pinned.containsValue("") && System.nanoTime() - deadline < 0) {
             LockSupport.parkNanos(Inspection.PAUSE.toNanos());
             writePostponed();
@@ -112,7 +112,7 @@ final class Sharing {
     }
 
     /** Returns the result lines for the kit about the sessions that only this JVM can serve right now. */
-    String stillHere() throws IOException {
+    String reportSessionsHeld() throws IOException {
         writePostponed();
         Set<String> ids = new HashSet<>();
         for (String id : sessions.turns.own()) {
@@ -124,15 +124,15 @@ final class Sharing {
         return staying(ids, ids.stream().map(sessions.pinned::get));
     }
 
-    void awaitAll() throws IOException {
+    void listAwaitedSessions() throws IOException {
         awaited = folder.scan();
         awaited.removeIf(folder::isKeptTest);
         hasWrittenAll = false;
     }
 
     /** Returns the result lines for the kit about the sessions that the other JVM is using or this JVM can't load. */
-    String stillThere() {
-        awaited.removeIf(id -> !sessions.turns.isTheOthers(id) && pull(id) && !sessions.refused.containsKey(id));
+    String reportSessionsAwaited() {
+        awaited.removeIf(id -> !sessions.turns.isHeldByOtherJvm(id) && pull(id) && !sessions.refused.containsKey(id));
         return staying(awaited, awaited.stream().map(sessions.refused::get).filter(Objects::nonNull).map(refusal -> refusal.reason));
     }
 

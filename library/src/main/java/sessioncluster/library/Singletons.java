@@ -87,7 +87,7 @@ final class Singletons {
     /** Returns the object's name, or null if the object is not a singleton. */
     Name nameOf(Object object, Shape shape) {
         if (!shape.constants.isEmpty() && !knownClasses.contains(object.getClass())) {
-            meet(object.getClass());
+            registerConstants(object.getClass());
         }
         return names.get(object);
     }
@@ -111,7 +111,7 @@ final class Singletons {
     /** Creates the bean, or initializes the class, behind a name. Not synchronized, because it runs the app's code. */
     private void make(Name name, ClassLoader classes) throws ClassNotFoundException {
         if (name.type != null) {
-            meet(Class.forName(name.type, true, classes));
+            registerConstants(Class.forName(name.type, true, classes));
             return;
         }
         for (ConfigurableApplicationContext context : activeContexts()) {
@@ -130,7 +130,7 @@ final class Singletons {
         return contexts.stream().filter(ConfigurableApplicationContext::isActive).toArray(ConfigurableApplicationContext[]::new);
     }
 
-    private synchronized void meet(Class<?> type) {
+    private synchronized void registerConstants(Class<?> type) {
         Map<Object, Name> found = new IdentityHashMap<>(names);
         addConstantsOf(type, found);
         names = found;

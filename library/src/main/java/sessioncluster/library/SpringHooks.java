@@ -56,7 +56,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (isWebServer.test(bean)) {
-            meetWebServer(bean);
+            inspectWebServer(bean);
         } else if (isSpringSession.test(bean)) {
             slot.report.hide("Spring Session keeps the sessions");
             slot.testOrders.springSessionFilter = bean;
@@ -71,9 +71,9 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         } else if (isWebFluxSessions.test(bean)) {
             describeLibraryCookie(() -> SessionCookies.ofWebFlux(bean));
         } else if (isShiro.test(bean)) {
-            slot.attempt("ask Shiro where its sessions are", () -> meetShiro(bean));
+            slot.attempt("ask Shiro where its sessions are", () -> inspectShiro(bean));
         } else {
-            Tasks.attempt("watch this version of Spring Security", () -> meetSecurity(bean));
+            Tasks.attempt("watch this version of Spring Security", () -> inspectSecurityBean(bean));
         }
         Tasks.attempt(Description.TASK, () -> parts.meet(bean));
         return bean;
@@ -87,14 +87,14 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
             slot.examination.isReady = true;
             Tasks.attempt(Description.TASK, () -> slot.description.setContainerCookie(SessionCookies.ofServletContainer(context)));
         } else if (event instanceof PayloadApplicationEvent && hasWebServer) {
-            meetPayload(((PayloadApplicationEvent<?>) event).getPayload());
+            recordReadiness(((PayloadApplicationEvent<?>) event).getPayload());
         } else if (!hasWebServer && isOwnWebServerStart(event)) {
-            meetWebServer(event.getSource());
+            inspectWebServer(event.getSource());
         }
     }
 
     /** Records a change of the readiness state that Actuator also reports. The app may change it at any time. */
-    private void meetPayload(Object payload) {
+    private void recordReadiness(Object payload) {
         if (isReadiness.test(payload)) {
             slot.description.setReady(payload.toString().equals("ACCEPTING_TRAFFIC"));
         }
@@ -109,9 +109,9 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
                 && ClassUtils.hasMethod(context.getClass(), "getWebServer");
     }
 
-    private void meetWebServer(Object server) {
+    private void inspectWebServer(Object server) {
         hasWebServer = true;
-        parts.meetServer(server);
+        parts.recordServerName(server);
         if (!slot.claimWebServer()) {
             slot.report.hide("the app has several web servers");
         } else if (!isTomcat.test(server)) {
@@ -128,7 +128,7 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         atShutdown = hooks::beginShutdown;
     }
 
-    private void meetShiro(Object securityManager) throws ReflectiveOperationException {
+    private void inspectShiro(Object securityManager) throws ReflectiveOperationException {
         Method usesTomcat = Class.forName(SHIRO).getMethod("isHttpSessionMode");
         if (!(Boolean) usesTomcat.invoke(securityManager)) {
             slot.report.hide("Shiro keeps the sessions");
@@ -146,12 +146,12 @@ final class SpringHooks implements BeanPostProcessor, ApplicationListener<Applic
         Tasks.attempt(Description.TASK, () -> slot.description.setLibraryCookie(name.get()));
     }
 
-    private void meetSecurity(Object bean) {
+    private void inspectSecurityBean(Object bean) {
         if (isRegistry.test(bean)) {
             slot.logins.addRegistry(bean);
         } else if (limitsSessions.test(bean)) {
             // The default registry is not a bean, so read it from the filter.
-            meetSecurity(new DirectFieldAccessor(bean).getPropertyValue("sessionRegistry"));
+            inspectSecurityBean(new DirectFieldAccessor(bean).getPropertyValue("sessionRegistry"));
         } else if (hasClientsInSession.test(bean)) {
             // The OAuth2 tokens are in the session. Spring Boot still creates the in-memory service, but logins don't
             // use it.

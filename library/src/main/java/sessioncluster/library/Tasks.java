@@ -14,9 +14,9 @@ final class Tasks {
     }
 
     // The interval for polling the kit's order files. These wake-ups are most of the library's cost in an idle app.
-    static final Duration IDLE_LOOK = Duration.ofMillis(250);
+    static final Duration IDLE_POLL_INTERVAL = Duration.ofMillis(250);
 
-    private static final Set<String> SAID = ConcurrentHashMap.newKeySet();
+    private static final Set<String> ALREADY_LOGGED = ConcurrentHashMap.newKeySet();
 
     private Tasks() {
     }
@@ -30,7 +30,7 @@ final class Tasks {
             task.run();
             return true;
         } catch (Exception | LinkageError | StackOverflowError failure) {
-            if (SAID.add(what)) {
+            if (ALREADY_LOGGED.add(what)) {
                 say("cannot " + what + ": " + SessionFolder.withoutIds(failure.toString()));
             }
             return false;
@@ -62,8 +62,8 @@ final class Tasks {
         }).scheduleWithFixedDelay(() -> attempt(what, task), pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    static void sayOnce(String message) {
-        if (SAID.add(message)) {
+    static void logOnce(String message) {
+        if (ALREADY_LOGGED.add(message)) {
             say(message);
         }
     }

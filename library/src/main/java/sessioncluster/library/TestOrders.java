@@ -31,13 +31,13 @@ final class TestOrders {
     private static final int MOST_IDS = 3;
     // The limit on concurrent orders to keep a session, each of which scans the app's beans. A flood of orders can
     // occupy only one core and this many Tomcat threads.
-    private static final int MOST_WAITING = 4;
-    private static final Duration FOR_BUSY_SESSION = Duration.ofSeconds(2);
+    private static final int MAX_CONCURRENT_KEEP_ORDERS = 4;
+    private static final Duration BUSY_SESSION_TIMEOUT = Duration.ofSeconds(2);
 
     // Spring Session's filter; null unless the app uses Spring Session.
     volatile Object springSessionFilter;
     private final Slot slot;
-    private final Semaphore waiting = new Semaphore(MOST_WAITING);
+    private final Semaphore waiting = new Semaphore(MAX_CONCURRENT_KEEP_ORDERS);
 
     TestOrders(Slot slot) {
         this.slot = slot;
@@ -65,7 +65,7 @@ final class TestOrders {
             }
         } catch (RuntimeException | LinkageError failure) {
             // Log only the class, because the exception's message may contain the session ID.
-            Tasks.sayOnce("cannot follow a test visitor's order: " + failure.getClass().getName());
+            Tasks.logOnce("cannot follow a test visitor's order: " + failure.getClass().getName());
         }
         return order.equals(END) && session != null;
     }
@@ -94,7 +94,7 @@ final class TestOrders {
         slot.singletons.update();
         AppState appState = AppState.of(slot);
         boolean[] isFree = {false};
-        long deadline = System.nanoTime() + FOR_BUSY_SESSION.toNanos();
+        long deadline = System.nanoTime() + BUSY_SESSION_TIMEOUT.toNanos();
         try {
             while (System.nanoTime() - deadline < 0 && !slot.requests.runIfAlone(open, session, deadline,
                     () -> isFree[0] = Packing.ofIdle(slot, appState, session, Packing.Limit.NONE).obstacle().isEmpty())) {

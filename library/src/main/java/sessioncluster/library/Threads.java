@@ -51,16 +51,16 @@ final class Threads {
     String look() {
         ThreadInfo[] all = Arrays.stream(threads.dumpAllThreads(false, false))
                 .filter(thread -> !has(thread, FORWARDS)).toArray(ThreadInfo[]::new);
-        boolean hasMoved = hasMoved(all);
+        boolean hasProgressed = hasProgressed(all);
         requests = Arrays.stream(all).filter(thread -> has(thread, IN_REQUEST)).collect(Collectors.toList());
         boolean waitsOutside = Arrays.stream(all).anyMatch(this::waitsOutside)
                 || requestsAndLockOwners(all).stream().anyMatch(this::isAtWork);
-        stuckLooks = hasMoved || waitsOutside || requests.isEmpty() ? 0 : stuckLooks + 1;
+        stuckLooks = hasProgressed || waitsOutside || requests.isEmpty() ? 0 : stuckLooks + 1;
         long timed = requests.stream().filter(thread -> thread.getThreadState() == Thread.State.TIMED_WAITING).count();
         return "deadlocked " + (isDeadlocked() ? 1 : 0) + "\nstuck " + stuckLooks + "\ntimed " + timed + "\n";
     }
 
-    private boolean hasMoved(ThreadInfo[] all) {
+    private boolean hasProgressed(ThreadInfo[] all) {
         Map<Long, Long> before = processorTimes;
         Map<Long, Long> now = new HashMap<>();
         Arrays.stream(all).forEach(thread -> now.put(thread.getThreadId(), threads.getThreadCpuTime(thread.getThreadId())));

@@ -45,7 +45,7 @@ final class Turns implements Closeable {
         }
     }
 
-    synchronized boolean isTheOthers(String id) {
+    synchronized boolean isHeldByOtherJvm(String id) {
         if (!tryToBegin(id)) {
             return true;
         }
